@@ -87,10 +87,11 @@ async function startCluster(
     let left = calls;
     const work = async (_: unknown, at: number): Promise<void> => {
       const target = targets[at % targets.length] ?? client;
-      while (left-- > 0)
+      while (left-- > 0) {
         await (values.load === 'get'
           ? target.get('key')
           : target.put(`key/${left % 1_000}`, VALUE));
+      }
     };
     await Promise.all(Array.from({ length: clients }, work));
     return {

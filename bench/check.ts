@@ -111,8 +111,9 @@ function honest(
       revision: revisions && !lost ? stored : null,
     } as const;
     const outcome = lost ? 'unknown' : 'ok';
-    if (kind >= 0.5)
+    if (kind >= 0.5) {
       return { ...base, outcome, op: 'get', key, result: lost ? null : { value: current } };
+    }
     if (kind < 0.35) return { ...base, outcome, op: 'put', key, value };
     return {
       ...base,

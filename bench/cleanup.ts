@@ -15,12 +15,13 @@ export class Cleanup {
   #ending: Promise<void> | null = null;
 
   constructor() {
-    for (const signal of ['SIGHUP', 'SIGINT', 'SIGTERM'] as const)
+    for (const signal of ['SIGHUP', 'SIGINT', 'SIGTERM'] as const) {
       process.on(signal, () => {
         // Whoever asks twice does not want to wait.
         if (this.#ending !== null) process.exit(EXIT_CODES[signal]);
         void this.run().then(() => process.exit(EXIT_CODES[signal]));
       });
+    }
   }
 
   /**

@@ -34,8 +34,9 @@ try {
     ['node -e 0', [process.execPath, '-e', '0']],
     ...['put k v', 'get k', 'status'].map(ours),
   ];
-  if (spawnSync('etcdctl', ['version']).status === 0)
+  if (spawnSync('etcdctl', ['version']).status === 0) {
     commands.push(['etcdctl get k', ['etcdctl', '--endpoints', new URL(url).host, 'get', 'k']]);
+  }
   const rows = commands.map(([name, words]) => ({ name, words, ms: [] as number[] }));
   for (let round = 0; round <= Number(values.rounds); round += 1) {
     for (const {
@@ -48,10 +49,11 @@ try {
     }
   }
   printMarkdown(tableHead(['command', 'ms', 'times bare Node (95 % interval)']));
-  for (const { name, ms } of rows)
+  for (const { name, ms } of rows) {
     printMarkdown(
       tableRow([`\`${name}\``, formatFigure(median(ms)), formatRatios(ms, rows[0]?.ms ?? [])]),
     );
+  }
 } finally {
   await cleanup.run();
 }

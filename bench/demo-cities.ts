@@ -121,8 +121,9 @@ async function killTwice(
 ): Promise<readonly Kill[]> {
   const kills: Kill[] = [];
   for (const part of [1 / 3, 2 / 3]) {
-    while (importer.exitCode === null && (await countKeys(driver)) < total * part)
+    while (importer.exitCode === null && (await countKeys(driver)) < total * part) {
       await sleep(POLL_MS);
+    }
     if (importer.exitCode !== null) break;
     await driver.refresh(1_000);
     const { leader } = driver.status();
@@ -206,8 +207,9 @@ async function ended(child: ChildProcess): Promise<void> {
 
 async function end(child: ChildProcess): Promise<void> {
   const [code] = child.exitCode === null ? await once(child, 'exit') : [child.exitCode];
-  if (code !== 0)
+  if (code !== 0) {
     throw new Error(`${child.spawnargs.slice(2).join(' ')} ended with ${String(code)}`);
+  }
 }
 
 function say(text: string): void {

@@ -46,10 +46,11 @@ async function measureRates(): Promise<void> {
   for (const [name, rate] of Object.entries({
     'a whole first search': whole,
     'then one with delays only': delaysOnly,
-  }))
+  })) {
     console.log(
       `explore, ${name}: ${rate.toFixed(1)} runs/s, ${Math.round(rate / real)} times as many`,
     );
+  }
 }
 
 async function measureSearches(isCareful: boolean): Promise<void> {

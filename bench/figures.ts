@@ -144,8 +144,9 @@ async function idle(): Promise<void> {
   for (let trial = 0; trial < Math.min(trials, 5); trial += 1) {
     const before = clusters.map(usedSeconds);
     await sleep(seconds * 1_000);
-    for (const [at, pids] of clusters.entries())
+    for (const [at, pids] of clusters.entries()) {
       shares[at]?.push((100 * (usedSeconds(pids) - (before[at] ?? 0))) / seconds);
+    }
   }
   printMarkdown(
     tableHead([

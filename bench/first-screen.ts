@@ -111,8 +111,9 @@ async function measureRounds(
 ): Promise<readonly (readonly Start[])[]> {
   const rows = clones.map((clone) => ({ clone, starts: [] as Start[] }));
   for (let round = 0; round < rounds; round += 1) {
-    for (const { clone, starts } of round % 2 === 0 ? rows : rows.toReversed())
+    for (const { clone, starts } of round % 2 === 0 ? rows : rows.toReversed()) {
       starts.push(await measureStart(clone, cacheOf(clone)));
+    }
   }
   return rows.map(({ starts }) => starts);
 }

@@ -17,12 +17,15 @@ const POLL_MS = 20;
 const ASK_MS = 500;
 
 export async function lose(how: Loss, dir: string, leader: string): Promise<void> {
-  if (how === 'SIGKILL') await killNode(dir, leader);
-  else if (how === 'SIGSTOP') await pauseNode(dir, leader);
-  else
+  if (how === 'SIGKILL') {
+    await killNode(dir, leader);
+  } else if (how === 'SIGSTOP') {
+    await pauseNode(dir, leader);
+  } else {
     await withLocalFaults(dir, 'figures', (faults) =>
       faults.set({ type: 'isolate', nodes: [asNodeId(leader)], forMs: null }),
     );
+  }
 }
 
 export async function regain(how: Loss, dir: string, leader: string): Promise<void> {
@@ -58,8 +61,9 @@ export async function untilCaughtUp(
       status !== null &&
       status.appliedIndex >= leader.commitIndex &&
       leader.links.every(({ connected }) => connected)
-    )
+    ) {
       return;
+    }
     await sleep(POLL_MS);
   }
 }

@@ -149,8 +149,9 @@ async function measure(
   const admin = new ClusterClient({ endpoints: nodes, token: await readAccessToken(dir, 'admin') });
   try {
     const listener = { onRecords: () => {}, onEnd: () => {} };
-    for (const { id } of detail === null ? [] : nodes)
+    for (const { id } of detail === null ? [] : nodes) {
       await admin.trace(asNodeId(id), { isDetailed: detail === 'all', after: 0 }, listener);
+    }
     const { stdout } = await run(
       'bench',
       '--seconds',
@@ -179,9 +180,11 @@ async function cost(): Promise<void> {
     { name: 'view closed', root: ROOT, detail: 'elections' as const },
     { name: 'view open', root: ROOT, detail: 'all' as const },
   ].map((each) => ({ ...each, runs: [] as (readonly [number, number])[] }));
-  for (let round = 0; round < rounds; round += 1)
-    for (const each of round % 2 === 0 ? cases : cases.toReversed())
+  for (let round = 0; round < rounds; round += 1) {
+    for (const each of round % 2 === 0 ? cases : cases.toReversed()) {
       each.runs.push(await measure(home, each.root, each.detail));
+    }
+  }
   for (const { name, runs } of cases) {
     const micros = runs.map(([cpu]) => cpu);
     const range = `${Math.min(...micros).toFixed(1)} to ${Math.max(...micros).toFixed(1)}`;
@@ -193,5 +196,6 @@ async function cost(): Promise<void> {
   await cleanup.run();
 }
 
-for (const [name, part] of Object.entries({ back, tracer, cost }))
+for (const [name, part] of Object.entries({ back, tracer, cost })) {
   if ((positionals[0] ?? name) === name) await part();
+}

@@ -317,13 +317,15 @@ try {
       `${keys} keys of ${keyAt(0, keys).length} bytes, values of ${Buffer.byteLength(valueAt(0))} (${VALUE_BYTES}), 3 nodes`,
     );
     for (const step of steps) cluster = await run(step, cluster);
-    for (const { id, rssMiB } of await usage(cluster))
+    for (const { id, rssMiB } of await usage(cluster)) {
       say('resident', { id, rssMiB, bytesPerKey: Math.round((rssMiB * 1_048_576) / keys) });
+    }
   }
 } finally {
   cluster?.kv.close();
   await cleanup.run();
   if (steps.includes('rm')) await removeCluster({ home, name: NAME }).catch(() => '');
-  if (values.json !== undefined)
+  if (values.json !== undefined) {
     writeFileSync(values.json, `${JSON.stringify({ keys, rate, ...results }, null, 2)}\n`);
+  }
 }

@@ -91,10 +91,12 @@ async function measure(runs: readonly Run[]): Promise<string | null> {
     .join('\n\n');
 }
 
-for (const [name, value] of Object.entries(settings))
+for (const [name, value] of Object.entries(settings)) {
   if (!(value > 0)) refuse(`--${name} must be a number above 0.`);
-for (const name of names)
+}
+for (const name of names) {
   console.log(`${name.padEnd(12)}${minutesOf(runsOf(name)).padStart(5)} min`);
+}
 console.log(`${'all'.padEnd(12)}${minutesOf(names.flatMap(runsOf)).padStart(5)} min, estimated`);
 // Fails before the first measurement if the page cannot take a section.
 try {
@@ -103,8 +105,9 @@ try {
   refuse(`--page needs a copy of bench/results.md. ${errorMessageOf(error)}`);
 }
 const [load = 0] = loadavg();
-if (load > availableParallelism() / 2)
+if (load > availableParallelism() / 2) {
   console.error(`The machine is not idle: its load is ${load.toFixed(1)}.`);
+}
 
 for (const name of values.plan ? [] : names) {
   console.log(`\n## ${name}\n`);
@@ -116,10 +119,12 @@ for (const name of values.plan ? [] : names) {
     `\n${name}: ${text === null ? 'FAILED' : 'written'} after ${((performance.now() - from) / 1_000).toFixed(0)} s`,
   );
 }
-for (const command of outOfBounds)
+for (const command of outOfBounds) {
   console.error(`A figure is outside of its bound in: npm run bench -- ${command}`);
-if (failed.length > 0)
+}
+if (failed.length > 0) {
   console.error(
     `Some sections keep their earlier figures. Measure them with --only ${failed.join(',')}`,
   );
+}
 if (!values.plan) console.log('To update the READMEs from bench/results.md, run: npm run docs');

@@ -85,8 +85,9 @@ async function prepare(dir: string): Promise<void> {
       );
     });
   const write = async (first: number, last: number): Promise<void> => {
-    for (let from = first; from <= last; from += BATCH)
+    for (let from = first; from <= last; from += BATCH) {
       await append(from, Math.min(last + 1, from + BATCH));
+    }
   };
   const whole = Array.from(
     { length: keys },
@@ -128,8 +129,9 @@ async function measure(dir: string): Promise<void> {
   let atHistory = atBegin;
   const opened = await open(dir, (progress) => {
     if (progress.reading === 'log') atLog = process.cpuUsage();
-    if (progress.reading === 'snapshot' && progress.file.endsWith('.snap'))
+    if (progress.reading === 'snapshot' && progress.file.endsWith('.snap')) {
       atHistory = process.cpuUsage();
+    }
   });
   const atApply = process.cpuUsage();
   const machine = opened.recovered.snapshot?.machine ?? new KvMachine();

@@ -54,8 +54,9 @@ try {
     const rates: Record<keyof typeof clients, number[]> = { full: [], limited: [] };
     for (const kv of Object.values(clients)) await measure(kv, method);
     const order: (keyof typeof clients)[] = ['full', 'limited'];
-    for (let round = 0; round < Number(values.rounds); round += 1)
+    for (let round = 0; round < Number(values.rounds); round += 1) {
       for (const name of order.reverse()) rates[name].push(await measure(clients[name], method));
+    }
     printMarkdown(
       tableRow([
         method,

@@ -217,9 +217,11 @@ if (positionals[0] === 'serve') {
 } else {
   const child = fork(fileURLToPath(import.meta.url), ['serve']);
   const port = await answerOf(child);
-  for (const method of ['get', 'put'] as const)
-    for (const [clients, connections] of LOADS)
+  for (const method of ['get', 'put'] as const) {
+    for (const [clients, connections] of LOADS) {
       await measure(child, port, method, clients, connections);
+    }
+  }
   child.disconnect();
   measureFrames();
 }

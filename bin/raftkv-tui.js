@@ -23,10 +23,11 @@ async function findEntry() {
     return source;
   }
   const built = new URL('../dist/cli/main.js', import.meta.url);
-  if (!existsSync(built))
+  if (!existsSync(built)) {
     fail(
       'raftkv-tui is not built yet. In a clone, run `npm ci`; from a git URL, install it without --ignore-scripts.',
     );
+  }
   return built;
 }
 
@@ -48,17 +49,20 @@ async function runOnLocalNode() {
     const isInProject =
       isInstalled && existsSync(join(project, 'package.json')) && !project.includes('_npx');
     let next = `Install one with: npm --prefix '${root}' install --no-save node@24`;
-    if (isInProject) next = `Install one with: npm --prefix '${project}' install node@24`;
-    else if (isInstalled)
+    if (isInProject) {
+      next = `Install one with: npm --prefix '${project}' install node@24`;
+    } else if (isInstalled) {
       next = `Upgrade Node, or run each command with: npx --package node@24 -- node '${file}'`;
+    }
     fail(`raftkv-tui needs ${REQUIRED}; this is ${process.versions.node}. ${next}`);
   }
   const { spawn } = await import('node:child_process');
   // Arguments that are no UTF-8 are told by the bytes that only this process was given.
   const env = { ...process.env, RAFTKV_LAUNCHER_PID: String(process.pid) };
   const child = spawn(node, [file, ...process.argv.slice(2)], { stdio: 'inherit', env });
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
     process.on(signal, () => signal !== 'SIGINT' && child.kill(signal));
+  }
   child.on('exit', (code, signal) => {
     if (signal) process.kill(process.pid, 'SIGKILL');
     // The first process of a container survives its own signal.
@@ -68,8 +72,9 @@ async function runOnLocalNode() {
 
 function isNewEnough(version) {
   const [major = 0, minor = 0] = version.split('.').map(Number);
-  if (IS_WINDOWS)
+  if (IS_WINDOWS) {
     return major > 24 || (major === 24 && minor >= 2) || (major === 22 && minor >= 17);
+  }
   return major > 22 || (major === 22 && minor >= 12);
 }
 

@@ -24,8 +24,9 @@ function hashPackedCode() {
   const { files } = JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8'));
   const paths = files.filter((path) => path.startsWith('dist/') && path !== 'dist/build-id');
   const hash = createHash('sha256');
-  for (const file of paths.flatMap((path) => listFiles(inDist(path.slice('dist/'.length)))))
+  for (const file of paths.flatMap((path) => listFiles(inDist(path.slice('dist/'.length))))) {
     hash.update(readFileSync(file));
+  }
   return hash.digest('hex');
 }
 

@@ -110,6 +110,7 @@ function describeMethod(method: protobuf.Method): string {
 }
 
 if (process.argv[1] === import.meta.filename) {
-  for (const [name, text] of Object.entries(generateFiles()))
+  for (const [name, text] of Object.entries(generateFiles())) {
     writeFileSync(new URL(name, GENERATED_FOLDER), text);
+  }
 }

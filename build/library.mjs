@@ -55,8 +55,9 @@ const eagerModules = new Map();
 function isEagerIn(entry, id, context) {
   if (!eagerModules.has(entry)) {
     const found = new Set([entry]);
-    for (const each of found)
+    for (const each of found) {
       for (const imported of context.getModuleInfo(each)?.importedIds ?? []) found.add(imported);
+    }
     eagerModules.set(entry, found);
   }
   return eagerModules.get(entry).has(id);
@@ -118,10 +119,11 @@ const withoutBrands = {
 const withoutZod = {
   name: 'without-zod',
   resolveId(id, importer) {
-    if (id === 'zod')
+    if (id === 'zod') {
       throw new Error(
         `The client's declarations reach ${importer}, which imports zod. Mark the member that leads there @internal.`,
       );
+    }
     return null;
   },
 };

@@ -20,9 +20,11 @@ export const notingPackages = {
   name: 'noting-packages',
   generateBundle(_, bundle) {
     for (const { moduleIds = [] } of Object.values(bundle)) {
-      for (const id of moduleIds)
-        if (/[/\\]node_modules[/\\]/.test(id))
+      for (const id of moduleIds) {
+        if (/[/\\]node_modules[/\\]/.test(id)) {
           folders.add(packageFolder(id.replace(/^\0|\?.*$/g, '')));
+        }
+      }
     }
   },
 };
@@ -49,8 +51,9 @@ function noticeOf(folder) {
     readFileSync(join(folder, 'package.json'), 'utf8'),
   );
   const files = readdirSync(folder).filter((file) => /^(licen[cs]e|copying|notice)/i.test(file));
-  if (files.length === 0 && license === undefined)
+  if (files.length === 0 && license === undefined) {
     throw new Error(`${name} has neither a license file nor the name of a license`);
+  }
   const texts = files.map((file) => readFileSync(join(folder, file), 'utf8').trim());
   const person = typeof author === 'string' ? author : author?.name;
   if (texts.length === 0 && person !== undefined) texts.push(`Copyright (c) ${person}`);

@@ -7,7 +7,8 @@ export function runNpm(args, options) {
   const { npm_execpath: script = '' } = process.env;
   const [program, ...first] = script.endsWith('npm-cli.js') ? [process.execPath, script] : ['npm'];
   const { error, status } = spawnSync(program, [...first, ...args], options);
-  if (error !== undefined)
+  if (error !== undefined) {
     console.error(`raftkv-tui cannot start npm (${error.message}). In its folder, run: npm ci`);
+  }
   return status ?? 1;
 }

@@ -16,8 +16,9 @@ export function withStagedPackage(use) {
     JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
   const staging = mkdtempSync(join(tmpdir(), 'raftkv-pack-'));
   try {
-    for (const path of [...manifest.files, 'LICENSE', 'README.md'])
+    for (const path of [...manifest.files, 'LICENSE', 'README.md']) {
       cpSync(join(ROOT, path), join(staging, path), { recursive: true });
+    }
     writeFileSync(join(staging, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
     return use(staging);
   } finally {

@@ -69,13 +69,16 @@ function spellOut(schema: Schema, style: Style): string {
   if (schema instanceof z.ZodLiteral) return unionOf(schema.values);
   if (schema instanceof z.ZodOptional) return `${typeOf(schema.unwrap(), style)} | undefined`;
   if (schema instanceof z.ZodNullable) return `${typeOf(schema.unwrap(), style)} | null`;
-  if (schema instanceof z.ZodUnion)
+  if (schema instanceof z.ZodUnion) {
     return schema.options.map((option) => typeOf(option, style)).join(' | ');
-  if (schema instanceof z.ZodRecord)
+  }
+  if (schema instanceof z.ZodRecord) {
     return `Readonly<Record<string, ${typeOf(schema.valueType, style)}>>`;
+  }
   if (schema instanceof z.ZodObject) return spellOutObject(schema, style);
-  if (!(schema instanceof z.ZodArray))
+  if (!(schema instanceof z.ZodArray)) {
     throw new Error(`build/status-types.ts cannot write the type of a ${schema.constructor.name}.`);
+  }
   const element = typeOf(schema.element, style);
   return `${style.arrayPrefix}${/^\w+$/.test(element) || schema.element instanceof z.ZodObject ? element : `(${element})`}[]`;
 }

@@ -22,8 +22,9 @@ const ROOT = join(import.meta.dirname, '..');
 let clone = '';
 beforeAll(() => {
   clone = realpathSync(mkdtempSync(join(tmpdir(), 'raftkv-scripts-')));
-  for (const path of ['build', 'bin', 'package.json'])
+  for (const path of ['build', 'bin', 'package.json']) {
     cpSync(join(ROOT, path), join(clone, path), { recursive: true });
+  }
   mkdirSync(join(clone, 'node_modules/typescript'), { recursive: true });
   writeFileSync(join(clone, 'npm-cli.js'), 'console.log("npm", ...process.argv.slice(2));');
 });
@@ -69,8 +70,9 @@ describe('on Windows', () => {
   ])(
     'npm ci %s node.exe to where npx finds it before the batch file, in place of an older one',
     (version, breakLinks) => {
-      for (const folder of ['node/bin', '.bin'])
+      for (const folder of ['node/bin', '.bin']) {
         mkdirSync(join(clone, 'node_modules', folder), { recursive: true });
+      }
       rmSync(join(clone, 'node_modules/node/bin/node.exe'), { force: true });
       writeFileSync(join(clone, 'node_modules/node/bin/node.exe'), version);
       const variables = {

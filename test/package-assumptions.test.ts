@@ -56,6 +56,7 @@ it('ws queues nothing of its own, so a burst does not overtake the frames before
     writer.flush();
   }
   expect(socket.bufferedAmount).toBeGreaterThan(0);
-  for (const text of turns.flat())
+  for (const text of turns.flat()) {
     expect(String((await messages.next()).value?.[0]).slice(-300)).toBe(text.slice(-300));
+  }
 });

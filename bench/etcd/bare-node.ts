@@ -77,10 +77,11 @@ function lead(socket: WebSocket): void {
   });
 }
 
-for (const [i, follower] of followers.entries())
+for (const [i, follower] of followers.entries()) {
   follower.on('message', (bytes: Buffer) =>
     bytes.length === GET.length ? client?.send(VALUE) : count(i + 1),
   );
+}
 const server: WebSocketServer = new WebSocketServer({ host: '127.0.0.1', port: 0 }, () =>
   process.send?.((server.address() as AddressInfo).port),
 );

@@ -43,11 +43,13 @@ const cleanup = new Cleanup();
 async function fill(client: EtcdClient): Promise<void> {
   const valueBytes = (Number(values.megabytes) * 1e6) / KEYS;
   const load = async (first: number): Promise<void> => {
-    for (let at = first; at < KEYS; at += LOADERS)
+    for (let at = first; at < KEYS; at += LOADERS) {
       await client.put(`key-${at}`, randomBytes(valueBytes >> 1).toString('hex'));
+    }
     // These entries cause a snapshot that has all keys.
-    if (values.from !== 'log')
+    if (values.from !== 'log') {
       for (let at = first; at < KEYS; at += LOADERS) await client.put('filler', '');
+    }
   };
   await Promise.all(Array.from({ length: LOADERS }, (_, first) => load(first)));
   await client.put('last', 'v');
@@ -60,8 +62,9 @@ function keepWriting(client: EtcdClient): { completed: number; isOver: boolean }
     writes.completed += 1;
   };
   const write = async (key: string): Promise<void> => {
-    while (!writes.isOver)
+    while (!writes.isOver) {
       await client.put(key, value).then(count, () => sleep(100, undefined, { ref: false }));
+    }
   };
   for (let writer = 0; writer < Number(values.writers); writer += 1) void write(`writer-${writer}`);
   return writes;

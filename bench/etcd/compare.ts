@@ -198,11 +198,15 @@ async function* compare(
       second,
     };
   };
-  if (name === 'limit') yield* compareWithLimit(stores);
-  else if (name === 'idle-watches') yield* compareIdleWatches(stores);
-  else if (name === 'renew') yield withEtcd('renewal, of 10,000 leases', renewals);
-  else if (name === 'fan-out') yield withEtcd('a change to 1,000 watches', fanOut);
-  else {
+  if (name === 'limit') {
+    yield* compareWithLimit(stores);
+  } else if (name === 'idle-watches') {
+    yield* compareIdleWatches(stores);
+  } else if (name === 'renew') {
+    yield withEtcd('renewal, of 10,000 leases', renewals);
+  } else if (name === 'fan-out') {
+    yield withEtcd('a change to 1,000 watches', fanOut);
+  } else {
     const mix = BENCH_MIXES.find((each) => each === name) ?? 'put';
     for (const size of sizes) {
       const [clients = 1, connections = clients] = size.split('/').map(Number);
@@ -234,8 +238,9 @@ async function* compareWithLimit(stores: readonly Contender[]): AsyncGenerator<O
       const [first = [], ...rest] = await run(
         measured.map((store) => ({ store, mix, valueBytes, clients: 1, connections: 1 })),
       );
-      for (const [i, against] of others[mix].entries())
+      for (const [i, against] of others[mix].entries()) {
         yield { load: mix, clients: '1 / 1', against, first, second: rest[i] ?? [] };
+      }
     }
   } finally {
     for (const each of bare) each.stop();

@@ -69,7 +69,7 @@ export async function startOurs(
       const statuses = (await Promise.all(asked)).flat();
       const found = statuses.find(({ role }) => role === 'leader');
       const others = statuses.filter((status) => status !== found).map(urlOf);
-      if (found !== undefined)
+      if (found !== undefined) {
         return {
           id: found.id,
           url: urlOf(found),
@@ -77,6 +77,7 @@ export async function startOurs(
           token: etcdApi ? null : token,
           others,
         };
+      }
     }
     throw new Error('no node leads');
   };
@@ -89,8 +90,9 @@ export async function startOurs(
       const watch = (key: string): Promise<unknown> =>
         new Promise((onStart, reject) => {
           const read = async (): Promise<void> => {
-            for await (const _ of client.watch({ key, fromRevision: revision + 1 }, { onStart }))
+            for await (const _ of client.watch({ key, fromRevision: revision + 1 }, { onStart })) {
               onEvent();
+            }
           };
           read().catch(reject);
         });
@@ -154,8 +156,9 @@ export async function startEtcd(home: string, nodes: number, cleanup: Cleanup): 
 }
 
 function* perConnection(keys: readonly string[]): Generator<readonly string[]> {
-  for (let at = 0; at < keys.length; at += WATCHES_PER_CONNECTION)
+  for (let at = 0; at < keys.length; at += WATCHES_PER_CONNECTION) {
     yield keys.slice(at, at + WATCHES_PER_CONNECTION);
+  }
 }
 
 function byRole(all: readonly { readonly pid: number; readonly leads: boolean }[]): Servers {

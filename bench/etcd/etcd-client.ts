@@ -103,8 +103,9 @@ export class EtcdClient implements BenchmarkTarget {
         for (const [number, content] of fieldsOf(response)) {
           if (number === 3) created += 1;
           if (number === 6) reject(new Error(`a watch was refused: ${content}`));
-          if (number === 11 && typeof content !== 'number' && valuesOf(content).length > 0)
+          if (number === 11 && typeof content !== 'number' && valuesOf(content).length > 0) {
             onEvent();
+          }
         }
         if (created === keys.length) resolve();
       });
@@ -143,8 +144,9 @@ export class EtcdClient implements BenchmarkTarget {
       const chunks: Buffer[] = [];
       let status = '';
       const judge = (headers: Record<string, unknown>): void => {
-        if (headers['grpc-status'] !== undefined)
+        if (headers['grpc-status'] !== undefined) {
           status = `${String(headers['grpc-status'])} ${String(headers['grpc-message'] ?? '')}`;
+        }
       };
       stream.on('response', judge);
       stream.on('trailers', judge);
@@ -152,16 +154,17 @@ export class EtcdClient implements BenchmarkTarget {
       stream.on('error', reject);
       stream.on('close', () => {
         const [chunk] = chunks;
-        if (status.startsWith('0 ') && chunk !== undefined)
+        if (status.startsWith('0 ') && chunk !== undefined) {
           resolve(
             (chunks.length === 1 ? chunk : Buffer.concat(chunks)).subarray(FRAME_PREFIX_BYTES),
           );
-        else
+        } else {
           reject(
             new RpcError('UNKNOWN_OUTCOME', {
               detail: `etcd answered ${status === '' ? 'nothing' : status}`,
             }),
           );
+        }
       });
       stream.end(framed(message));
     });
@@ -182,8 +185,9 @@ class KeepAliveStream {
     });
     stream.on('error', () => {});
     stream.on('close', () => {
-      for (const { reject } of this.#waiting.splice(0))
+      for (const { reject } of this.#waiting.splice(0)) {
         reject(new RpcError('UNKNOWN_OUTCOME', { detail: 'etcd closed the stream' }));
+      }
     });
   }
 
@@ -226,8 +230,9 @@ function valuesOf(response: Buffer): readonly string[] {
   const values: string[] = [];
   for (const [number, content] of fieldsOf(response)) {
     if (number !== 2 || typeof content === 'number') continue;
-    for (const [inner, value] of fieldsOf(content))
+    for (const [inner, value] of fieldsOf(content)) {
       if (inner === 5 && typeof value !== 'number') values.push(value.toString());
+    }
   }
   return values;
 }

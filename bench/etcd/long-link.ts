@@ -18,8 +18,9 @@ const ip = (line: string): string => execFileSync('ip', line.split(' '), { encod
 function createDevice(): void {
   ip(`tuntap add mode tun name ${DEVICE}`);
   ip(`link set ${DEVICE} up mtu 1500 txqueuelen ${QUEUE_PACKETS}`);
-  for (const setting of ['route_localnet', 'accept_local'])
+  for (const setting of ['route_localnet', 'accept_local']) {
     writeFileSync(`/proc/sys/net/ipv4/conf/${DEVICE}/${setting}`, '1');
+  }
   ip(`route add 127.0.0.0/8 dev ${DEVICE} src 127.0.0.1 table ${TABLE}`);
 }
 

@@ -204,8 +204,9 @@ async function measure(
     operation,
   );
   const [from, to] = usages;
-  if (from === undefined || to === undefined)
+  if (from === undefined || to === undefined) {
     throw new Error('the load was not measured to its end');
+  }
   const each = (name: keyof Usage): number =>
     (to[name] - from[name]) / (to.completed - from.completed) / weight;
   return {

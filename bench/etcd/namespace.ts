@@ -12,14 +12,17 @@ const tc = (line: string): void => void execFileSync('tc', line.split(' '));
  */
 export function narrow(mbits: number, clientUrls: readonly string[]): () => void {
   tc('qdisc add dev lo root handle 1: htb default 2');
-  for (const id of ['1:1', '1:2'])
+  for (const id of ['1:1', '1:2']) {
     tc(
       `class add dev lo parent 1: classid ${id} htb rate 100gbit burst 1m cburst 1m quantum 65536`,
     );
+  }
   tc(`qdisc add dev lo parent 1:2 tbf rate ${mbits}mbit burst ${2 + mbits}k latency 100ms`);
-  for (const url of clientUrls)
-    for (const end of ['sport', 'dport'])
+  for (const url of clientUrls) {
+    for (const end of ['sport', 'dport']) {
       tc(`filter add dev lo parent 1: u32 match ip ${end} ${new URL(url).port} 0xffff flowid 1:1`);
+    }
+  }
   return () => tc('qdisc del dev lo root');
 }
 

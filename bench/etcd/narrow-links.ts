@@ -105,8 +105,9 @@ async function compare(): Promise<void> {
       ...figures.flatMap((name) => [ours[name], etcd[name]]),
     ];
     printMarkdown(tableRow(cells.map(formatFigure)));
-    if (ours.elections > 0 || ours.completed < etcd.completed)
+    if (ours.elections > 0 || ours.completed < etcd.completed) {
       process.exitCode = BROKEN_BOUND_EXIT_CODE;
+    }
   }
 }
 

@@ -81,10 +81,12 @@ async function losses(): Promise<void> {
     await subject.launch();
     await subject.put('before', VALUE);
   }
-  if (wanted.includes('kill'))
+  if (wanted.includes('kill')) {
     tell('SIGKILL of the leader to the next acknowledged put', await inTurn(loss('SIGKILL')));
-  if (wanted.includes('pause'))
+  }
+  if (wanted.includes('pause')) {
     tell('SIGSTOP of the leader to the next acknowledged put', await inTurn(loss('SIGSTOP')));
+  }
   for (const subject of subjects) {
     await subject.stop();
     subject.erase();
@@ -142,8 +144,9 @@ async function restartRepeatedly(subject: Subject): Promise<number[]> {
 
 /** Keys of sixteen bytes, spread over the whole order; some of them once more are overwritten. */
 function* pairs(from: number, to: number): Generator<Pair> {
-  for (let at = from; at < to; at += 1)
+  for (let at = from; at < to; at += 1) {
     yield [`k${String((at * 7_919) % keys).padStart(15, '0')}`, VALUE];
+  }
 }
 
 async function timed(work: () => Promise<unknown>): Promise<number> {

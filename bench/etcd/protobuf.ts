@@ -40,8 +40,9 @@ export function* fieldsOf(
   while (at < message.length) {
     const tag = readVarint();
     const kind = tag & 7;
-    if (kind !== VARINT && kind !== BYTES)
+    if (kind !== VARINT && kind !== BYTES) {
       throw new RangeError(`wire type ${kind} is not expected`);
+    }
     const value = readVarint();
     if (kind === VARINT) {
       yield [tag >> 3, value];

@@ -90,8 +90,9 @@ export class Ours implements Subject {
     const rest = pairs[Symbol.iterator]();
     await together(async (worker) => {
       const kv = clients[worker % CONNECTIONS];
-      for (let next = rest.next(); next.done !== true; next = rest.next())
+      for (let next = rest.next(); next.done !== true; next = rest.next()) {
         await kv?.put(...next.value, { deadlineMs: PATIENCE_MS });
+      }
     }, IN_FLIGHT);
     for (const client of clients) client.close();
   }
@@ -195,8 +196,9 @@ export class Etcds implements Subject {
     const rest = pairs[Symbol.iterator]();
     const client = new EtcdClient(leader.url);
     await together(async () => {
-      for (let some = take(rest, PUTS_AT_ONCE); some.length > 0; some = take(rest, PUTS_AT_ONCE))
+      for (let some = take(rest, PUTS_AT_ONCE); some.length > 0; some = take(rest, PUTS_AT_ONCE)) {
         await client.putAll(some);
+      }
     }, CONNECTIONS);
     client.close();
   }

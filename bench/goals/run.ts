@@ -172,8 +172,9 @@ async function measureMemory(store: Measurable, load: typeof SMALL_PUTS): Promis
   let next = 0;
   await inParallel(load.clients, load.clients, async () => {
     const client = await store.open();
-    for (let at = next++; at < load.count; at = next++)
+    for (let at = next++; at < load.count; at = next++) {
       await client.put(`small/${at % load.keys}`, load.valueAt(at));
+    }
     client.close();
   });
   return residentMiB((await store.servers()).leader);
@@ -270,8 +271,9 @@ async function compareRestarts(): Promise<void> {
  * affects all alike.
  */
 function* inTurn<Side>(sides: readonly Side[]): Generator<Side> {
-  for (let round = 0; round < rounds; round += 1)
+  for (let round = 0; round < rounds; round += 1) {
     yield* round % 2 === 0 ? sides : sides.toReversed();
+  }
 }
 
 async function inParallel(

@@ -81,10 +81,11 @@ async function fill(
   count: number,
   put: (at: number) => object,
 ): Promise<void> {
-  for (let from = 0; from < count; from += 100)
+  for (let from = 0; from < count; from += 100) {
     await cluster.call('kv.txn', {
       success: times(100, (at) => ({ type: 'put', ...put(from + at) })),
     });
+  }
 }
 
 /** Opens watches on the leader. The returned function waits for a number of events. */
@@ -97,12 +98,14 @@ async function watch(
     const socket = await cluster.connect(cluster.leader, (notice) => {
       events += notice.events.length;
     });
-    for (const range of ranges.slice(from, from + LIMITS.watchesPerConnection))
+    for (const range of ranges.slice(from, from + LIMITS.watchesPerConnection)) {
       await socket.request('kv.watch', range);
+    }
   }
   return async (count) => {
-    if ((await poll(() => events >= count, { timeoutMs: 60_000 })) === null)
+    if ((await poll(() => events >= count, { timeoutMs: 60_000 })) === null) {
       throw new Error(`${events} of ${count} events came`);
+    }
   };
 }
 
@@ -216,8 +219,9 @@ const GROUPS: Record<string, (cluster: RawCluster, client: ClusterClient) => Pro
     );
   },
   async snapshot(cluster, client) {
-    for (const key of ['a', 'b'])
+    for (const key of ['a', 'b']) {
       await client.put(key, Buffer.alloc(LIMITS.valueBytes - 100, 0xff));
+    }
     const { session } = await cluster.call('session.open', {});
     const success = [{ type: 'range' }, { type: 'delete', key: 'c' }];
     await measure(cluster, '3 transactions that return 2 MiB of bytes each', () =>

@@ -26,8 +26,9 @@ let usage = process.threadCpuUsage();
 setInterval(() => {
   const wallMs = performance.now() - wall;
   const { user, system } = process.threadCpuUsage(usage);
-  if (wallMs > 5)
+  if (wallMs > 5) {
     appendFileSync(file, `${wallMs} ${(user + system) / 1_000} ${waitedMs() - waited}\n`);
+  }
   waited = waitedMs();
   wall = performance.now();
   usage = process.threadCpuUsage();

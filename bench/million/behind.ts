@@ -35,8 +35,9 @@ async function leaderAndFollower(
   const all = await statuses(cluster);
   const follower = all.find(({ role }) => role === 'follower');
   const leader = all.find(({ role }) => role === 'leader');
-  if (follower === undefined || leader === undefined)
+  if (follower === undefined || leader === undefined) {
     throw new Error('no leader, or nobody who follows it');
+  }
   return { leader, follower };
 }
 
@@ -96,8 +97,9 @@ async function comesBack(
   const without = load.latencies.take();
   const startedAt = performance.now();
   await spawnNodeProcess(cluster.dir, behind);
-  while (!(await statuses(cluster)).some(({ id }) => id === behind) && !signal.aborted)
+  while (!(await statuses(cluster)).some(({ id }) => id === behind) && !signal.aborted) {
     await sleep(START_LOOK_MS);
+  }
   watch.began(behind);
   const during: (ReturnType<Latencies['take']> & {
     readonly state: string;
@@ -120,8 +122,9 @@ async function comesBack(
   }
   const tookMs = Math.round(performance.now() - startedAt);
   await load.stop();
-  if (isBack)
+  if (isBack) {
     record(`catch-up at ${rate.toLocaleString('en')} puts/s: complete after`, tookMs / 1_000, 's');
+  }
   record(
     'catch-up: p99 of each second',
     during.map(({ p99Ms }) => p99Ms),

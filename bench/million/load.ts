@@ -143,8 +143,9 @@ export class PacedLoad {
 
   #send(): void {
     const due = ((performance.now() - this.#startedAt) / 1_000) * this.#perSecond;
-    while (this.#sent < due && this.#inFlight < this.#maxInFlight && !this.#stopped)
+    while (this.#sent < due && this.#inFlight < this.#maxInFlight && !this.#stopped) {
       void this.#put();
+    }
   }
 
   async #put(): Promise<void> {

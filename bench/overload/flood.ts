@@ -55,8 +55,9 @@ export class Flood {
     const closed = (): void => {
       this.#counts.closed += 1;
     };
-    for (let i = 0; i < connections; i += 1)
+    for (let i = 0; i < connections; i += 1) {
       this.#senders.push(await Sender.open(url, token, this.#valueBytes, answered, closed));
+    }
   }
 
   get counts(): FloodCounts {
@@ -127,8 +128,9 @@ export class Flood {
     this.#counts.heldBack += puts - taken;
     if (taken === 0) return;
     const now = performance.now();
-    for (let id = this.#nextId; id < this.#nextId + taken; id += 1)
+    for (let id = this.#nextId; id < this.#nextId + taken; id += 1) {
       this.#sentAt[id % REMEMBERED] = now;
+    }
     sender.send(this.#nextId, taken);
     this.#nextId += taken;
     this.#unanswered += taken;
@@ -140,8 +142,9 @@ export class Flood {
     if (answer === 'accepted') {
       counts.accepted += 1;
       this.latency.record(performance.now() - (this.#sentAt[id % REMEMBERED] ?? 0));
-    } else if (answer === 'failed') counts.otherErrors += 1;
-    else {
+    } else if (answer === 'failed') {
+      counts.otherErrors += 1;
+    } else {
       counts.overloaded += 1;
       if (answer === 'refused') counts.withoutHint += 1;
     }

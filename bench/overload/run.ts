@@ -113,8 +113,9 @@ async function warmUp(): Promise<void> {
     let second = 0;
     second < WARM_UP.maxSeconds && flood.counts.accepted < WARM_UP.puts;
     second += 1
-  )
+  ) {
     await flood.saturate(Math.ceil(LIMITS.inflightCallsMost / connections), 1);
+  }
   await flood.settled(20_000);
   flood.close();
 }
@@ -207,8 +208,9 @@ async function recovery(): Promise<number> {
   for (let inARow = 0; inARow < 10; ) {
     const sentAt = performance.now();
     await client.put('probe', 'x', { deadlineMs: 10_000 });
-    if (performance.now() - sentAt < 50) inARow += 1;
-    else {
+    if (performance.now() - sentAt < 50) {
+      inARow += 1;
+    } else {
       inARow = 0;
       since = performance.now();
     }
@@ -241,8 +243,9 @@ async function stoppedFollower(): Promise<void> {
   const { commitIndex } = await client.status(asNodeId(leader));
   const hasCaughtUp = async (): Promise<boolean> =>
     (await client.status(asNodeId(victim))).appliedIndex >= commitIndex;
-  for (let second = 0; second < CATCH_UP_SECONDS && !(await hasCaughtUp()); second += 1)
+  for (let second = 0; second < CATCH_UP_SECONDS && !(await hasCaughtUp()); second += 1) {
     await sleep(1_000);
+  }
   console.log(`\n| ${victim} stands still for ${seconds} s | figure | |\n|---|---|---|`);
   bound('puts/s meanwhile', accepted.toFixed(0), accepted > 0);
   bound('elections', `${elections}`, elections === 0);
@@ -279,10 +282,11 @@ async function deafWatchers(): Promise<void> {
     );
     // Some ask for pages of half a megabyte as well, four times what the node would buffer for one
     // connection.
-    for (let call = 0; i < DEAF_ASKING && call < 64; call += 1)
+    for (let call = 0; i < DEAF_ASKING && call < 64; call += 1) {
       socket.send(
         `{"jsonrpc":"2.0","id":${call + 2},"method":"kv.range","params":{"prefix":"deaf:","consistency":"stale"}}`,
       );
+    }
   }
   watch.start();
   const flood = new Flood(valueBytes);

@@ -137,8 +137,9 @@ export class Sender {
 }
 
 function kindOf(chunk: Buffer, at: number, end: number): Answer {
-  if (chunk.compare(RESULT, 0, RESULT.length, at, Math.min(end, at + RESULT.length)) === 0)
+  if (chunk.compare(RESULT, 0, RESULT.length, at, Math.min(end, at + RESULT.length)) === 0) {
     return 'accepted';
+  }
   if (chunk.compare(REFUSAL, 0, REFUSAL.length, at, end) === 0) return 'refused with a hint';
   return chunk.toString('utf8', at, end).includes('"kind":"OVERLOADED"') ? 'refused' : 'failed';
 }

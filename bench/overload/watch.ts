@@ -92,10 +92,12 @@ export class Watch {
         .catch(() => null);
       if (status === null) continue;
       this.#terms.add(status.term);
-      if (status.role !== 'leader')
+      if (status.role !== 'leader') {
         this.#quietMs = Math.max(this.#quietMs, status.election?.elapsedMs ?? 0);
-      for (const link of status.links)
+      }
+      for (const link of status.links) {
         this.#queuedBytes = Math.max(this.#queuedBytes, link.queuedBytes);
+      }
     }
   }
 }

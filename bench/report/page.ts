@@ -7,8 +7,9 @@ function boundsOf(page: string, name: string): readonly [from: number, to: numbe
   const end = `<!-- end: ${name} -->`;
   const from = page.indexOf(begin);
   const to = page.indexOf(end);
-  if (from < 0 || to < from)
+  if (from < 0 || to < from) {
     throw new Error(`The page lacks the lines ${begin.trim()} and ${end}.`);
+  }
   return [from + begin.length, to];
 }
 

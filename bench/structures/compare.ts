@@ -35,8 +35,9 @@ interface Row extends MeanTimes {
 
 const rows: Row[] = [];
 // What runs first is measured before the compiler has seen it.
-for (const size of [1_000, 10_000])
+for (const size of [1_000, 10_000]) {
   for (const [name, create] of Object.entries(STRUCTURES)) measure(name, create, size);
+}
 for (const size of SIZES) {
   console.log(
     `\n${size.toLocaleString('en')} keys of 16 bytes; time for one operation, memory beside key and value`,

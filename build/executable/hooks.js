@@ -13,8 +13,9 @@ registerHooks({
     if (
       isBuiltin(specifier) ||
       ![specifier, context.parentURL].some((url) => url?.startsWith(ROOT))
-    )
+    ) {
       return next(specifier, context);
+    }
     // This includes the optional packages of ws, which Node would look for on the disk.
     return { url: new URL(specifier, context.parentURL ?? ROOT).href, shortCircuit: true };
   },

@@ -20,10 +20,11 @@ const VERSION = process.versions.node;
  */
 export function readNodeRelease(platform) {
   const name = `node-v${VERSION}-${platform}`;
-  if (!PINS.some((line) => line.includes(`  ${name}/`)))
+  if (!PINS.some((line) => line.includes(`  ${name}/`))) {
     throw new Error(
       `build/executable/node.sha256 has no checksums for Node ${VERSION}. Run npm ci, and then npm run executable. After an update of Node, pin its files there.`,
     );
+  }
   const folder = join(CACHE, name);
   if (!existsSync(folder)) download(`node-${platform}`, folder);
   const [binary, licence] = ['bin/node', 'LICENSE'].map((path) => {
@@ -42,8 +43,9 @@ function download(name, folder) {
   const cwd = mkdtempSync(`${folder}-`);
   try {
     const args = ['pack', '--loglevel=error', '--prefer-offline', `${name}@${VERSION}`];
-    if (runNpm(args, { cwd, stdio: ['ignore', 'ignore', 'inherit'] }) !== 0)
+    if (runNpm(args, { cwd, stdio: ['ignore', 'ignore', 'inherit'] }) !== 0) {
       throw new Error(`npm could not download ${name}@${VERSION}.`);
+    }
     execFileSync('tar', ['-xzf', `${name}-${VERSION}.tgz`, 'package/bin/node', 'package/LICENSE'], {
       cwd,
     });

@@ -27,8 +27,9 @@ export class DelayQueue {
 
   add(delayMs: number, bytes: number, deliver: () => void): void {
     this.#count(bytes);
-    if (this.#items.push({ dueAt: this.#clock.now() + delayMs, bytes, deliver }) === 1)
+    if (this.#items.push({ dueAt: this.#clock.now() + delayMs, bytes, deliver }) === 1) {
       this.#schedule();
+    }
   }
 
   release(until: number = Number.POSITIVE_INFINITY): void {

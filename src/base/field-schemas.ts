@@ -52,21 +52,24 @@ export const millisecondsSchema = branded<Millis>(z.number().describe('Milliseco
 type Problem = { readonly kind: ErrorKind; readonly message: string };
 
 function textProblem(text: string, limitBytes: number): Problem | null {
-  if (exceedsUtf8Bytes(text, limitBytes))
+  if (exceedsUtf8Bytes(text, limitBytes)) {
     return { kind: 'TOO_LARGE', message: `is over ${limitBytes} bytes of UTF-8` };
+  }
   // A lone surrogate cannot be encoded as UTF-8, and two keys with one could become equal on disk.
-  if (!text.isWellFormed())
+  if (!text.isWellFormed()) {
     return {
       kind: 'INVALID_PARAMS',
       message: 'has a lone surrogate: it is not well-formed Unicode',
     };
+  }
   return null;
 }
 
 /** In a key, lone surrogates may stand for bytes that are not UTF-8. */
 function keyProblem(key: string, limitBytes: number): Problem | null {
-  if (key.length > limitBytes || key.isWellFormed() || !isByteText(key))
+  if (key.length > limitBytes || key.isWellFormed() || !isByteText(key)) {
     return textProblem(key, limitBytes);
+  }
   return byteTextLength(key) > limitBytes
     ? { kind: 'TOO_LARGE', message: `is over ${limitBytes} bytes` }
     : null;

@@ -234,8 +234,10 @@ export function assertValidFileName(path: string): void {
   const [stem = ''] = name.split('.');
   if (isDeviceName(stem)) throw new Error(`Windows reserves the name '${stem}' for a device`);
   const reserved = /[<>:"|?*]/.exec(name)?.[0];
-  if (reserved !== undefined)
+  if (reserved !== undefined) {
     throw new Error(`a file name cannot contain '${reserved}' on Windows`);
-  if (/[. ]$/.test(name))
+  }
+  if (/[. ]$/.test(name)) {
     throw new Error('a file name cannot end with a dot or a space on Windows');
+  }
 }

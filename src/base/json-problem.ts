@@ -36,11 +36,12 @@ export function findJsonSyntaxProblem(text: string): JsonSyntaxProblem | null {
     commaAt = mark === ',' ? at - 1 : null;
   }
   const rest = text.slice(at).trimStart();
-  if (rest !== '')
+  if (rest !== '') {
     return {
       line: lineOf(text, text.length - rest.length),
       problem: `unexpected ${excerpt(rest)}`,
     };
+  }
   return expected === 'comma' && open.length === 0
     ? null
     : { line: lineOf(text, at), problem: 'unexpected end of the text' };

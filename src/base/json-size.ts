@@ -14,12 +14,14 @@ export function exceedsJsonBytes(text: string, maxBytes: number): boolean {
   const extraBytes = maxBytes - Buffer.byteLength(text);
   // Without control characters, escapes at most double a text. 32 native searches are faster than
   // one loop.
-  if (text.length <= extraBytes && !CONTROLS.some((control) => text.includes(control)))
+  if (text.length <= extraBytes && !CONTROLS.some((control) => text.includes(control))) {
     return false;
+  }
   const bytes = Buffer.from(text);
   let escapes = 0;
-  for (let at = 0; at < bytes.length && escapes <= extraBytes; at += 1)
+  for (let at = 0; at < bytes.length && escapes <= extraBytes; at += 1) {
     escapes += ESCAPE_BYTES[bytes[at] ?? 0] ?? 0;
+  }
   return escapes > extraBytes;
 }
 
@@ -27,7 +29,8 @@ export function exceedsJsonBytes(text: string, maxBytes: number): boolean {
 export function estimateJsonUnits(value: unknown): number {
   if (typeof value === 'string') return value.length;
   let units = 16;
-  if (typeof value === 'object' && value !== null)
+  if (typeof value === 'object' && value !== null) {
     for (const field of Object.values(value)) units += estimateJsonUnits(field);
+  }
   return units;
 }

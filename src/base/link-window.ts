@@ -51,12 +51,13 @@ export class LinkWindow {
     if (newest === undefined) return;
     const roundTripMs = now - newest.sentAt;
     this.#shortestMs = Math.min(this.#shortestMs, roundTripMs);
-    if (now >= this.#best.endsAt)
+    if (now >= this.#best.endsAt) {
       this.#best = {
         current: 0,
         previous: this.#best.current,
         endsAt: now + PERIOD_ROUND_TRIPS * roundTripMs,
       };
+    }
     this.#best.current = Math.max(
       this.#best.current,
       newest.inflightBytes / Math.max(1, roundTripMs),

@@ -38,12 +38,14 @@ export class OverloadCounter {
     this.#tallies.set(cause, tally);
     tally.total += calls;
     const newest = tally.buckets.at(-1);
-    if (newest !== undefined && now - newest.since < BUCKET_MS) newest.count += calls;
-    else
+    if (newest !== undefined && now - newest.since < BUCKET_MS) {
+      newest.count += calls;
+    } else {
       tally.buckets = [
         ...tally.buckets.slice(-RECENT_MS / BUCKET_MS),
         { since: now, count: calls },
       ];
+    }
     return OVERLOADS[cause].data;
   }
 

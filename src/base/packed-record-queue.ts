@@ -92,8 +92,9 @@ export class PackedRecordQueue {
     this.#from += Math.min(count, this.length);
     const firstLive = this.#pages.findIndex(({ first, count: held }) => first + held > this.#from);
     if (firstLive === 0) return;
-    for (const page of this.#pages.splice(0, firstLive < 0 ? this.#pages.length : firstLive))
+    for (const page of this.#pages.splice(0, firstLive < 0 ? this.#pages.length : firstLive)) {
       this.#free(page);
+    }
   }
 
   /** Keeps the oldest `count` records of the queue and removes all newer ones. */
@@ -103,8 +104,9 @@ export class PackedRecordQueue {
     for (let last = this.#pages.at(-1); last !== undefined; last = this.#pages.at(-1)) {
       const firstLive = this.#next - last.first;
       if (firstLive > 0) {
-        if (firstLive < last.count)
+        if (firstLive < last.count) {
           last.end = last.view.getUint32(last.bytes.length - PLACE_BYTES * (firstLive + 1), true);
+        }
         last.count = Math.min(firstLive, last.count);
         return;
       }
@@ -131,8 +133,9 @@ export class PackedRecordQueue {
 
   #pageFor(bytes: number): Page {
     const last = this.#pages.at(-1);
-    if (last !== undefined && last.end + bytes + PLACE_BYTES * last.count <= last.bytes.length)
+    if (last !== undefined && last.end + bytes + PLACE_BYTES * last.count <= last.bytes.length) {
       return last;
+    }
     const fitting = bytes <= PAGE_BYTES ? this.#takeSpare() : undefined;
     const size = Math.max(
       bytes,

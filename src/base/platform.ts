@@ -30,10 +30,11 @@ export const UNUSED_TERMINAL_ROWS = IS_WINDOWS ? 1 : 0;
 
 /** Refuses a feature that was not ported to Windows. `feature` begins a sentence. */
 export function assertUnix(feature: string): void {
-  if (IS_WINDOWS)
+  if (IS_WINDOWS) {
     throw new ClusterError(
       `${feature} cannot be used on Windows, so run raftkv-tui in WSL for this.`,
     );
+  }
 }
 
 /** Whether Linux's /proc describes processes. Elsewhere `ps` does, with less detail. */

@@ -163,8 +163,9 @@ class Replay {
     );
     for (const operation of history) {
       for (const key of keysTouchedByOperation(operation, this.#leases)) this.#stateOf(key);
-      if (operation.op === 'range')
+      if (operation.op === 'range') {
         for (const { key } of operation.result?.kvs ?? []) this.#stateOf(key);
+      }
     }
     this.#sorted = [...this.#keys.keys()].sort(compareByCodePoints);
   }
@@ -194,9 +195,11 @@ class Replay {
   #endLease(operation: RecordedOperation & { op: 'revoke' }, revision: number): void {
     for (const key of this.#leases.get(operation.lease) ?? []) {
       const known = this.#stateOf(key);
-      if (this.#uncertain.of(key).length > 0) known.isOpen = true;
-      else if (known.lease === operation.lease)
+      if (this.#uncertain.of(key).length > 0) {
+        known.isOpen = true;
+      } else if (known.lease === operation.lease) {
         Object.assign(known, { value: null, lease: null, since: revision, last: operation });
+      }
     }
   }
 
@@ -225,15 +228,18 @@ class Replay {
       case 'get':
         return this.#expect(operation, operation.key, operation.result?.value ?? null, at);
       case 'delete':
-        if (operation.result?.deleted === false)
+        if (operation.result?.deleted === false) {
           return this.#expect(operation, operation.key, null, at);
+        }
         return this.#expectOther(operation, operation.key, null, at);
       case 'cas': {
         const { result } = operation;
-        if (result === null || result.swapped)
+        if (result === null || result.swapped) {
           return this.#expect(operation, operation.key, operation.expect, at);
-        if (result.current !== undefined)
+        }
+        if (result.current !== undefined) {
           return this.#expect(operation, operation.key, result.current, at);
+        }
         return this.#expectOther(operation, operation.key, operation.expect, at);
       }
       case 'range':
@@ -307,8 +313,9 @@ class Replay {
     at: number,
   ): boolean {
     for (const write of this.#uncertain.of(key)) {
-      if (write.value !== value || write.used || write.call > latestEffectMicros(operation))
+      if (write.value !== value || write.used || write.call > latestEffectMicros(operation)) {
         continue;
+      }
       const after = Math.max(known.since, write.floor);
       // All changes of a transaction or a lease revocation share one revision, so that revision may
       // already be claimed.

@@ -42,9 +42,11 @@ export function splitByKeys(history: readonly RecordedOperation[]): readonly Key
   const forest = new DisjointSets();
   const touched = new Map<string, readonly string[]>();
   for (const operation of judged) {
-    if (operation.op === 'range') forest.join(memoizeRanges(touched, sorted, operation.range));
-    else if (operation.op === 'txn' || operation.op === 'revoke')
+    if (operation.op === 'range') {
+      forest.join(memoizeRanges(touched, sorted, operation.range));
+    } else if (operation.op === 'txn' || operation.op === 'revoke') {
       forest.join(keysTouchedByOperation(operation, leases));
+    }
   }
   const members = new Map<
     string,
@@ -65,8 +67,9 @@ export function splitByKeys(history: readonly RecordedOperation[]): readonly Key
         : keysTouchedByOperation(operation, leases);
     // The revocation of a lease without keys changes nothing, so it is not checked, unless its
     // response reports deleted keys.
-    if (key === undefined && operation.op === 'revoke' && (operation.result?.deleted ?? 0) === 0)
+    if (key === undefined && operation.op === 'revoke' && (operation.result?.deleted ?? 0) === 0) {
       continue;
+    }
     const member = memberOf(key === undefined ? '' : `=${forest.rootOf(key)}`);
     member.operations.push(operation);
     member.ranged ||= operation.op === 'range';
@@ -131,17 +134,22 @@ function dropUnobservedWrites(
   );
   const touched = new Map<string, readonly string[]>();
   for (const operation of operations) {
-    if (operation.op === 'range')
+    if (operation.op === 'range') {
       scanRange(operation, memoizeRanges(touched, keys, operation.range), seen);
-    else if (operation.op === 'txn') scanTransaction(operation, seen);
-    else if (operation.op !== 'revoke') observe(operation, seen.get(operation.key));
-    else if ((operation.result?.deleted ?? null) !== null)
-      for (const key of leases.get(operation.lease) ?? [])
+    } else if (operation.op === 'txn') {
+      scanTransaction(operation, seen);
+    } else if (operation.op !== 'revoke') {
+      observe(operation, seen.get(operation.key));
+    } else if ((operation.result?.deleted ?? null) !== null) {
+      for (const key of leases.get(operation.lease) ?? []) {
         (seen.get(key) ?? { partly: false }).partly = true;
+      }
+    }
   }
   return operations.filter((operation) => {
-    if (latestEffectMicros(operation) !== Number.POSITIVE_INFINITY || operation.op === 'range')
+    if (latestEffectMicros(operation) !== Number.POSITIVE_INFINITY || operation.op === 'range') {
       return true;
+    }
     return possibleWrites(operation, leases).some(({ key, value }) => {
       const of = seen.get(key);
       return of === undefined || of.partly || of.values.has(value);
@@ -209,8 +217,9 @@ class DisjointSets {
 
   rootOf(key: string): string {
     let root = key;
-    for (let up = this.#parents.get(root); up !== undefined; up = this.#parents.get(root))
+    for (let up = this.#parents.get(root); up !== undefined; up = this.#parents.get(root)) {
       root = up;
+    }
     for (let at = key; at !== root; ) {
       const up = this.#parents.get(at) ?? root;
       this.#parents.set(at, root);

@@ -10,8 +10,9 @@ export function compareByCodePoints(a: string, b: string): number {
   for (;;) {
     const x = left.next().value?.codePointAt(0);
     const y = right.next().value?.codePointAt(0);
-    if (x === undefined || y === undefined)
+    if (x === undefined || y === undefined) {
       return (x === undefined ? 0 : 1) - (y === undefined ? 0 : 1);
+    }
     if (x !== y) return x - y;
   }
 }

@@ -16,8 +16,9 @@ import { TransactionModel } from './transaction-model.ts';
  * tuple of values.
  */
 export function createSequentialKvModel(group: KeyGroup): SequentialKvModel {
-  if (group.operations.some(({ op }) => op === 'txn' || op === 'revoke'))
+  if (group.operations.some(({ op }) => op === 'txn' || op === 'revoke')) {
     return new TransactionModel(group);
+  }
   return group.ranged || group.keys.length !== 1 ? new TupleModel(group) : new RegisterModel(group);
 }
 
@@ -88,8 +89,9 @@ class TupleModel implements SequentialKvModel {
     this.#operations = new SingleKeyOperationColumns(group, this.#values);
     const slotOf = new Map(keys.map((key, slot) => [key, slot]));
     for (const [at, operation] of operations.entries()) {
-      if (operation.op === 'range')
+      if (operation.op === 'range') {
         this.#ranges.set(at, createRangeConstraint(operation, keys, slotOf, this.#values));
+      }
     }
     this.initial = this.#states.numberOf(Int32Array.from(keys.keys()));
   }
@@ -105,8 +107,9 @@ class TupleModel implements SequentialKvModel {
     const slot = this.#operations.slotOf(operation);
     const current = tuple[slot] ?? slot;
     const next = this.#operations.step(current, operation);
-    if (next === current || next === NO_TRANSITION)
+    if (next === current || next === NO_TRANSITION) {
       return next === NO_TRANSITION ? NO_TRANSITION : state;
+    }
     const step = state * this.#values.count + next;
     const known = this.#steps.get(step);
     if (known !== undefined) return known;

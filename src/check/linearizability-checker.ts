@@ -185,11 +185,15 @@ export class LinearizabilityChecker {
     this.#states += visited;
     this.#budget -= visited;
     this.#statesLeftForGroup -= visited;
-    if (found === 'not-linearizable')
+    if (found === 'not-linearizable') {
       this.#recordViolation(task.group, longestOrder(task.group, task.search.best()));
-    else if (found !== 'open') this.#settle(task, found === 'full');
-    else if (this.#budget <= 0) this.#giveUpAll();
-    else if (this.#statesLeftForGroup <= 0) this.#postpone(task);
+    } else if (found !== 'open') {
+      this.#settle(task, found === 'full');
+    } else if (this.#budget <= 0) {
+      this.#giveUpAll();
+    } else if (this.#statesLeftForGroup <= 0) {
+      this.#postpone(task);
+    }
   }
 
   #settle(task: Task, gaveUp: boolean): void {

@@ -163,8 +163,9 @@ export class LinearizationSearch {
     };
     let call = 0;
     for (const at of returns) {
-      while (call < operations.length && (operations[call]?.call ?? 0) <= (ends[at] ?? 0))
+      while (call < operations.length && (operations[call]?.call ?? 0) <= (ends[at] ?? 0)) {
         append(1 + call++);
+      }
       append(1 + operations.length + at);
     }
     while (call < operations.length) append(1 + call++);
@@ -260,9 +261,11 @@ export class LinearizationSearch {
       if (
         this.#model.isRead(operation) &&
         this.#model.step(this.#state, operation) !== NO_TRANSITION
-      )
+      ) {
         this.#place(operation);
-      else last = node;
+      } else {
+        last = node;
+      }
     }
   }
 

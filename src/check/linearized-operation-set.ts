@@ -76,10 +76,12 @@ export class LinearizedOperationSet {
     target[at] = this.#from;
     target[at + 1] = to;
     let end = at + 2;
-    for (let word = this.#from; word < to; word += 1, end += 1)
+    for (let word = this.#from; word < to; word += 1, end += 1) {
       target[end] = this.#words[word] ?? 0;
-    for (let word = this.#knownWords; word < this.#words.length; word += 1, end += 1)
+    }
+    for (let word = this.#knownWords; word < this.#words.length; word += 1, end += 1) {
       target[end] = this.#words[word] ?? 0;
+    }
     return end;
   }
 

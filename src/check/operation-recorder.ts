@@ -120,8 +120,9 @@ export class OperationRecorder {
     const open = this.#open.get(call);
     assert(open !== undefined, 'an operation returns once, after its call');
     this.#open.delete(call);
-    if (outcome === 'unknown')
+    if (outcome === 'unknown') {
       this.#generations.set(open.process, (this.#generations.get(open.process) ?? 0) + 1);
+    }
     const { name: process, stale } = open;
     const revision = response?.revision ?? null;
     this.#sink({

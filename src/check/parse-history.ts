@@ -47,8 +47,9 @@ export class HistoryParser {
   push(text: string): void {
     const lines = (this.#rest + text).split('\n');
     this.#rest = lines.pop() ?? '';
-    if (this.#rest.length > MAX_LINE_LENGTH)
+    if (this.#rest.length > MAX_LINE_LENGTH) {
       throw new HistoryParseError(this.#line + 1, `longer than ${MAX_LINE_LENGTH} characters`);
+    }
     for (const line of lines) this.#take(line);
   }
 
@@ -66,8 +67,9 @@ export class HistoryParser {
     this.#line += 1;
     const line = this.#line === 1 ? text.replace(/^\ufeff/, '') : text;
     if (line.trim() === '') return;
-    if (line.length > MAX_LINE_LENGTH)
+    if (line.length > MAX_LINE_LENGTH) {
       throw new HistoryParseError(this.#line, `longer than ${MAX_LINE_LENGTH} characters`);
+    }
     if (this.operations.length >= MAX_OPERATIONS) {
       throw new HistoryParseError(
         this.#line,
@@ -92,12 +94,14 @@ function parseOperation(line: string): RecordedOperation {
     fields['return'] === null || fields['return'] === undefined
       ? null
       : time(fields['return'], 'return');
-  if (ended === null && outcome !== 'unknown')
+  if (ended === null && outcome !== 'unknown') {
     throw new Error(`an operation with outcome "${outcome}" needs a "return" time`);
+  }
   if (ended !== null && ended < call) throw new Error('"return" is before "call"');
   const { process } = fields;
-  if (typeof process !== 'string' && typeof process !== 'number')
+  if (typeof process !== 'string' && typeof process !== 'number') {
     throw new Error('"process" must be a string or a number');
+  }
   return {
     process: String(process),
     call,
@@ -129,8 +133,9 @@ function parseResult(fields: Fields): Fields {
 
 function parseCall(fields: Fields, result: Fields | null): RecordedCall {
   const { op } = fields;
-  if (op === 'range')
+  if (op === 'range') {
     return { op, range: parseRange(fields), result: result && rangeAnswerOf(result) };
+  }
   if (op === 'txn') return createTransactionAction(fields, result);
   if (op === 'revoke') {
     const deleted = optional(result?.['deleted'], (value) => integer(value, 'result.deleted'));
@@ -186,10 +191,11 @@ function createTransactionAction(
   const succeeded = flag(result['succeeded'], 'result.succeeded');
   const { length } = succeeded ? success : failure;
   const results = parseResults(result);
-  if (results.length !== length)
+  if (results.length !== length) {
     throw new Error(
       `"result.results" must have one element for each of the ${length} steps that ran`,
     );
+  }
   return { op: 'txn', compare, success, failure, result: { succeeded, results } };
 }
 
@@ -262,8 +268,9 @@ function parseRow(row: unknown): RecordedRangeRow {
 }
 
 function object(value: unknown, what: string): Fields {
-  if (typeof value !== 'object' || value === null || Array.isArray(value))
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) {
     throw new Error(`${what} must be an object`);
+  }
   return Object.fromEntries(Object.entries(value));
 }
 

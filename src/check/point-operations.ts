@@ -158,8 +158,9 @@ export class SingleKeyOperationColumns {
     this.#kinds[at] = kindOf(operation);
     const slot = this.slotOf(at);
     if (operation.op === 'put') this.#values[at] = values.numberOf(slot, operation.value);
-    if (operation.op === 'get')
+    if (operation.op === 'get') {
       this.#values[at] = values.numberOf(slot, operation.result?.value ?? null);
+    }
     if (operation.op !== 'cas') return;
     const { result } = operation;
     const current =

@@ -39,8 +39,9 @@ export function findObviousViolations(
 ): readonly ConsistencyViolation[] {
   const found = new Map<RecordedOperation | undefined, ConsistencyViolation>();
   const add = (violation: ConsistencyViolation | null): void => {
-    if (violation !== null && !found.has(violation.operations[0]))
+    if (violation !== null && !found.has(violation.operations[0])) {
       found.set(violation.operations[0], violation);
+    }
   };
   for (const operation of history) add(checkResponse(operation));
   for (const [key, of] of byKey(history)) {
@@ -67,10 +68,12 @@ function byKey(history: readonly RecordedOperation[]): ReadonlyMap<string, KeyHi
   };
   const leases = findLeaseKeys(history);
   for (const operation of history) {
-    for (const write of possibleWrites(operation, leases))
+    for (const write of possibleWrites(operation, leases)) {
       noteWrite(at(write.key), operation, write);
-    for (const [key, value] of observedValues(operation))
+    }
+    for (const [key, value] of observedValues(operation)) {
       at(key).seen.push({ value, by: operation });
+    }
   }
   return keys;
 }
@@ -142,8 +145,9 @@ function checkValue(
   };
   if (value !== null && writer === undefined) {
     const failed = of.failedWriters.get(value);
-    if (failed === undefined)
+    if (failed === undefined) {
       return violation('never-written', `no operation wrote ${formatModelValue(value)}`, []);
+    }
     return violation(
       'failed-write-seen',
       `${describeOperation(failed)} had been reported as failed`,
@@ -194,11 +198,12 @@ class ChangeFinder {
     for (let at = sorted.length - 1; at >= 0; at -= 1) {
       const here = sorted[at];
       const later = this.#first[at + 1];
-      if (here !== undefined)
+      if (here !== undefined) {
         this.#first[at] =
           later !== undefined && latestEffectMicros(later) < latestEffectMicros(here)
             ? later
             : here;
+      }
     }
   }
 
@@ -233,8 +238,9 @@ function checkResponse(operation: RecordedOperation): ConsistencyViolation | nul
 
 function casProblem({ expect, value, result }: RecordedOperation & { op: 'cas' }): string | null {
   if (result?.current === undefined) return null;
-  if (result.swapped)
+  if (result.swapped) {
     return result.current === value ? null : 'it swapped, but reported a different value';
+  }
   return result.current === expect
     ? 'it was refused although the value was the expected one'
     : null;
@@ -244,8 +250,9 @@ function rangeProblem({ range, result }: RecordedOperation & { op: 'range' }): s
   const kvs = result?.kvs ?? [];
   const outside = kvs.find(({ key }) => !isKeyInRecordedRange(key, range));
   if (outside !== undefined) return `${formatModelValue(outside.key)} is not in the range`;
-  if (range.limit > 0 && kvs.length > range.limit)
+  if (range.limit > 0 && kvs.length > range.limit) {
     return `more than the ${range.limit} rows that were asked for`;
+  }
   const sign = range.reverse ? -1 : 1;
   const disordered = kvs.find(
     ({ key }, at) => at > 0 && compareByCodePoints(kvs[at - 1]?.key ?? '', key) * sign >= 0,

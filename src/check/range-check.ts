@@ -91,8 +91,9 @@ export function satisfiesRange(
     if (value === slot) continue;
     if (present < rowSlots.length) {
       const reported = rowValues[present] ?? UNREPORTED_VALUE;
-      if (rowSlots[present] !== slot || (reported !== UNREPORTED_VALUE && reported !== value))
+      if (rowSlots[present] !== slot || (reported !== UNREPORTED_VALUE && reported !== value)) {
         return false;
+      }
     }
     present += 1;
   }

@@ -34,8 +34,9 @@ export class UnclaimedRevisions {
 
   #from(revision: number): number {
     let free = revision;
-    for (let next = this.#next.get(free); next !== undefined; next = this.#next.get(free))
+    for (let next = this.#next.get(free); next !== undefined; next = this.#next.get(free)) {
       free = next;
+    }
     for (let at = revision; at !== free; ) {
       const next = this.#next.get(at) ?? free;
       this.#next.set(at, free);
@@ -112,8 +113,9 @@ export class UnknownOutcomeWritesByKey {
         else others.push(write);
       }
     }
-    for (const writes of this.#byKey.values())
+    for (const writes of this.#byKey.values()) {
       writes.sort((a, b) => Number(b.isShared) - Number(a.isShared) || a.call - b.call);
+    }
   }
 
   of(key: string): readonly UnknownOutcomeWrite[] {

@@ -56,8 +56,9 @@ const hasReturned = (operation: RecordedOperation): boolean =>
 function searchAroundOrder(group: KeyGroup, ordered: readonly RecordedOperation[]): boolean {
   // The latest time at which each can take effect: neither it nor a later one has returned yet.
   const latest = ordered.map(latestEffectMicros);
-  for (let at = latest.length - 2; at >= 0; at -= 1)
+  for (let at = latest.length - 2; at >= 0; at -= 1) {
     latest[at] = Math.min(latest[at] ?? 0, latest[at + 1] ?? 0);
+  }
   if (ordered.some(({ call }, at) => call > (latest[at] ?? 0))) return false;
   const firstPlace = (call: number): number =>
     bisect(0, latest.length, (at) => (latest[at] ?? 0) < call);
@@ -105,8 +106,9 @@ class SuggestedOrder {
         this.#isMissing(writer, at, seen) &&
         this.#unanswered.delete(writer) &&
         !this.place(writer)
-      )
+      ) {
         return false;
+      }
     }
     return this.#placeNext(at);
   }
@@ -142,8 +144,9 @@ class SuggestedOrder {
       operation === undefined ||
       next === NO_TRANSITION ||
       latestEffectMicros(operation) < this.#latestCall
-    )
+    ) {
       return false;
+    }
     this.#state = next;
     this.#latestCall = Math.max(this.#latestCall, operation.call);
     return true;

@@ -96,8 +96,9 @@ function keysOf(violating: readonly RecordedOperation[]): ReadonlySet<string> | 
 }
 
 function touchesKeys(operation: RecordedOperation, keys: ReadonlySet<string>): boolean {
-  if (operation.op !== 'range')
+  if (operation.op !== 'range') {
     return keysTouchedByOperation(operation, new Map()).some((key) => keys.has(key));
+  }
   return [...keys].some((key) => isKeyInRecordedRange(key, operation.range));
 }
 
@@ -157,8 +158,9 @@ function countShown(
 }
 
 function byPosition(a: TimelineBar, b: TimelineBar): number {
-  if (a.place !== null || b.place !== null)
+  if (a.place !== null || b.place !== null) {
     return (a.place ?? Number.MAX_VALUE) - (b.place ?? Number.MAX_VALUE);
+  }
   return Number(b.isViolating) - Number(a.isViolating) || a.operation.call - b.operation.call;
 }
 

@@ -72,8 +72,9 @@ function rows(
   return lanes.map((_, lane) => {
     const name = names[lane] ?? '';
     const row = new Array<string>(room).fill(' ');
-    for (const [at, bar] of bars.entries())
+    for (const [at, bar] of bars.entries()) {
       if (bar.lane === lane) draw(row, bar, marks[at] ?? '', pitch, glyphs);
+    }
     return `${name}${' '.repeat(nameCells - stringWidth(name))}  ${row.join('')}`.trimEnd();
   });
 }
@@ -88,8 +89,9 @@ function draw(
   const first = from * pitch;
   const last = to === null ? row.length - 1 : Math.min(row.length - 1, to * pitch);
   const line = isViolating ? glyphs.violatingLine : glyphs.line;
-  for (let cell = first; cell <= last; cell += 1)
+  for (let cell = first; cell <= last; cell += 1) {
     row[cell] = to === null && cell > first + pitch ? glyphs.open : line;
+  }
   row[first] = glyphs.call;
   if (to !== null) row[last] = glyphs.end;
   const label = isViolating && mark.length < last - first - 1 ? `!${mark}` : mark;
@@ -122,11 +124,12 @@ function legend(
     );
     lines.push(...placed, escapeForTerminal(`and then ${formatModelState(state)}`));
   }
-  if (others.length > 0)
+  if (others.length > 0) {
     lines.push(
       culprit === null ? 'These operations contradict each other' : 'No valid position exists for',
       ...others,
     );
+  }
   if (hidden > 0) lines.push(`${hidden} more operations on the same keys are not shown.`);
   return lines;
 }

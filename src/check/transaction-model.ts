@@ -125,8 +125,9 @@ export class TransactionModel implements SequentialKvModel {
     const compiled = this.#operations[operation];
     if (compiled !== undefined && 'reported' in compiled) return valuesReadByRange(compiled);
     // An operation with an unknown outcome has no response that proves a value.
-    if (compiled === undefined || !('compares' in compiled) || compiled.succeeded === null)
+    if (compiled === undefined || !('compares' in compiled) || compiled.succeeded === null) {
       return [];
+    }
     return [...this.#footprint(operation).observed.values()].filter((value) => value !== ANY_VALUE);
   }
 
@@ -173,8 +174,9 @@ export class TransactionModel implements SequentialKvModel {
 
   #needs(operation: number, slot: number, value: number): boolean {
     const compiled = this.#operations[operation];
-    if (compiled !== undefined && 'reported' in compiled)
+    if (compiled !== undefined && 'reported' in compiled) {
       return canRangeObserve(compiled, slot, value);
+    }
     const needed = this.#footprint(operation).observed.get(slot);
     return needed === ANY_VALUE || needed === value;
   }
@@ -317,13 +319,15 @@ export class TransactionModel implements SequentialKvModel {
 }
 
 function footprintOf(compiled: Program | Revocation | RangeConstraint): Footprint {
-  if ('reported' in compiled)
+  if ('reported' in compiled) {
     return { observed: new Map(), written: [], writtenSlots: new Set(), isRead: true };
+  }
   if ('compares' in compiled) return footprintOfProgram(compiled);
   const { slots } = compiled;
   const observed = new Map(slots.map((slot) => [slot, ANY_VALUE]));
-  if (compiled.deleted === 0)
+  if (compiled.deleted === 0) {
     return { observed, written: [], writtenSlots: new Set(), isRead: true };
+  }
   return { observed, written: slots, writtenSlots: new Set(slots), isRead: false };
 }
 
@@ -338,8 +342,9 @@ function footprintOfProgram({ compares, failure, succeeded, success }: Program):
   };
   const needsSuccess =
     succeeded === true || (succeeded === null && failure.every(({ op }) => op === 'get'));
-  for (const { equal, slot, value } of compares)
+  for (const { equal, slot, value } of compares) {
     observe(slot, equal && needsSuccess ? value : ANY_VALUE);
+  }
   const writtenSlots = new Set<number>();
   const written: number[] = [];
   for (const step of steps) {

@@ -44,9 +44,11 @@ export function findLeaseKeys(
   };
   for (const operation of history) {
     if (operation.outcome === 'failed') continue;
-    if (operation.op === 'put') add(operation);
-    else if (operation.op === 'txn')
+    if (operation.op === 'put') {
+      add(operation);
+    } else if (operation.op === 'txn') {
       for (const step of possibleSteps(operation)) if (step.op === 'put') add(step);
+    }
   }
   return new Map([...found].map(([lease, keys]) => [lease, [...keys]]));
 }

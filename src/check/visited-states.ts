@@ -73,8 +73,9 @@ export class VisitedStates {
   #isSame(at: number, end: number, other: number): boolean {
     const pool = this.#pool;
     if (pool[other + 1] !== pool[at + 1] || (pool[other] ?? 0) - other !== end - at) return false;
-    for (let word = 2; at + word < end; word += 1)
+    for (let word = 2; at + word < end; word += 1) {
       if (pool[at + word] !== pool[other + word]) return false;
+    }
     return true;
   }
 

@@ -85,18 +85,21 @@ export function explainArgvMistake(message: string, argv: readonly string[]): Us
   const advice = adviseOnOneNode(message, position);
   if (advice !== null) return new UsageError(message, { next: advice });
   if (message.startsWith('unknown command')) return unknownCommandError(position, argv);
-  if (spec === null && first === 'fault' && second !== undefined)
+  if (spec === null && first === 'fault' && second !== undefined) {
     return unknownFaultError(second, position.given);
+  }
   const help = adviseHelp(
     spec === null ? COMMAND_NAMES.find((name) => name === first) : argvName(spec),
   );
   const option = /^unknown option '(-[^=']*)/.exec(message)?.[1];
-  if (option !== undefined)
+  if (option !== undefined) {
     return (
       misplacedOptionError(option, argv) ?? unknownOptionError(message, option, position, help)
     );
-  if (spec === null || !/^(too many arguments|missing required argument)/.test(message))
+  }
+  if (spec === null || !/^(too many arguments|missing required argument)/.test(message)) {
     return new UsageError(message, { next: help });
+  }
   return wrongCountError(message, { ...position, spec });
 }
 
@@ -185,11 +188,12 @@ function adviseOnLastArgument({ spec, positional, given }: TypedCommand): string
   const own = listFlags(spec.flags).some(({ key }) => given.some((each) => each.key === key));
   const required = spec.params.filter((param) => param.required).length;
   const meaning = DASH_MEANINGS[spec.name];
-  if (meaning !== undefined && positional.length === required - 1)
+  if (meaning !== undefined && positional.length === required - 1) {
     // A line without the user's own flags, such as --dry-run, would do something else.
     return own
       ? `${meaning}, add the argument -`
       : `${meaning}: ${formatCommand(argvTargetOf(given), spec.name, [...positional, '-'])}`;
+  }
   return spec.params.at(-1)?.kind === 'value' && positional.length > spec.params.length
     ? `quote a value that has spaces, and ${adviseHelp(spec.name)}`
     : null;
@@ -215,10 +219,11 @@ export function adviseInsteadOfPage(name: string): string {
 }
 
 export function unknownFaultError(name: string, given: readonly GivenFlag[] = []): UsageError {
-  if (findCommand(name, TOP_LEVEL_SPECS) !== null)
+  if (findCommand(name, TOP_LEVEL_SPECS) !== null) {
     return new UsageError(`${name} is not a fault`, {
       next: `leave out the word fault: ${formatCommand(argvTargetOf(given), name)}`,
     });
+  }
   return new UsageError(`there is no fault "${name}"`, {
     next: didYouMean(name, FAULT_NAMES) ?? `choose ${FAULT_NAMES.join(', ')}`,
   });
@@ -272,8 +277,9 @@ function unknownCommandError({ words, given }: ArgvPosition, argv: readonly stri
     isComplete ? name : 'help',
     isComplete ? words.slice(1) : [name],
   );
-  if (HELP_TOPICS.has(name) || listManualPages().has(name))
+  if (HELP_TOPICS.has(name) || listManualPages().has(name)) {
     return new UsageError(message, { next: `see raftkv-tui help ${name}` });
+  }
   const near = suggestSimilarWords(name, [...COMMAND_NAMES, ...FAULT_NAMES]).map(withFaultWord);
   const suggestion = near.length === 0 ? '' : ` (did you mean ${near.join(' or ')}?)`;
   return new UsageError(message + suggestion, { next: 'see raftkv-tui --help' });

@@ -37,9 +37,11 @@ export function readArgvPosition(argv: readonly string[]): ArgvPosition {
     if (openFlag !== null) {
       given.push({ key: openFlag.key, text: word });
       openFlag = null;
-    } else if (flagsEnded || !/^-./.test(word)) words.push(word);
-    else if (word === '--') flagsEnded = true;
-    else {
+    } else if (flagsEnded || !/^-./.test(word)) {
+      words.push(word);
+    } else if (word === '--') {
+      flagsEnded = true;
+    } else {
       const [name = '', value] = word.split(/=(.*)/s);
       const found = findFlag(commandOf(words), name);
       if (found === null) continue;

@@ -110,8 +110,9 @@ async function listClusters(context: CompletionContext): Promise<readonly Comple
 
 /** Empty for a cluster that is remote, missing or damaged: the command itself explains that. */
 async function listNodes(context: CompletionContext): Promise<readonly CompletionCandidate[]> {
-  if (context.given.some(({ key }) => key === 'url' || key === 'endpoints' || key === 'engine'))
+  if (context.given.some(({ key }) => key === 'url' || key === 'endpoints' || key === 'engine')) {
     return [];
+  }
   const cluster = selectedCluster(context);
   const { readConnectionConfig } = await import('../ops/cluster/files/operator-folder.ts');
   try {
@@ -163,8 +164,9 @@ async function listConfigWords(context: CompletionContext): Promise<Offer> {
     ...plain(REBINDABLE_ACTIONS.map((action) => `keys.${action}`)),
   ];
   const before = context.positional.join(' ');
-  if (before === '')
+  if (before === '') {
     return { values: [...plain(CONFIG_ACTIONS), ...names.slice(0, schemas.length)] };
+  }
   if (['get', 'set', 'unset'].includes(before)) return { values: names };
   const [name, schema] =
     schemas.find(([each]) => before === each || before === `set ${each}`) ?? [];

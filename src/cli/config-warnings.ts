@@ -24,10 +24,12 @@ export async function findSettingWarning(
   value: string,
   before: string,
 ): Promise<string | null> {
-  if (name === 'home' && expandHome(value) !== value)
+  if (name === 'home' && expandHome(value) !== value) {
     return `~ is not expanded in this setting. To use your home folder: ${setLine(name, expandHome(value))}`;
-  if (name === 'home' && io.env['RAFTKV_HOME'])
+  }
+  if (name === 'home' && io.env['RAFTKV_HOME']) {
     return `$RAFTKV_HOME overrides this setting. To use the setting: ${USER_SHELL.unsetVariables(['RAFTKV_HOME']).replace(/;$/, '')}`;
+  }
   if (name !== 'read-only' && name !== 'cluster') return null;
   const known = await listLocalClusters(globals);
   const names = value.split(',');
@@ -35,8 +37,9 @@ export async function findSettingWarning(
   const word = unknown.find((each) => ON.test(each) || OFF.test(each));
   if (name === 'read-only' && word !== undefined) {
     const problem = `read-only takes the names of clusters, and no local cluster is named "${word}".`;
-    if (OFF.test(word))
+    if (OFF.test(word)) {
       return `${problem} To protect none: ${formatLine('argv', 'config unset read-only')}`;
+    }
     const selected = known.includes(globals.cluster) ? globals.cluster : 'NAME';
     const kept = [...before.split(','), ...names].filter(
       (each) => each !== '' && !ON.test(each) && !OFF.test(each),

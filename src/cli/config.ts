@@ -140,10 +140,11 @@ function setKeys(
   action: string,
   text: string | undefined,
 ): readonly string[] {
-  if (text === undefined)
+  if (text === undefined) {
     throw new UsageError(`config set keys.${action} needs keys`, {
       next: 'z, Ctrl-X, or several with commas; none',
     });
+  }
   try {
     const notes = checkChoice(chosenKeys(values), action, text);
     write(env, `keys.${action}`, text);
@@ -222,10 +223,11 @@ async function set(
   name: Name,
   value: string | undefined,
 ): Promise<readonly string[]> {
-  if (value === undefined)
+  if (value === undefined) {
     throw new UsageError(`config set ${name} needs a value`, {
       next: USER_SETTING_SCHEMAS[name].summary,
     });
+  }
   const wantsSwitch = USER_SETTING_SCHEMAS[name].type === 'boolean';
   if (wantsSwitch && value !== 'true' && value !== 'false') {
     throw new UsageError(`${name} cannot be "${value}"`, { next: 'true or false' });

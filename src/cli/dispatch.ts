@@ -53,8 +53,9 @@ export async function dispatch(
   };
   warnOfOverriddenFlags(spec, args, invocation);
   const program = PROGRAM_COMMANDS.find((each) => each === spec);
-  if (program === undefined)
+  if (program === undefined) {
     return (await import('./one-shot.ts')).runOneShot(spec, args, invocation, word);
+  }
   const run = (await LOADERS[program.name]()) as (
     invocation: CliCommandInvocation,
   ) => Promise<number>;
@@ -71,14 +72,16 @@ export async function dispatch(
  * always verified.
  */
 function warnOfUnverifiedTls({ env, err }: CliIo, { etcd, urls }: GlobalCliOptions): void {
-  if (etcd?.skipsVerification === true && !urls.some(isEtcdUrl))
+  if (etcd?.skipsVerification === true && !urls.some(isEtcdUrl)) {
     throw new UsageError('--insecure-skip-tls-verify works only with the endpoints of etcd', {
       next: 'add --endpoints HOST:PORT; for this store, give --ca FILE',
     });
-  if (skipsTlsVerification(etcd, env) && urls.some((url) => url.startsWith('https:')))
+  }
+  if (skipsTlsVerification(etcd, env) && urls.some((url) => url.startsWith('https:'))) {
     err.write(
       "warning: etcd's certificates are not verified, so an impostor could read your password and data\n",
     );
+  }
 }
 
 function warnOfOverriddenFlags(
@@ -145,8 +148,9 @@ function globalsOf(
 ): GlobalCliOptions {
   const flags = parseFlags(GLOBAL_FLAGS, given);
   const settings = readUserSettings(env);
-  if (settings.warning !== undefined && spec.cluster !== 'none')
+  if (settings.warning !== undefined && spec.cluster !== 'none') {
     err.write(`warning: ${escapeForTerminal(settings.warning)}\n`);
+  }
   const home = flags.home ?? env['RAFTKV_HOME'] ?? null;
   const json = flags.json || flags.writeOut === 'json';
   const login = {
@@ -222,8 +226,9 @@ function assertSupportsCluster(spec: CommandSpec, globals: GlobalCliOptions): vo
       next: 'add --url ws://HOST:PORT, or leave it out for the cluster on this machine',
     });
   }
-  if (unclear != null && spec.cluster !== 'none')
+  if (unclear != null && spec.cluster !== 'none') {
     throw new UsageError(unclear, {
       next: 'correct the line, or give both --home DIR and --cluster NAME',
     });
+  }
 }

@@ -30,14 +30,16 @@ const SKIP_VERIFY = '--insecure-skip-tls-verify';
  */
 export function translateRedisEtcdArgv(argv: readonly string[]): readonly string[] | null {
   const target = argvTargetOf(readArgvPosition(argv).given);
-  if (argv[0] === 'watch' && argv.indexOf('--') > 1)
+  if (argv[0] === 'watch' && argv.indexOf('--') > 1) {
     throw new UsageError('watch cannot run a program', {
       next: `use a pipe: ${formatCommand(target, 'watch KEY')} | ${USER_SHELL.forEachLine('COMMAND')}`,
     });
+  }
   // A command line that contains `--` is never translated from redis-cli or etcdctl.
   if (argv.includes('--')) return null;
-  if (argv.includes(`${SKIP_VERIFY}=true`))
+  if (argv.includes(`${SKIP_VERIFY}=true`)) {
     return argv.map((text) => (text === `${SKIP_VERIFY}=true` ? SKIP_VERIFY : text));
+  }
   const globals: string[] = [];
   const typed: string[] = [];
   for (let i = 0; i < argv.length; i += 1) {
@@ -49,9 +51,11 @@ export function translateRedisEtcdArgv(argv: readonly string[]): readonly string
     } else if (
       BARE_GLOBALS.includes(text) ||
       GLOBALS_WITH_VALUE.some((name) => text.startsWith(`${name}=`))
-    )
+    ) {
       globals.push(text);
-    else typed.push(text);
+    } else {
+      typed.push(text);
+    }
   }
   const words = commandLineWordsFromArgv(withCommandFirst(typed));
   const commands = listAvailableCommands('argv', null);
@@ -65,7 +69,8 @@ export function translateRedisEtcdArgv(argv: readonly string[]): readonly string
 /** etcdctl also takes its timeouts before the command. */
 function withCommandFirst(typed: readonly string[]): readonly string[] {
   let at = 0;
-  while (/^--(command|dial)-timeout(=|$)/.test(typed[at] ?? ''))
+  while (/^--(command|dial)-timeout(=|$)/.test(typed[at] ?? '')) {
     at += typed[at]?.includes('=') ? 1 : 2;
+  }
   return [...typed.slice(at), ...typed.slice(0, at)];
 }

@@ -5,10 +5,12 @@ export async function runNodeServerCommand(
   invocation: CliCommandInvocation<'node'>,
 ): Promise<number> {
   const { flags } = invocation;
-  if (flags.config === null)
+  if (flags.config === null) {
     throw new UsageError('node needs --config FILE', { next: 'see raftkv-tui node --help' });
-  if (flags.check)
+  }
+  if (flags.check) {
     return (await import('../ops/manage/check-node.ts')).runNodeCheck(invocation, flags.config);
+  }
   const { runNodeUntilSignal } = await import('../store/node/main.ts');
   return runNodeUntilSignal(flags.config, {
     acceptLoss: flags.acceptDataLoss,

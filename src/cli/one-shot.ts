@@ -44,8 +44,9 @@ export async function runOneShot(
     if (spec.diagnoses === true && error instanceof NoAnswerError) return error;
     throw error;
   });
-  if (opened instanceof NoAnswerError)
+  if (opened instanceof NoAnswerError) {
     return printCommandResult(io, globals, { ...commandResultFromError(opened, false), exit: 4 });
+  }
   const { args, driver } = opened;
   const print = (result: CommandResult): Promise<number> =>
     printCommandResult(
@@ -90,8 +91,9 @@ export async function runOneShot(
       return 1;
     }
     const announce = (): void => {
-      if (prepared.action !== null && isMembershipChangeAction(prepared.action) && !globals.quiet)
+      if (prepared.action !== null && isMembershipChangeAction(prepared.action) && !globals.quiet) {
         io.err.write(`${escapeForTerminal(prepared.consequence?.text ?? '')}\n`);
+      }
     };
     // Only the leader knows whether the name of a new member was used before.
     const isAdd = prepared.action?.type === 'add-member';
@@ -121,11 +123,13 @@ async function openCluster(
   const open = (): Promise<ClusterDriver> =>
     io.open(globals, { watch: spec.watches === true, mayBeSilent: spec.diagnoses === true });
   const { deadline, try: mustNotWait } = args.flags;
-  if (spec.waitsForNodes !== true || typeof deadline !== 'number' || mustNotWait === true)
+  if (spec.waitsForNodes !== true || typeof deadline !== 'number' || mustNotWait === true) {
     return { driver: await open(), args };
+  }
   const { driver, leftMs } = await awaitCluster(open, deadline, (cause) => {
-    if (!globals.quiet && !globals.json)
+    if (!globals.quiet && !globals.json) {
       io.err.write(`Waiting for the cluster until the deadline. ${escapeForTerminal(cause)}\n`);
+    }
   });
   return { driver, args: { ...args, flags: { ...args.flags, deadline: leftMs } } };
 }
@@ -147,8 +151,9 @@ async function withStandardInput(
   io: CliIo,
 ): Promise<CommandArgs> {
   const { values, rest } = args;
-  if (spec.name === 'txn' && (rest.length === 0 || rest.join() === '-'))
+  if (spec.name === 'txn' && (rest.length === 0 || rest.join() === '-')) {
     return { ...args, rest: await readStdinTransaction(io) };
+  }
   const last = spec.params[values.size - 1];
   if (last?.kind !== 'value' || values.get(last.name) !== '-') return args;
   return { ...args, values: new Map(values).set(last.name, await readStdinValue(io.input)) };

@@ -87,8 +87,9 @@ function refuseRedisConnection([first = '', ...rest]: readonly string[]): void {
     rest.length < 2 ||
     findCommand(rest[0] ?? '', SPECS) !== null ||
     rest[0] === 'fault'
-  )
+  ) {
     return;
+  }
   throw new UsageError(`${first} ${first === '-h' ? 'HOST ' : ''}is an option of redis-cli`, {
     next: 'choose a cluster with --cluster NAME, or with --url ws://HOST:PORT --token-file FILE',
   });
@@ -224,13 +225,21 @@ function printHelpOn(
     );
   const topic = HELP_TOPICS.get(name);
   const command = find(program, name) ?? find(find(program, 'fault'), name);
-  if (topic !== undefined) io.out.write(formatTopics([topic], SPECS));
-  else if (name === 'fault' && subcommand !== undefined && find(command, subcommand) === undefined)
+  if (topic !== undefined) {
+    io.out.write(formatTopics([topic], SPECS));
+  } else if (
+    name === 'fault' &&
+    subcommand !== undefined &&
+    find(command, subcommand) === undefined
+  ) {
     throw unknownFaultError(subcommand);
-  else if (command !== undefined) (find(command, subcommand) ?? command).outputHelp();
-  else if (findManualPages(name).length > 0)
+  } else if (command !== undefined) {
+    (find(command, subcommand) ?? command).outputHelp();
+  } else if (findManualPages(name).length > 0) {
     io.out.write(adviseInsteadOfPage(name) + formatManualPages(findManualPages(name)));
-  else throw unknownHelpError(name);
+  } else {
+    throw unknownHelpError(name);
+  }
 }
 
 function addCommand(parent: Command, spec: CommandSpec): Command {

@@ -11,7 +11,8 @@ const RESTORE =
 
 export async function runResetTerminalCommand({ io }: CliCommandInvocation): Promise<number> {
   if (io.out.isTTY === true) io.out.write(RESTORE);
-  if (io.input.isTTY === true && POSIX_SHELL !== null)
+  if (io.input.isTTY === true && POSIX_SHELL !== null) {
     spawnSync('stty', ['sane'], { stdio: 'inherit' });
+  }
   return 0;
 }

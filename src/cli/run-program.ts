@@ -125,9 +125,11 @@ class Supervisor {
       const hasExited = !tree.isRootRunning;
       const members = await tree.members();
       for (const name of this.#received.splice(0)) this.#forward(name, members);
-      if (this.#abort.aborted) this.#end(members, ABORT_GRACE_MS);
-      else if (hasExited && (this.#isSignalled || tree.root.signalCode !== null))
+      if (this.#abort.aborted) {
+        this.#end(members, ABORT_GRACE_MS);
+      } else if (hasExited && (this.#isSignalled || tree.root.signalCode !== null)) {
         this.#end(members, GRACE_MS);
+      }
       if (performance.now() >= this.#killAt) signalAll(members, 'SIGKILL');
       const isEnding = Number.isFinite(this.#killAt);
       // A program that ends by itself may leave daemons behind.
@@ -142,8 +144,9 @@ class Supervisor {
 
   #forward(name: NodeJS.Signals, members: readonly TreeMember[]): void {
     this.#isSignalled ||= FATAL.includes(name);
-    if (KEYBOARD.includes(name) && isatty(0) && members.some(({ isForeground }) => isForeground))
+    if (KEYBOARD.includes(name) && isatty(0) && members.some(({ isForeground }) => isForeground)) {
       return;
+    }
     if (name !== 'SIGTERM') signalAll(members, name);
     else if (this.#hasSentTerm) this.#end(members, GRACE_MS);
     else this.#terminate(members);

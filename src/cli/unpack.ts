@@ -51,8 +51,9 @@ async function createFolder(folder: string): Promise<void> {
     await mkdir(dirname(folder), { recursive: true });
     await mkdir(folder);
   } catch (error) {
-    if (systemErrorCodeOf(error) !== 'EEXIST')
+    if (systemErrorCodeOf(error) !== 'EEXIST') {
       throw new UsageError(`cannot create ${folder}`, { next: errorMessageOf(error) });
+    }
     throw new UsageError(`${folder} already exists, and unpack replaces nothing`, {
       next: 'name a new folder, as in: unpack FOLDER',
     });

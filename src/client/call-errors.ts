@@ -159,8 +159,9 @@ export function refusalIn(error: unknown): RpcError | null {
  * fail in the same way.
  */
 export function noteFailedRetry(error: unknown): unknown {
-  if (error instanceof RpcError && (error.kind === 'SESSION_EXPIRED' || isLastingRefusal(error)))
+  if (error instanceof RpcError && (error.kind === 'SESSION_EXPIRED' || isLastingRefusal(error))) {
     finalErrors.add(error);
+  }
   return error;
 }
 

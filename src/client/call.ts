@@ -110,8 +110,9 @@ export function isReadOnly(method: RpcMethodName): boolean {
     method === 'session.open' ||
     method === 'etcd.call' ||
     method === 'kv.batch'
-  )
+  ) {
     return false;
+  }
   return RPC_METHODS[method].role === 'client' && routeOf(method) !== 'write';
 }
 

@@ -210,8 +210,9 @@ export class Caller {
 
   async #choose(call: ClientCall, attempts: Attempts): Promise<NodeEndpoint | null> {
     if (call.to === 'leader') return attempts.leader();
-    if (call.to === 'each-in-turn')
+    if (call.to === 'each-in-turn') {
       return attempts.nextInTurn((endpoint) => this.#turns.avoids(endpoint));
+    }
     if (call.to === 'anyone') return attempts.anyNode(this.#silences);
     const endpoint = await this.#finder.byId(call.to.node, call.deadline);
     if (endpoint === null && call.deadline.remainingMs > 0) {
@@ -277,8 +278,9 @@ export class Caller {
         if (
           deadline.remainingMs === 0 ||
           (await this.#givesUpOn(endpoint, call, request, isRelayed))
-        )
+        ) {
           break;
+        }
       }
       gate?.fail(true);
       this.#noteUnanswered(endpoint, call, sentAt);
@@ -321,8 +323,9 @@ export class Caller {
     isRelayed: boolean,
   ): Promise<boolean> {
     // A read can safely be repeated on another node, which may respond sooner.
-    if (to === 'each-in-turn' || to === 'anyone')
+    if (to === 'each-in-turn' || to === 'anyone') {
       return !changes && this.#finder.endpoints.length > 1;
+    }
     if (to !== 'leader') return false;
     // The client keeps waiting for a slow leader, since a repeated call would double its load.
     return Promise.race([
@@ -348,8 +351,9 @@ export function mayMeanUnknownParameter({ kind, data }: RpcError): boolean {
  */
 function isConclusive({ method, params }: ClientCall, { kind }: RpcError): boolean {
   if (!('session' in params)) return false;
-  if (kind === 'TOO_LARGE')
+  if (kind === 'TOO_LARGE') {
     return (method !== 'kv.put' && method !== 'kv.cas') || 'lease' in params;
+  }
   return kind === 'LEASE_NOT_FOUND' || kind === 'COMPACTED' || kind === 'INVALID_PARAMS';
 }
 
@@ -431,8 +435,9 @@ class Attempts {
     }
     this.#last = outcome.error;
     this.#call.onFailure?.(outcome.error);
-    if (outcome.type === 'unreachable')
+    if (outcome.type === 'unreachable') {
       return this.#onUnreachable(endpoint, outcome.error, wasTried);
+    }
     return this.#onErrorResponse(endpoint, outcome.error, wasTried);
   }
 
@@ -558,8 +563,9 @@ class Attempts {
 
   finalError(error: RpcError): Error {
     if (!this.#call.changes) return error;
-    if (error.kind === 'SESSION_EXPIRED')
+    if (error.kind === 'SESSION_EXPIRED') {
       return this.#maybeApplied ? error : new WriteSessionExpiredError();
+    }
     if (!this.#maybeApplied || isConclusive(this.#call, error)) return error;
     return wrapRefusal(error);
   }
@@ -616,11 +622,13 @@ class Attempts {
     const { deadline } = this.#call;
     const pauseMs = this.#beginPause(data.retryAfterMs);
     const forSizeMs = this.#pauseForSize();
-    if (forSizeMs > pauseMs) await deadline.sleep(jitter(this.#pool.runtime, forSizeMs));
-    else
+    if (forSizeMs > pauseMs) {
+      await deadline.sleep(jitter(this.#pool.runtime, forSizeMs));
+    } else {
       await (kind === 'OVERLOADED'
         ? this.#overloadPause.wait(deadline, pauseMs)
         : deadline.sleep(pauseMs));
+    }
     if (deadline.remainingMs < this.#pauseMs) await deadline.sleep(deadline.remainingMs);
   }
 

@@ -137,8 +137,9 @@ export class ClusterClient extends KvClient {
       runtime: options.runtime ?? REAL_RUNTIME,
       hasTransactions: true,
     });
-    if (options.endpoints.length === 0)
+    if (options.endpoints.length === 0) {
       throw new TypeError('a client needs the URL of at least one node');
+    }
     const dial = withOneLife(options.dial ?? dialNode);
     this.#pool = new ConnectionPool({
       dial: options.clientName === undefined ? dial : withName(dial, options.clientName),
@@ -309,8 +310,9 @@ export class ClusterClient extends KvClient {
     try {
       await this.#call('node.subscribe', { topics }, { ...options, node });
     } catch (error) {
-      if (endpoint !== null && this.#subscriptions.get(endpoint) === listener)
+      if (endpoint !== null && this.#subscriptions.get(endpoint) === listener) {
         this.#subscriptions.delete(endpoint);
+      }
       throw error;
     }
   }
@@ -439,8 +441,9 @@ export class ClusterClient extends KvClient {
     options: RouteOptions,
   ): Promise<RpcMethodResult<M>> {
     const route = routeOf(method);
-    if (route !== 'write')
+    if (route !== 'write') {
       return this.#request(method, params as object, route, options, changesMembers(method));
+    }
     if (this.#opensNoSession) return this.#request(method, params as object, route, options, true);
     const isNew = method !== 'lease.revoke' && options.isPending !== true;
     if (this.#refusesWrites && isNew) return failInNextTurn(this.runtime.clock, closedError());
@@ -476,12 +479,13 @@ export class ClusterClient extends KvClient {
     options: RouteOptions,
   ): Pick<ClientCall, 'to' | 'forward' | 'bare' | 'once' | 'isUnrepeatable'> {
     const { node, readFrom = this.#readFrom } = options;
-    if (route === 'node')
+    if (route === 'node') {
       return {
         to: node === undefined ? 'anyone' : { node },
         bare: true,
         once: options.retry === false,
       };
+    }
     if (route !== 'read') return { to: 'leader', isUnrepeatable: route === 'write' };
     const single = isStale(params) ? 'anyone' : 'leader';
     const somewhere = readFrom === 'any' ? 'each-in-turn' : single;
@@ -506,8 +510,9 @@ export class ClusterClient extends KvClient {
 
   #onNotification(endpoint: NodeEndpoint, method: string, params: unknown): void {
     if (method === 'node.leader') this.#finder.noteNews(endpoint);
-    if (method === 'kv.event')
+    if (method === 'kv.event') {
       this.#watches.router.notice(endpoint, parseNotificationParams('kv.event', params));
+    }
     if (method === 'trace.records') {
       const { records, omitted, isComplete } = parseNotificationParams(method, params);
       this.#traces.get(endpoint)?.onRecords(records, omitted, isComplete);
@@ -530,7 +535,8 @@ export class ClusterClient extends KvClient {
 function toEndpoint(given: string | { readonly url: string; readonly id: string }): NodeEndpoint {
   const { url, id } = typeof given === 'string' ? { url: given, id: null } : given;
   const { protocol } = new URL(url);
-  if (protocol !== 'ws:' && protocol !== 'wss:')
+  if (protocol !== 'ws:' && protocol !== 'wss:') {
     throw new TypeError(`'${url}' is not a ws:// or wss:// URL`);
+  }
   return { url, id };
 }

@@ -93,8 +93,9 @@ export class ClusterPin {
     const checkUrl = async (url: string): Promise<void> => {
       const connection = await this.#options.probe(url);
       if (connection.isReplaced === true) return connection.close();
-      if (connection.clusterId !== undefined)
+      if (connection.clusterId !== undefined) {
         responses.push({ url, clusterId: connection.clusterId });
+      }
       this.#setAside(url, connection);
     };
     await new Promise<void>((resolve) => {
@@ -107,10 +108,11 @@ export class ClusterPin {
       );
     });
     const mix = describeClusterMix(responses);
-    if (mix !== null)
+    if (mix !== null) {
       throw refuse(
         `${mix} Stop the nodes of the old one, or give only the endpoints of the right one.`,
       );
+    }
     this.#id = clusterId;
   }
 
@@ -141,8 +143,9 @@ export const CLUSTER_GONE = 'cluster-gone';
  */
 export function refuseIfGone(error: RpcError): RpcError {
   if (error.data.reason === CLUSTER_GONE) return refuse(error.message);
-  if (error.kind !== 'NO_QUORUM' || classifyConnectFailure(error.message) !== 'untrusted')
+  if (error.kind !== 'NO_QUORUM' || classifyConnectFailure(error.message) !== 'untrusted') {
     return error;
+  }
   return refuse(
     `${error.message}. If the cluster was restored, open a new client with its ca.crt and token.`,
   );

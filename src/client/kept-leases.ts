@@ -273,8 +273,9 @@ export class LeaseRenewer {
   #noteUnrevoked(lease: KeptLease): void {
     this.#unrevoked.set(lease, null);
     const [oldest] = this.#unrevoked.keys();
-    if (oldest !== undefined && this.#unrevoked.size > MAX_UNREVOKED)
+    if (oldest !== undefined && this.#unrevoked.size > MAX_UNREVOKED) {
       this.#unrevoked.delete(oldest);
+    }
   }
 
   /** Stops renewing. Returns the leases that the store may still have. */
@@ -314,8 +315,9 @@ export class LeaseRenewer {
         due.push(lease);
       }
     }
-    for (let at = 0; at < due.length; at += LIMITS.leasesPerCall)
+    for (let at = 0; at < due.length; at += LIMITS.leasesPerCall) {
       void this.#renew(due.slice(at, at + LIMITS.leasesPerCall), now);
+    }
     this.#schedule();
   }
 
@@ -335,9 +337,11 @@ export class LeaseRenewer {
       for (const [at, lease] of leases.entries()) {
         if (!this.#leases.has(lease)) continue;
         this.#refusals.delete(lease);
-        if (remaining[at] !== null) lease.renewed(sentAt);
-        else if (this.#leases.delete(lease))
+        if (remaining[at] !== null) {
+          lease.renewed(sentAt);
+        } else if (this.#leases.delete(lease)) {
           lease.end(`lease ${lease.id} has expired or was revoked`);
+        }
       }
     } catch (error) {
       const refusal = refusalIn(error);

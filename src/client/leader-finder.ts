@@ -196,8 +196,9 @@ export class LeaderFinder {
       !this.#endpoints.some(
         (each) => each !== endpoint && each.id === endpoint.id && each.id !== null,
       )
-    )
+    ) {
       return;
+    }
     this.#unreachable.delete(endpoint);
     this.#unreachable.add(endpoint);
   }
@@ -263,8 +264,9 @@ export class LeaderFinder {
     const allowedMs =
       this.#pool.stretch(UNREACHABLE_AFTER_MS) +
       (this.#probes.lastAnswer(follower.endpoint)?.tookMs ?? 0);
-    if (this.#probes.silenceMs(silent) > allowedMs && !this.#probes.isAdvancing(silent))
+    if (this.#probes.silenceMs(silent) > allowedMs && !this.#probes.isAdvancing(silent)) {
       return true;
+    }
     const status = this.#probes.lastAnswer(silent)?.status ?? null;
     return (
       status !== null &&
@@ -305,8 +307,9 @@ export class LeaderFinder {
   /** Asks all nodes if the id is unknown. Null if no node has it. */
   async byId(id: string, deadline: ClientDeadline): Promise<NodeEndpoint | null> {
     const find = (): NodeEndpoint | null => this.#addressOf(id) ?? null;
-    if (find() === null && this.#endpoints.some((each) => each.id === null))
+    if (find() === null && this.#endpoints.some((each) => each.id === null)) {
       await deadline.within(this.#joinSurvey());
+    }
     return find();
   }
 
@@ -322,8 +325,9 @@ export class LeaderFinder {
     if (
       this.#endpoints.every(({ id }) => id !== null) &&
       now - this.#learnedAt <= this.#learnEveryMs
-    )
+    ) {
       return;
+    }
     this.#learnedAt = now;
     await this.#askForMembers(from, connection, { dropsFormer: true });
   }
@@ -343,8 +347,9 @@ export class LeaderFinder {
       .filter((each) => this.#pool.current(each) !== null)
       .slice(1)) {
       const connection = this.#pool.current(endpoint);
-      if (connection !== null)
+      if (connection !== null) {
         void this.#askForMembers(endpoint, connection, { dropsFormer: false });
+      }
     }
   }
 
@@ -376,10 +381,11 @@ export class LeaderFinder {
    */
   #refreshLater(): void {
     this.#cancelRefresh();
-    if (!this.#pool.closed)
+    if (!this.#pool.closed) {
       this.#cancelRefresh = this.#clock.inBackground(this.#learnEveryMs, () =>
         this.refreshMembers(),
       );
+    }
   }
 
   /**
@@ -400,15 +406,17 @@ export class LeaderFinder {
       this.#endpoints.splice(this.#endpoints.indexOf(endpoint), 1);
       this.#unreachable.delete(endpoint);
     }
-    for (const id of this.#announced.keys())
+    for (const id of this.#announced.keys()) {
       if (!members.some((member) => member.id === id)) this.#announced.delete(id);
+    }
   }
 
   #learnFrom(candidates: readonly (NodeEndpoint | null)[]): void {
     for (const endpoint of candidates) {
       const connection = endpoint && this.#pool.current(endpoint);
-      if (endpoint !== null && connection !== null)
+      if (endpoint !== null && connection !== null) {
         return void this.learnMembers(endpoint, connection);
+      }
     }
   }
 
@@ -437,8 +445,9 @@ export class LeaderFinder {
       url === null ||
       this.#endpoints.length >= MAX_ENDPOINTS ||
       !isSafeTokenDestination(url, from.url)
-    )
+    ) {
       return null;
+    }
     const endpoint: NodeEndpoint = { url, id: null };
     this.#endpoints.push(endpoint);
     return endpoint;
@@ -448,9 +457,11 @@ export class LeaderFinder {
    * If the leader's URL is unknown, calls go to the follower, whose NOT_LEADER error contains it.
    */
   #followNamed(leader: string, follower: NodeEndpoint): void {
-    if (this.#endpoints.some(({ id }) => id === leader))
+    if (this.#endpoints.some(({ id }) => id === leader)) {
       this.follow({ leader, url: null }, follower);
-    else this.#aimAt(follower);
+    } else {
+      this.#aimAt(follower);
+    }
   }
 
   #relayThrough(follower: NodeEndpoint): NodeEndpoint {

@@ -66,8 +66,9 @@ export async function retryReadWhenCompacted<T>(read: (attempt: number) => Promi
     try {
       return await read(attempt);
     } catch (error) {
-      if (attempt === MAX_ATTEMPTS || !(error instanceof RpcError) || error.kind !== 'COMPACTED')
+      if (attempt === MAX_ATTEMPTS || !(error instanceof RpcError) || error.kind !== 'COMPACTED') {
         throw error;
+      }
     }
   }
 }

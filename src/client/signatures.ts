@@ -79,8 +79,9 @@ function options(
   return (value) => {
     if (value === undefined) return null;
     if (isSignal(value)) return 'A signal is passed as { signal }';
-    if (Symbol.asyncDispose in Object(value))
+    if (Symbol.asyncDispose in Object(value)) {
       return 'A lease is passed as { lease }, and a lock as lock.fence in a transaction';
+    }
     return check(value);
   };
 }
@@ -178,8 +179,9 @@ const hasBounds: Check = (value) => {
   const lost = ['prefix', 'start', 'end'].find(
     (name) => name in range && range[name] === undefined,
   );
-  if ((range.start ?? range.end ?? null) === null)
+  if ((range.start ?? range.end ?? null) === null) {
     return "The range selects no keys; use { prefix: '' } for all keys";
+  }
   return lost === undefined || (range.start != null && range.end != null)
     ? null
     : `${lost} is undefined; leave it out for an open range`;

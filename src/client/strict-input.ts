@@ -17,11 +17,13 @@ export function invalidInput(detail: string): RpcError {
 
 /** Throws unless `input` is an object with no other fields than `known`. */
 export function refuseUnknown(what: string, input: unknown, known: readonly string[]): void {
-  if (!isRecord(input))
+  if (!isRecord(input)) {
     throw invalidInput(`${what} must be an object with the fields ${known.join(', ')}`);
+  }
   const [unknown] =
     Object.entries(input).find(([name, value]) => value !== undefined && !known.includes(name)) ??
     [];
-  if (unknown !== undefined)
+  if (unknown !== undefined) {
     throw invalidInput(`${what} has no field '${unknown}'; its fields are ${known.join(', ')}`);
+  }
 }

@@ -84,8 +84,9 @@ export async function surveyNodesForLeader(
     let cancelTimer = clock.after(SURVEY_MS, onTimeout);
     const onAnswer = (answer: RoleAnswer): void => {
       responses = [...responses.filter(({ endpoint }) => endpoint !== answer.endpoint), answer];
-      if (isComplete() || isConclusive(responses, endpoints.length)) end();
-      else if (isLate && answer.status !== null) {
+      if (isComplete() || isConclusive(responses, endpoints.length)) {
+        end();
+      } else if (isLate && answer.status !== null) {
         // All nodes are far away. The others get as long after the first response as they would on
         // a short link.
         isLate = false;

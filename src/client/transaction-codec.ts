@@ -48,8 +48,9 @@ type LeaseInput = number | { readonly id: number } | undefined;
 export function encodeTransaction(request: TransactionRequest): WireTransaction {
   refuseUnknown('a transaction', request, ['compare', 'success', 'failure']);
   const { compare = [], failure = [], success = [] } = request;
-  if (![compare, success, failure].every(Array.isArray))
+  if (![compare, success, failure].every(Array.isArray)) {
     throw invalidInput('compare, success and failure must be arrays');
+  }
   return {
     compare: compare.flatMap(encodeCondition),
     success: success.map(encodeStep),
@@ -72,12 +73,14 @@ export function decodeTransactionResult(
 export function encodeLease(lease: LeaseInput): { readonly lease?: number } {
   if (lease === undefined) return {};
   const id = typeof lease === 'object' ? lease?.id : lease;
-  if (lease === null)
+  if (lease === null) {
     throw invalidInput(
       'lease must be a lease or its id; leave it out for a key that does not expire',
     );
-  if (id === undefined)
+  }
+  if (id === undefined) {
     throw invalidInput('lease must be a lease or its id; a promise of one needs await');
+  }
   return { lease: id };
 }
 
@@ -87,25 +90,29 @@ function encodeCondition(condition: KeyCondition & { readonly key: string }): Wi
   const lost = CONDITION_FIELDS.find(
     (name) => name in condition && Reflect.get(condition, name) === undefined,
   );
-  if (lost !== undefined)
+  if (lost !== undefined) {
     throw invalidInput(
       `${lost} is undefined in a condition: give it a value, or leave the field out`,
     );
+  }
   const comparisons: WireComparison[] = [];
   if (exists !== undefined) {
     if (typeof exists !== 'boolean') throw invalidInput('exists must be true or false');
     comparisons.push({ key, target: 'version', operand: 0, result: exists ? 'greater' : 'equal' });
   }
-  for (const { operand, result } of relationsOf('value', value))
+  for (const { operand, result } of relationsOf('value', value)) {
     comparisons.push({ key, target: 'value', result, ...encodeWireValue(operand) });
-  for (const [name, target] of Object.entries(NUMBER_TARGETS)) {
-    for (const relation of relationsOf(name, condition[name as keyof typeof NUMBER_TARGETS]))
-      comparisons.push({ key, target, ...relation });
   }
-  if (comparisons.length === 0)
+  for (const [name, target] of Object.entries(NUMBER_TARGETS)) {
+    for (const relation of relationsOf(name, condition[name as keyof typeof NUMBER_TARGETS])) {
+      comparisons.push({ key, target, ...relation });
+    }
+  }
+  if (comparisons.length === 0) {
     throw invalidInput(
       `the condition on '${key}' compares nothing: add a field such as exists, value or modRevision`,
     );
+  }
   return comparisons;
 }
 
@@ -114,27 +121,31 @@ function relationsOf<Operand extends number | KvValueInput>(
   expected: ExpectedOperand<Operand> | undefined,
 ): readonly { readonly operand: Operand; readonly result: WireComparison['result'] }[] {
   if (expected === undefined) return [];
-  if (typeof expected !== 'object' || ArrayBuffer.isView(expected))
+  if (typeof expected !== 'object' || ArrayBuffer.isView(expected)) {
     return [{ operand: expected as Operand, result: 'equal' }];
+  }
   refuseUnknown(`the comparison of ${name}`, expected, Object.keys(RELATIONS));
   const given = Object.entries(expected) as [keyof typeof RELATIONS, Operand][];
-  if (given.length === 0 || given.some(([, operand]) => operand === undefined))
+  if (given.length === 0 || given.some(([, operand]) => operand === undefined)) {
     throw invalidInput(`the comparison of ${name} lacks an operand`);
+  }
   return given.map(([relation, operand]) => ({ operand, result: RELATIONS[relation] }));
 }
 
 function encodeStep(step: TransactionStep): WireOperation {
   const fields = Object.values(STEP_FIELDS).find(([verb]) => verb in Object(step));
-  if (fields === undefined)
+  if (fields === undefined) {
     throw invalidInput(`a step needs one of the fields ${Object.keys(STEP_FIELDS).join(', ')}`);
+  }
   refuseUnknown(`a ${fields[0]} step`, step, fields);
-  if ('put' in step)
+  if ('put' in step) {
     return {
       type: 'put',
       key: step.put,
       ...encodeWireValue(step.value),
       ...encodeLease(step.lease),
     };
+  }
   if ('get' in step) {
     if (typeof step.get !== 'string') throw invalidInput('a get step names a key: { get: key }');
     return { type: 'range', key: step.get };
@@ -150,8 +161,9 @@ function encodeStep(step: TransactionStep): WireOperation {
  * field.
  */
 function withoutNulls(query: object): object {
-  if (!isRecord(query))
+  if (!isRecord(query)) {
     throw invalidInput('a range must be an object: { prefix } or { start, end }');
+  }
   if ('type' in query) throw invalidInput("a range has no field 'type'");
   return Object.fromEntries(
     Object.entries(query).filter(([, value]) => value !== null && value !== undefined),

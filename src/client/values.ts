@@ -36,8 +36,9 @@ function bytesOf({ buffer, byteOffset, byteLength }: ArrayBufferView): Buffer {
 }
 
 export function encodeWireValue(input: KvValueInput): WireValue {
-  if (ArrayBuffer.isView(input) && !isUtf8(bytesOf(input)))
+  if (ArrayBuffer.isView(input) && !isUtf8(bytesOf(input))) {
     return { base64: bytesOf(input).toString('base64') };
+  }
   const value = convertKvValueToText(input);
   if (!isNonUtf8ByteText(value)) return { value };
   const bytes = textToBytes(value);

@@ -66,8 +66,9 @@ describe('on Windows', () => {
   });
 
   it('a folder replaces only an empty folder', () => {
-    for (const name of ['new/a', 'full/b', 'empty'])
+    for (const name of ['new/a', 'full/b', 'empty']) {
       mkdirSync(join(dir, name), { recursive: true });
+    }
     const results = onWindows(`
       const { rename } = fs.promises;
       fs.promises.rename = (from, to) => (fs.existsSync(to) ? Promise.reject({ code: 'EPERM' }) : rename(from, to));

@@ -17,8 +17,9 @@ describe('safe', () => {
   });
 
   it('leaves printable text of any script alone', () => {
-    for (const text of ['user:42', 'naïve café', '東京', 'Привет', '😀', '{"a":"\\u0000"}'])
+    for (const text of ['user:42', 'naïve café', '東京', 'Привет', '😀', '{"a":"\\u0000"}']) {
       expect(escapeForTerminal(text)).toBe(text);
+    }
   });
 
   it('is idempotent, and no control or invisible character survives, whatever comes', () => {

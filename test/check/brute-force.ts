@@ -49,10 +49,12 @@ function happen(operation: RecordedOperation, state: State): State | null {
   if (data === null || operation.op === 'range' || data === state.data) return data && state;
   const leases = new Map(state.leases);
   // A cas that was refused keeps the lease.
-  if (operation.op !== 'cas' || operation.expect === (state.data.get(operation.key) ?? null))
+  if (operation.op !== 'cas' || operation.expect === (state.data.get(operation.key) ?? null)) {
     leases.delete(operation.key);
-  if (operation.op === 'put' && operation.lease !== undefined)
+  }
+  if (operation.op === 'put' && operation.lease !== undefined) {
     leases.set(operation.key, operation.lease);
+  }
   return { data, leases };
 }
 
@@ -87,10 +89,13 @@ function transact(
     } as const;
     const value = told.value === undefined ? (next.data.get(step.key) ?? null) : told.value;
     let single: RecordedOperation;
-    if (step.op === 'put') single = { ...base, ...step };
-    else if (step.op === 'delete')
+    if (step.op === 'put') {
+      single = { ...base, ...step };
+    } else if (step.op === 'delete') {
       single = { ...base, op: 'delete', key: step.key, result: { deleted: told.deleted ?? null } };
-    else single = { ...base, op: 'get', key: step.key, result: { value } };
+    } else {
+      single = { ...base, op: 'get', key: step.key, result: { value } };
+    }
     const after = happen(single, next);
     if (after === null) return null;
     next = after;
@@ -103,10 +108,11 @@ function changed(
   operation: Exclude<RecordedOperation, { op: 'txn' | 'revoke' }>,
   data: ReadonlyMap<string, string>,
 ): ReadonlyMap<string, string> | null {
-  if (operation.op === 'range')
+  if (operation.op === 'range') {
     return operation.result !== null && isTold(operation.result, operation.range, data)
       ? data
       : null;
+  }
   const { key } = operation;
   const current = data.get(key) ?? null;
   const next = new Map(data);
@@ -146,8 +152,9 @@ function isTold(
   if (
     JSON.stringify(kvs.slice(0, rows)) !== JSON.stringify(told.kvs) ||
     (told.count ?? count) !== count
-  )
+  ) {
     return false;
+  }
   if (asked.countOnly) return true;
   const most = asked.limit === 0 ? Number(count) : asked.limit;
   return (

@@ -303,9 +303,10 @@ class Copy {
     );
     if (!this.#inVain && changes.length > 0) {
       this.#revision += 1;
-      for (const step of changes)
+      for (const step of changes) {
         if (step.op === 'put') this.#change(step.key, step.value, step.lease);
         else this.#change(step.key, null);
+      }
     }
     return { op: 'txn', compare, success, failure, result: { succeeded, results } };
   }
@@ -377,7 +378,9 @@ export function mutate(
       return value === undefined ? {} : { value: random.next() < 0.5 ? null : 'v0' };
     });
     copy[at] = { ...operation, result: { succeeded, results: lied } };
-  } else copy.splice(at, 1);
+  } else {
+    copy.splice(at, 1);
+  }
   return copy;
 }
 

@@ -23,11 +23,12 @@ function addLie(history: History, random: RandomSource): History {
   if (operation === undefined) return history;
   const choice = random.next();
   if (choice < 0.25) return mutate(history, random);
-  if (choice < 0.5)
+  if (choice < 0.5) {
     return history.with(at, {
       ...operation,
       revision: operation.revision === null ? null : random.integer(0, 8),
     });
+  }
   const end = Math.max(...history.map((each) => each.return ?? each.call));
   const call = random.integer(0, Math.ceil(end) + 2);
   return history.with(at, {
@@ -61,7 +62,9 @@ it('accepts only what brute force accepts, when histories lie about results, rev
     if (!isLinearizable(history)) {
       seen.wrong += 1;
       expect(isAccepted(history), `seed ${seed}`).toBe(false);
-    } else if (isAccepted(history)) seen.accepted += 1;
+    } else if (isAccepted(history)) {
+      seen.accepted += 1;
+    }
   }
   expect(seen.accepted).toBeGreaterThan(seeds / 2);
   expect(seen.wrong).toBeGreaterThan(seeds / 10);

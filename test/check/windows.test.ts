@@ -30,8 +30,9 @@ function record(random: RandomSource, count: number): RecordedOperation[] {
     };
     const operation = step(random, key, `v${i}`);
     if (!mine) continue;
-    if (base.outcome === 'ok') history.push({ ...base, revision, ...operation });
-    else
+    if (base.outcome === 'ok') {
+      history.push({ ...base, revision, ...operation });
+    } else {
       history.push({
         ...base,
         return: null,
@@ -39,6 +40,7 @@ function record(random: RandomSource, count: number): RecordedOperation[] {
         ...operation,
         result: null,
       } as RecordedOperation);
+    }
   }
   return history;
 

@@ -65,8 +65,9 @@ describe('RaftKvClient.local without a cluster that runs', () => {
       join(userDataDir(), 'raftkv-tui'),
     ];
     const [given = '', environment = '', preferred = '', standard = ''] = homes;
-    for (const [place, home] of homes.entries())
+    for (const [place, home] of homes.entries()) {
       await makeCluster(home, place === 2 ? 'chosen' : 'default');
+    }
     expect(await problem()).toContain(
       "'default' runs. Start it with: raftkv-tui start --cluster default",
     );

@@ -35,8 +35,9 @@ describe.each<[string, (text: string) => string | Buffer]>([
     const before = await loadNodeConfig(path('node.json'));
     const tokens = `# the team\n${before.tokens.client}\n`;
     writeFileSync(path('client.token'), save(tokens));
-    for (const name of ['node.json', 'node.crt', 'node.key'])
+    for (const name of ['node.json', 'node.crt', 'node.key']) {
       writeFileSync(path(name), save(readFileSync(path(name), 'utf8')));
+    }
     expect(await loadNodeConfig(path('node.json'))).toEqual({
       ...before,
       credentialFiles: expect.any(Map),

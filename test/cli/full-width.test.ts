@@ -60,11 +60,12 @@ describe('a command that fails because of full-width characters', () => {
     for (const { out } of [
       await inShell(line, '--json'),
       await cli(['fault', ...line.split(' '), '--json']),
-    ])
+    ]) {
       expect(JSON.parse(out).error).toMatchObject({
         message: 'there is no node "n1，n2"',
         next: expect.stringMatching(/^the nodes/),
       });
+    }
     expect((await inShell(`${line} -w json`)).err).not.toContain('full-width');
     expect((await runShellLine(line, contextOf(fakeCluster()))).lines).toHaveLength(2);
   });

@@ -132,8 +132,9 @@ it.each([null, '', '{}'])(
         statSync(join(folder, name)).ctimeMs,
       ]);
     const before = listFiles();
-    for (const argv of [['config'], ['config', 'keys'], ['learn', 'ls']])
+    for (const argv of [['config'], ['config', 'keys'], ['learn', 'ls']]) {
       expect(await cli(argv, { env: env() })).toMatchObject({ exit: 0, err: '' });
+    }
     expect(listFiles()).toEqual(before);
   },
 );
@@ -192,8 +193,9 @@ it.each([
   ['home ~/clusters', /config set home '?\/.*clusters/],
   ['home /clusters', /unset RAFTKV_HOME\n$/],
 ])('accepts config %s, and warns if another line was probably meant', async (line, warning) => {
-  for (const name of ['default', 'staging'])
+  for (const name of ['default', 'staging']) {
     mkdirSync(join(folder, 'home', name), { recursive: true });
+  }
   writeFileSync(file(), '{"read-only": "remote"}');
   const run = await cli(['config', ...line.split(' ')], {
     env: { ...env(), RAFTKV_HOME: join(folder, 'home') },

@@ -76,8 +76,9 @@ describe('help', () => {
     expect((await cli(['help', 'client'])).out).toMatch(
       /guides\/client\.md\n.*reference\/client\.md\n$/,
     );
-    for (const link of ['docs/guides/faults.md', '../guides/faults.md'])
+    for (const link of ['docs/guides/faults.md', '../guides/faults.md']) {
       expect((await cli(['help', link])).out).toMatch(/:\n.*\/docs\/guides\/faults\.md\n$/);
+    }
   });
 
   it('says which commands and options apply only to etcd', async () => {
@@ -157,13 +158,15 @@ describe('a remote cluster', () => {
       const advice = `If ${path} accepts --url, add it to BY_URL`;
       expect([run.exit, opened], advice).toEqual([2, []]);
       expect(run.err, advice).toContain(`${path} cannot be used with --url`);
-      if (path === 'restore' || path === 'recover')
+      if (path === 'restore' || path === 'recover') {
         expect(run.err).toMatch(/add --live to work on running nodes\n$/);
-      else if (['certificate', 'env', 'renew', 'token'].includes(path))
+      } else if (['certificate', 'env', 'renew', 'token'].includes(path)) {
         expect(run.err).toContain('--cluster ./FOLDER');
-      else
-        for (const name of [...BY_URL, 'recover --live', 'restore --live'])
+      } else {
+        for (const name of [...BY_URL, 'recover --live', 'restore --live']) {
           expect(run.err).toMatch(new RegExp(`use a command that accepts it: .*\\b${name}\\b`));
+        }
+      }
     },
   );
 
@@ -516,9 +519,11 @@ describe('sh', () => {
     const timed = { ...faultOf(1_000, 'pause', 'pause n4', ['n4']), until: 9 };
     cluster.act = async ({ type }) => {
       last += 1;
-      if (type === 'link')
+      if (type === 'link') {
         faults = [...faults, faultOf(last, 'link', 'link n1 n2 --drop 1', ['n1', 'n2'])];
-      else faults = type === 'pause' ? [...faults, timed] : faults.slice(0, 1);
+      } else {
+        faults = type === 'pause' ? [...faults, timed] : faults.slice(0, 1);
+      }
       return { text: `did ${type}`, fault: null };
     };
     const told = async (input: string, ...more: readonly string[]) =>

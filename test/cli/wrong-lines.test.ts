@@ -50,8 +50,9 @@ function permutations(words: readonly string[]): readonly (readonly string[])[] 
 /** Has the keys that the examples name, each changed after revision 1. */
 async function seeded(): Promise<FakeCluster> {
   const cluster = fakeCluster();
-  for (const key of ['user:42', 'user:42', 'session:', 'session:7', 'staging/a', 'log:2024'])
+  for (const key of ['user:42', 'user:42', 'session:', 'session:7', 'staging/a', 'log:2024']) {
     await cluster.kv.put(key, `${cluster.store.size}`);
+  }
   return cluster;
 }
 
@@ -96,13 +97,14 @@ describe.each(
     const writing: string[] = [];
     let cluster = await seeded();
     const revision = await revisionOf(cluster);
-    for (const words of lines)
+    for (const words of lines) {
       for (const run of surfaces) {
         await run(words, cluster);
         if ((await revisionOf(cluster)) === revision) continue;
         writing.push(words.join(' '));
         cluster = await seeded();
       }
+    }
     return writing;
   }
 
@@ -143,8 +145,9 @@ function argvProblem(argv: readonly string[]): string | null {
 
 function expectParses(line: string): void {
   const [name, ...rest] = splitCommandLine(line);
-  if (name?.text === 'raftkv-tui') expect(argvProblem(wordsOf(line).slice(1))).toBeNull();
-  else {
+  if (name?.text === 'raftkv-tui') {
+    expect(argvProblem(wordsOf(line).slice(1))).toBeNull();
+  } else {
     const spec = findCommand(name?.text ?? '', listAvailableCommands('console', null));
     if (spec === null) throw new Error(`the shell has no command for: ${line}`);
     parseCommandArguments(spec, rest);
@@ -196,8 +199,9 @@ describe('a refusal', () => {
           expect.stringMatching(/^ {2}.*(raftkv-tui |write )/),
         ]);
         for (const line of advisedLines(err)) expectParses(line);
-        if (/too many arguments|missing required|needs [A-Z]+:/.test(err))
+        if (/too many arguments|missing required|needs [A-Z]+:/.test(err)) {
           for (const text of [spec.summary, ...argvExamples(spec)]) expect(err).toContain(text);
+        }
       }
     },
   );
@@ -212,8 +216,9 @@ describe('a refusal', () => {
       if (parsed.ok || parsed.problem.exit !== 2) continue;
       expect(parsed.problem.json, line).toMatchObject({ error: { next: expect.any(String) } });
       const text = parsed.problem.lines.join('\n');
-      if (/unexpected argument|needs [A-Z]+:/.test(text))
+      if (/unexpected argument|needs [A-Z]+:/.test(text)) {
         for (const part of [spec.summary, ...spec.examples]) expect(text).toContain(part);
+      }
     }
     for (const example of spec.examples) expectParses(example);
   });
@@ -356,6 +361,7 @@ describe.each([
 });
 
 it('does not take the file of an export or import for its prefix', async () => {
-  for (const name of ['export', 'import'])
+  for (const name of ['export', 'import']) {
     expect((await cli([name, 'a.ndjson', '--prefix'])).err).toContain('--prefix needs a value');
+  }
 });

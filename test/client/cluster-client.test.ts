@@ -140,7 +140,7 @@ describe('finding the leader', () => {
     expect(message).not.toContain('Last error');
   });
 
-  for (const kind of ['NOT_LEADER', 'SHUTTING_DOWN', 'OVERLOADED'] as const)
+  for (const kind of ['NOT_LEADER', 'SHUTTING_DOWN', 'OVERLOADED'] as const) {
     itInFakeTime(
       `waits for its session until the deadline of the write while nodes answer ${kind}`,
       async () => {
@@ -153,6 +153,7 @@ describe('finding the leader', () => {
         });
       },
     );
+  }
 
   itInFakeTime('finds nodes that come back while the only other one stays silent', async () => {
     const { nodes, dial } = fakeCluster(3);
@@ -445,9 +446,10 @@ describe('the outcome of a write', () => {
           const client = clientOf(nodes, dial);
           await client.put('first', '1');
           const left = [...script];
-          for (const node of nodes)
+          for (const node of nodes) {
             node.script = () =>
               left.shift() ?? (ends ? { type: 'serve' } : { type: 'error', kind: 'NO_QUORUM' });
+          }
           const error = await client.put('second', '2', { deadlineMs: 150 }).then(
             () => null,
             (thrown: unknown) => thrown,
@@ -457,8 +459,9 @@ describe('the outcome of a write', () => {
           expect(times).toBeLessThanOrEqual(1);
           if (error === null) expect(times).toBe(1);
           else expect(error).toBeInstanceOf(RpcError);
-          if (error instanceof RpcError && RPC_ERRORS[error.kind].outcome === 'definite')
+          if (error instanceof RpcError && RPC_ERRORS[error.kind].outcome === 'definite') {
             expect(times).toBe(0);
+          }
         },
       ),
       { numRuns: 40 },
@@ -586,8 +589,9 @@ describe('sessions', () => {
           : [];
       });
       expect(requests).toHaveLength(count);
-      for (const { sequence, acknowledged } of requests)
+      for (const { sequence, acknowledged } of requests) {
         expect(sequence - acknowledged).toBeLessThanOrEqual(LIMITS.sessionReplies / 2);
+      }
       expect(Math.max(...requests.map(({ acknowledged }) => acknowledged))).toBeGreaterThan(
         count - LIMITS.sessionReplies,
       );

@@ -22,8 +22,9 @@ const run = (test: (rig: Rig) => Promise<void>): Promise<void> =>
   VirtualClients.run(async (_kv, world) => {
     let refused: RegExp | null = null;
     const kv = world.connect((_node, send) => async (method, params, timeoutMs) => {
-      if (refused?.test(method))
+      if (refused?.test(method)) {
         throw new RpcError('FORBIDDEN', { detail: 'It is another cluster.', ...REFUSAL.data });
+      }
       return send(method, params, timeoutMs);
     });
     await kv.openSession({});
@@ -54,8 +55,9 @@ it.each([
         const failures = await Promise.all(
           Array.from({ length }, () => world.failureOf(kv.put('k', 'refused'))),
         );
-        for (const failure of failures)
+        for (const failure of failures) {
           expect(failure).toMatchObject({ error: REFUSAL, afterMs: 0 });
+        }
       }
       await expect(unknown?.retry()).rejects.toMatchObject({ outcome: 'unknown', cause: REFUSAL });
       refuse(null);

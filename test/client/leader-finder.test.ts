@@ -35,8 +35,9 @@ describe('LeaderFinder', () => {
       const pool: ConnectionPool = new ConnectionPool({
         dial: async ({ url }) => {
           const self = members.find((member) => member.url === url)?.id;
-          if (self === undefined || self === 'n4')
+          if (self === undefined || self === 'n4') {
             throw new RpcError('NO_QUORUM', { detail: `cannot reach ${url}` });
+          }
           return connectionTo(self);
         },
         token: 'token',
@@ -235,8 +236,9 @@ describe('members that have moved', () => {
     const pool: ConnectionPool = new ConnectionPool({
       dial: async ({ url }) => {
         world.dialled.add(url);
-        if (!world.listening.has(url))
+        if (!world.listening.has(url)) {
           throw new RpcError('NO_QUORUM', { detail: `cannot reach ${url}` });
+        }
         const self = `n${url.at(-2)}`;
         return {
           get open() {
@@ -244,8 +246,9 @@ describe('members that have moved', () => {
           },
           close: () => {},
           request: async (method) => {
-            if (method === 'cluster.members')
+            if (method === 'cluster.members') {
               return { self, members: ids.map((id, at) => ({ id, url: world.announced[at] })) };
+            }
             const isLeftover = world.listening.has(movedUrl(self)) && url !== movedUrl(self);
             return {
               id: self,

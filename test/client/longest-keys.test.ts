@@ -12,8 +12,9 @@ it('pages through keys of the greatest length, and deletes up to one', async () 
   for (const key of KEYS) await client.put(key, 'v');
   const read = async (prefix: string) => {
     const keys = [];
-    for await (const { kvs } of readRangePages(client, { prefix }, {}, 1))
+    for await (const { kvs } of readRangePages(client, { prefix }, {}, 1)) {
       keys.push(...kvs.map(({ key }) => key));
+    }
     return keys;
   };
   expect(await read('k')).toEqual(KEYS);

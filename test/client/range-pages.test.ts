@@ -12,8 +12,9 @@ describe('rangePages', () => {
     for (const reverse of [false, true]) {
       for (let size = 1; size <= keys.length + 1; size += 1) {
         const seen: string[] = [];
-        for await (const page of readRangePages(cluster.kv, { reverse }, {}, size))
+        for await (const page of readRangePages(cluster.kv, { reverse }, {}, size)) {
           seen.push(...page.kvs.map((kv) => kv.key));
+        }
         expect(seen).toEqual(reverse ? [...keys].reverse() : keys);
       }
     }

@@ -94,8 +94,9 @@ describe('a client with the url of one node', () => {
       at(nodes, 0).up = false;
       const follower = at(nodes, 1);
       follower.script = ({ method, params }) => {
-        if (params['forward'] !== true)
+        if (params['forward'] !== true) {
           return { type: 'error', kind: 'NOT_LEADER', data: follower.hint };
+        }
         if (method !== 'kv.put') return { type: 'serve' };
         follower.script = null;
         lead(nodes, 1, 2);

@@ -161,8 +161,9 @@ const CASES: Readonly<Record<string, Case>> = {
         simulation.trace.find(
           (event) => event.type === 'vote-cast' && event.granted && !event.preVote,
         )?.node;
-      for (let ms = 0; ms < 5_000 && findVoter() === undefined; ms += 5)
+      for (let ms = 0; ms < 5_000 && findVoter() === undefined; ms += 5) {
         await simulation.env.pass(5);
+      }
       await simulation.env.pass(35);
       await simulation.inject('kill', findVoter() as NodeId, 35);
       await simulation.awaitElection();
@@ -185,8 +186,9 @@ function* checkStep(
   if (
     current === undefined ||
     !isTrueClaim(step.claim, { trace, current, initial: recording.statusAt(0) })
-  )
+  ) {
     yield 'it is false';
+  }
   yield* findContradictions(step, earlier);
   const header = whyWritesStop(toShownStatus(status, wall)) ?? '';
   if (header.includes('links are cut')) yield 'no link is cut';
@@ -212,8 +214,9 @@ it.each(selectedCases)('tells an election with %s truly', async (_, { run, shows
     for (const moment of listMoments(new RecordingNavigator(simulation.recording), 'play')) {
       const text = moment.election?.steps.at(-1)?.text ?? '';
       sentences.push(text);
-      for (const problem of checkStep(simulation, moment))
+      for (const problem of checkStep(simulation, moment)) {
         wrong.push(`seed ${seed}, "${text}": ${problem}`);
+      }
     }
   }
   expect(wrong).toEqual([]);

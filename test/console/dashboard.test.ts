@@ -53,8 +53,9 @@ it.each(process.env['UPDATE_GOLDENS'] === '1' ? CASES : searchSample(CASES, 2))(
     const { state, text } = await playScene(name, { columns, rows });
     const ascii = renderFrame(state, ASCII_GLYPHS).rows.map(plainText).join('\n');
     expect(ascii).toMatch(/^[ -~\n]+$/);
-    for (const fact of FACTS[name] ?? [])
+    for (const fact of FACTS[name] ?? []) {
       for (const drawn of [text, ascii]) expect(drawn).toMatch(fact);
+    }
     const terminal = new FakeOutput(columns, rows);
     const lines = renderFrame(state, UTF8_GLYPHS).rows.map((row) =>
       toAnsi(row, selectTheme('dark', false)),

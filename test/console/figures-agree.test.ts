@@ -128,9 +128,14 @@ plays(
     const { onFrame } = play.cluster;
     play.cluster.onFrame = () => {
       onFrame();
-      for (const { text } of problemsOf(play.cluster.session.state))
-        if (play.cluster.starts.has(N6) && /n6 (is down|gets no|cannot be)|cut off.*n6/.test(text))
+      for (const { text } of problemsOf(play.cluster.session.state)) {
+        if (
+          play.cluster.starts.has(N6) &&
+          /n6 (is down|gets no|cannot be)|cut off.*n6/.test(text)
+        ) {
           play.note([text]);
+        }
+      }
     };
     play.cluster.addMember(N6);
     await play.settle(8_000);
@@ -138,7 +143,7 @@ plays(
   },
 );
 
-for (let seed = 1; seed <= searchSize(30, 1); seed += 1)
+for (let seed = 1; seed <= searchSize(30, 1); seed += 1) {
   plays(
     `tells the truth about a fault and a signal from outside, with seed ${seed}`,
     async (play) => {
@@ -153,11 +158,15 @@ for (let seed = 1; seed <= searchSize(30, 1); seed += 1)
       await play.settle(6_000);
       const id = pickNode();
       const verb = pick(['kill', 'pause'] as const);
-      if (cluster.env.driver.status().nodes.some((node) => node.id === id && node.state !== 'down'))
+      if (
+        cluster.env.driver.status().nodes.some((node) => node.id === id && node.state !== 'down')
+      ) {
         cluster.signal(id, verb);
+      }
       await play.settle(6_000);
       play.note(await (seed % 2 === 0 ? checkSpares(cluster) : followAdvice(cluster)));
       if (play.claims.size > 0) play.note([`after ${line}, and a signal to ${verb} ${id}`]);
     },
     seed,
   );
+}

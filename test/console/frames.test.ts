@@ -66,12 +66,13 @@ it.each([10, 5_000])(
     const { driver, env } = cluster;
     await cluster.type('transfer n1');
     const names = Array.from({ length: count }, (_, i) => `app/${i}`);
-    for (let at = 0; at < count; at += 100)
+    for (let at = 0; at < count; at += 100) {
       await env.run(
         driver.kv.transaction({
           success: names.slice(at, at + 100).map((put) => ({ put, value: 'old' })),
         }),
       );
+    }
     const rewrite = async (key: string, value: string): Promise<void> => {
       await env.run(driver.kv.put(key, value));
       await env.run(
@@ -109,9 +110,11 @@ it.each([10, 5_000])(
           pages.flatMap(({ kvs }) => kvs),
         );
       }
-      for (const { state, text } of [cluster.session, late])
-        for (const size of [state.size, { columns: 80, rows: 24 }])
+      for (const { state, text } of [cluster.session, late]) {
+        for (const size of [state.size, { columns: 80, rows: 24 }]) {
           expect(findFalseKeyClaims({ ...state, size }, stores), text).toEqual([]);
+        }
+      }
       expect([calls < 50, rows < 200], `${calls} calls, ${rows} rows`).toEqual([true, true]);
       return late.text;
     };

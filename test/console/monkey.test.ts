@@ -43,10 +43,11 @@ const pick = <T>(random: RandomSource, items: readonly T[]): T => {
 /** Any state a cluster may be seen in, sound or not. */
 function anyClusterStatus(random: RandomSource): ClusterStatus {
   const count = random.integer(0, 10);
-  if (count === 0)
+  if (count === 0) {
     return random.next() < 0.5
       ? sceneStatus()
       : { ...fakeClusterStatus(1), nodes: [], leader: null };
+  }
   const terms = Array.from({ length: random.integer(0, 300) }, (_, i) => 1 + Math.floor(i / 40));
   let status = fakeClusterStatus(
     count,
@@ -54,23 +55,26 @@ function anyClusterStatus(random: RandomSource): ClusterStatus {
     random.integer(0, terms.length + 1),
   );
   for (const { id } of status.nodes) {
-    if (random.next() < 0.3)
+    if (random.next() < 0.3) {
       status = withNode(status, id, { state: pick(random, ['up', 'down', 'paused']) });
-    if (random.next() < 0.2)
+    }
+    if (random.next() < 0.2) {
       status = withNode(
         status,
         id,
         {},
         fakeLog(terms.slice(0, random.integer(0, terms.length + 1)), 0),
       );
+    }
     if (random.next() < 0.1) status = withNode(status, id, { seenAt: null }, null);
-    if (random.next() < 0.2)
+    if (random.next() < 0.2) {
       status = withNode(
         status,
         id,
         {},
         { role: pick(random, ['candidate', 'pre-candidate', 'follower', 'leader']) },
       );
+    }
     if (random.next() < 0.1) status = withNode(status, id, { url: pick(random, HOSTILE) });
   }
   const faults = Array.from({ length: random.integer(0, 6) }, (_, i) =>
@@ -216,8 +220,9 @@ function answer(
         ['logs', new Map()],
         ['tree', problem],
       ]);
-      if (effect.name === 'link-edit' ? random.next() < 0.5 : !results.has(effect.name))
+      if (effect.name === 'link-edit' ? random.next() < 0.5 : !results.has(effect.name)) {
         return null;
+      }
       return { type: 'task-done', task: effect, result: results.get(effect.name), now, wall };
     }
     default:
@@ -244,12 +249,12 @@ describe(`a monkey with seed ${SEED}`, () => {
       const now = state.now + random.integer(0, 400);
       const wall = FAKE_NOW + now;
       const chance = random.next();
-      if (chance < 0.08)
+      if (chance < 0.08) {
         send({
           type: 'resize',
           size: { columns: random.integer(1, 230), rows: random.integer(1, 70) },
         });
-      else if (chance < 0.2) {
+      } else if (chance < 0.2) {
         const status = anyClusterStatus(random);
         const events = Array.from({ length: random.integer(0, 6) }, () => anyEvent(random, wall));
         recording.append(status, events, now, wall);
@@ -262,10 +267,13 @@ describe(`a monkey with seed ${SEED}`, () => {
           now,
           wall,
         });
-      } else if (chance < 0.25) send({ type: 'clock', now, wall });
-      else if (chance < 0.27)
+      } else if (chance < 0.25) {
+        send({ type: 'clock', now, wall });
+      } else if (chance < 0.27) {
         send({ type: 'key', key: { type: 'paste', text: pick(random, HOSTILE) }, now, wall });
-      else for (const key of keys(pick(random, KEYS))) send({ type: 'key', key, now, wall });
+      } else {
+        for (const key of keys(pick(random, KEYS))) send({ type: 'key', key, now, wall });
+      }
       const { columns, rows } = state.size;
       const drawn = renderFrame(state, random.next() < 0.5 ? UTF8_GLYPHS : ASCII_GLYPHS).rows;
       const told = `turn ${turn}, ${state.view} at ${columns}x${rows}, ${state.overlay?.type ?? 'no overlay'}`;
@@ -305,10 +313,13 @@ async function play(random: RandomSource, end: number): Promise<void> {
   let checked = 0;
   while (!over && performance.now() < end) {
     const chance = random.next();
-    if (chance < 0.05) bench.output.resize(random.integer(1, 220), random.integer(1, 66));
-    else if (chance < 0.12) driver.setClusterStatus(anyClusterStatus(random));
-    else if (chance < 0.18) driver.emit(anyEvent(random, FAKE_NOW));
-    else {
+    if (chance < 0.05) {
+      bench.output.resize(random.integer(1, 220), random.integer(1, 66));
+    } else if (chance < 0.12) {
+      driver.setClusterStatus(anyClusterStatus(random));
+    } else if (chance < 0.18) {
+      driver.emit(anyEvent(random, FAKE_NOW));
+    } else {
       bench.clock.forward(random.integer(0, 400));
       bench.input.write(
         Array.from({ length: random.integer(1, 4) }, () => pick(random, BYTES)).join(''),

@@ -50,8 +50,9 @@ function* checkLeader(moment: Moment, card: MemberStatus, firstTerm: number): Ge
     card.leader !== null &&
     card.term > firstTerm &&
     !moment.events.some((each) => isVictory(each) && each.raft.term === card.term)
-  )
+  ) {
     yield 'follows too early';
+  }
 }
 
 /** A card may lag, since a vote is known only when it arrives. It must never be ahead. */
@@ -60,22 +61,28 @@ function* checkCard(card: MemberStatus, real: MemberStatus): Generator<string> {
     card.term > real.term ||
     card.commitIndex > real.commitIndex ||
     card.lastIndex > real.lastIndex
-  )
+  ) {
     yield 'is ahead';
-  if (card.term === real.term && card.votedFor !== null && card.votedFor !== real.votedFor)
+  }
+  if (card.term === real.term && card.votedFor !== null && card.votedFor !== real.votedFor) {
     yield 'has a wrong vote';
+  }
 }
 
 function* checkSteps(moments: readonly Moment[]): Generator<string> {
   const types = moments.at(-1)?.election?.steps.map(({ type }) => type) ?? [];
   const story = types.join(' ');
-  if (!/^(loss|note) .*request .*reply victory (note )*followers commit$/.test(story))
+  if (!/^(loss|note) .*request .*reply victory (note )*followers commit$/.test(story)) {
     yield `the steps are ${story}`;
-  if (!/^(The leader|A fault)/.test(moments[0]?.election?.steps[0]?.text ?? ''))
+  }
+  if (!/^(The leader|A fault)/.test(moments[0]?.election?.steps[0]?.text ?? '')) {
     yield 'the loss is not the first step';
-  for (const [i, { status, wall }] of moments.entries())
-    if ((whyWritesStop(toShownStatus(status, wall)) === null) !== (types[i] === 'commit'))
+  }
+  for (const [i, { status, wall }] of moments.entries()) {
+    if ((whyWritesStop(toShownStatus(status, wall)) === null) !== (types[i] === 'commit')) {
       yield `writes are wrong at the ${types[i]}`;
+    }
+  }
 }
 
 const CASES: Readonly<Record<string, Conditions>> = {

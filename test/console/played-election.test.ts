@@ -245,10 +245,11 @@ describe('a step', () => {
   it('shows neither the winner nor its term in any view before they exist', async () => {
     const session = watchElections({ size: LARGE }, 'kill leader');
     await stepTo(session, 'n1 votes for n2');
-    for (const view of '123567m')
+    for (const view of '123567m') {
       expect(await session.press(view)).not.toMatch(
         /n2 leads|n2 won|n2 wins|LEADER|n2 leader|n2 T2|T2 no-op/,
       );
+    }
   });
 
   it('has exactly the votes that have arrived among its messages', async () => {
@@ -311,8 +312,9 @@ describe('the line that asks the minority', () => {
       ...state,
       status: { ...state.status, limitedToken: { name: 'app', rules: [] } as never },
     };
-    for (const each of [afterKill().state, onEtcd(state), { ...state, writable: false }, limited])
+    for (const each of [afterKill().state, onEtcd(state), { ...state, writable: false }, limited]) {
       expect(screenText(each)).not.toContain(':at n');
+    }
   });
 
   it('is advised at the prompt, also if the user begins with @ and no colon', () => {

@@ -51,8 +51,9 @@ class Run {
   /** Steps from message to message, for moments that are shorter than a frame. */
   async stepUntil(isReached: () => boolean): Promise<void> {
     const { env } = this.cluster;
-    for (const end = env.now + 5_000; !isReached(); )
+    for (const end = env.now + 5_000; !isReached(); ) {
       if (!(await env.step(end))) throw new Error('the moment did not come');
+    }
     this.cluster.look();
   }
 
@@ -228,13 +229,14 @@ async function recordLesson(language: LessonLanguage): Promise<void> {
     react: (page) => {
       cluster.look();
       const name = `lesson-${page.kind}-${language}`;
-      if ((page.kind === 'ask' || page.kind === 'outcome') && !saved.has(name))
+      if ((page.kind === 'ask' || page.kind === 'outcome') && !saved.has(name)) {
         saved.set(
           name,
           run.save(name, {
             lesson: { page, messages: structuredClone(cluster.messages.trace.rows) },
           }),
         );
+      }
       return choosing(0)(page);
     },
   });

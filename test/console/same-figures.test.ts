@@ -42,6 +42,7 @@ it("says in Links and on a member's page that etcd's round trips are means", () 
   };
   const links = screenText(press(state, ['3']).state);
   expect(links).toContain('mean round trip since the start');
-  for (const text of [links, screenText(press(state, ['enter']).state)])
+  for (const text of [links, screenText(press(state, ['enter']).state)]) {
     expect(text).toContain('round trip 40ms (long-term mean)');
+  }
 });

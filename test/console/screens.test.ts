@@ -309,12 +309,13 @@ describe('the console', () => {
       );
       const lines = bench.output.lines();
       expect(lines).toHaveLength(rows);
-      if (columns >= 40)
+      if (columns >= 40) {
         await bench.output.until(
           () =>
             (bench.output.lines()[0] ?? '').includes('demo') &&
             (bench.output.lines()[rows - 1] ?? '').includes('quit'),
         );
+      }
     }
     await bench.detach();
     await bench.output.until(() => !bench.output.alternate);

@@ -50,12 +50,14 @@ async function expectSummary(
     session.text,
     renderFrame(session.state, ASCII_GLYPHS).rows.map(plainText).join('\n'),
   ];
-  for (const fact of [...shown, /1,200 acknowledged +\S 100 refused +\S 10 unknown/, ...keys])
+  for (const fact of [...shown, /1,200 acknowledged +\S 100 refused +\S 10 unknown/, ...keys]) {
     for (const text of screens) expect(text).toMatch(fact);
+  }
   expect(firstAnnouncement(cluster)).toMatch(spoken);
   // A long key in a block of the log loses its prefix.
-  for (const view of '135679')
+  for (const view of '135679') {
     expect((await cluster.press(view)).replaceAll(/…\/|│ … /g, '')).not.toMatch(/…|--drop/);
+  }
   await cluster.press('1');
 }
 

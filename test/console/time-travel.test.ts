@@ -44,13 +44,14 @@ const led = (leader: string, at: number): ClusterStatus => {
     leader: asNodeId(leader),
     term: asTerm(at),
   };
-  for (const id of ['n1', 'n2', 'n3'])
+  for (const id of ['n1', 'n2', 'n3']) {
     status = withNode(
       status,
       id,
       {},
       { role: id === leader ? 'leader' : 'follower', leader: asNodeId(leader), term: asTerm(at) },
     );
+  }
   return status;
 };
 const won = (seq: number, ms: number, leader: string, at: number): ClusterEvent =>

@@ -58,8 +58,9 @@ function chooseAction(
   const ids = status.nodes.map(({ id }) => id);
   const leader = status.leader;
   const other = ids[pick(ids.length)];
-  if (leader === null || other === undefined)
+  if (leader === null || other === undefined) {
     return pick(12) === 0 ? { type: 'heal', fault: null } : null;
+  }
   const side = [...new Set([leader, other])];
   const cut: ClusterAction = {
     type: 'partition',
@@ -78,15 +79,17 @@ function chooseAction(
 function checkTable(status: ClusterStatus, real: Logs): number {
   const text = screenText({ ...consoleState({ columns: 120, rows: 60 }, status), view: 'log' });
   const rows = [...text.matchAll(/^│[ ▸]+(\d+) +(\d+) +((?:n\d|·).*)│$/gm)];
-  for (const [, index, term, on] of rows)
+  for (const [, index, term, on] of rows) {
     for (const [id, log] of real) {
       const isKnown =
         Number(index) >= (status.nodes.find((node) => node.id === id)?.status?.tail.first ?? 0);
       const isListed = on?.includes(id);
       const has = log[Number(index) - 1]?.term === Number(term);
-      if (isListed ? !has : has && isKnown)
+      if (isListed ? !has : has && isKnown) {
         expect.fail(`${id} at entry ${index} of term ${term}:\n${text}`);
+      }
     }
+  }
   return rows.length;
 }
 
@@ -105,10 +108,11 @@ function checkCells(
       (cell.term !== 0 && cell.term !== term) ||
       cell.state === 'absent' ||
       (cell.state === 'committed' && !isCommitted(index, term));
-    if (isWrong)
+    if (isWrong) {
       expect.fail(
         `seed ${seed}: entry ${index} of term ${term} on ${node.id} is drawn as ${JSON.stringify(cell)}`,
       );
+    }
     if (cell.state === 'doomed') doomed.set(`${index} ${term}`, { index, term });
     if (cell.term !== 0 && index < node.status.tail.first) seen.inferred += 1;
     const led = status.leader === null ? undefined : real.get(status.leader)?.[index - 1];
@@ -172,8 +176,9 @@ async function runSeed(seed: number, seen: Seen): Promise<void> {
     if (step % 8 === 0) seen.holders += checkTable(status, real);
     const action = chooseAction(status, pick, isNewLeader);
     if (action !== null) await env.run(env.driver.act(action));
-    for (let i = pick(4); i > 0; i -= 1)
+    for (let i = pick(4); i > 0; i -= 1) {
       env.driver.kv.put('k', String(step * 10 + i), { deadlineMs: 300 }).catch(() => {});
+    }
     isNewLeader = await runUntilNewLeader(env, status.leader, env.now + 10 + pick(500));
   }
   await env.run(env.driver.act({ type: 'heal', fault: null }));

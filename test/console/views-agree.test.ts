@@ -23,8 +23,9 @@ function* checkAccount(
   const hasElection = events.some(
     ({ raft, time }) => time > since && raft?.type === 'role' && raft.role === 'leader',
   );
-  if (hasElection && !/election|new leader|becomes leader/.test(item.preview))
+  if (hasElection && !/election|new leader|becomes leader/.test(item.preview)) {
     yield 'the preview names no election, but one followed';
+  }
   const gapMs = Math.max(
     ...commits.map((at, i) => (at > since ? at - (commits[i - 1] ?? at) - FRAME_MS : 0)),
   );
@@ -32,12 +33,14 @@ function* checkAccount(
     (sum, { from, to }) => sum + (to ?? state.wall) - (from ?? 0),
     0,
   );
-  if (Math.abs(outageMs - gapMs) > 2 * FRAME_MS + 1)
+  if (Math.abs(outageMs - gapMs) > 2 * FRAME_MS + 1) {
     yield `the outage is ${Math.round(outageMs)} ms, but the gap in commits ${Math.round(gapMs)} ms`;
+  }
   if (item.group === 'cluster') return;
   if (!/ faults +[^ │]/.test(readView(state, 'overview'))) yield 'the timeline omits the fault';
-  if (!readView(state, 'faults').split('\n').slice(0, 10).join().includes(item.line))
+  if (!readView(state, 'faults').split('\n').slice(0, 10).join().includes(item.line)) {
     yield 'Faults does not list the fault as the menu names it';
+  }
 }
 
 const sample = await open();
@@ -97,8 +100,9 @@ it(
   async () => {
     const play = await open();
     for (const line of ['kill all', 'undo']) await play.run(line);
-    if (listOutages(play.cluster.session.state.metrics.phases).length !== 1)
+    if (listOutages(play.cluster.session.state.metrics.phases).length !== 1) {
       play.note(['the outage is counted in parts']);
+    }
     await play.run('restart all');
     await play.finish();
   },
@@ -109,8 +113,9 @@ it(
   'agrees with doctor after several faults on leaders',
   async () => {
     const play = await open();
-    for (const fault of ['isolate', 'pause', 'isolate'])
+    for (const fault of ['isolate', 'pause', 'isolate']) {
       for (const line of [`${fault} leader`, 'heal']) await play.run(line);
+    }
     await play.finish();
   },
   TIMEOUT_MS,
@@ -146,8 +151,9 @@ it.each(Array.from({ length: searchSize(30, 1) }, (_, i) => i + 1))(
       await play.run(line);
     }
     if (seed % 2 === 0) play.note(await followAdvice(play.cluster));
-    while (play.cluster.status.faults.length > 0)
+    while (play.cluster.status.faults.length > 0) {
       await play.run(`heal ${pick(play.cluster.status.faults).id}`);
+    }
     if (play.claims.size > 0) play.note([`after ${lines.join(' and ')}`]);
     await play.finish();
   },

@@ -51,10 +51,11 @@ const BUILT_IN = [
 
 function memberTable(head: readonly string[], members: readonly Member[]): string {
   const rows = members.map(({ signature, comment }) => {
-    if (comment === '')
+    if (comment === '') {
       throw new Error(
         `"${signature}" is public, and needs a comment for the reference of the client.`,
       );
+    }
     return [code(signature), comment];
   });
   return table(head, rows);
@@ -118,8 +119,9 @@ function referencedTypeRows(text: string): readonly (readonly string[])[] {
     if (known.includes(name) || name in globalThis) continue;
     const declaration = findDeclaration(name);
     const definition = declaration === undefined ? DESCRIBED[name] : typeRow(declaration)[1];
-    if (definition === undefined)
+    if (definition === undefined) {
       throw new Error(`The reference of the client names the type ${name}. Add it to DESCRIBED.`);
+    }
     rows.push([code(name), definition]);
     for (const other of typeNamesIn(definition)) names.add(other);
   }

@@ -75,8 +75,9 @@ function commentOf({ text, comments }: Source, node: ESTree.Span): string {
     last === undefined ||
     !last.value.startsWith('*') ||
     !/^\n *$/.test(text.slice(last.end, node.start))
-  )
+  ) {
     return '';
+  }
   const [summary = '', ...tags] = last.value
     .replace(/^\s*\*/gm, '')
     .replace(/\s+/g, ' ')
@@ -89,8 +90,9 @@ function commentOf({ text, comments }: Source, node: ESTree.Span): string {
 
 function paramOf(source: Source, param: ESTree.ParamPattern, isLast: boolean): string {
   const pattern = param.type === 'AssignmentPattern' ? param.left : param;
-  if (pattern.type !== 'Identifier' && pattern.type !== 'ObjectPattern')
+  if (pattern.type !== 'Identifier' && pattern.type !== 'ObjectPattern') {
     return textOf(source, param);
+  }
   const isOptional = param !== pattern || Boolean(pattern.optional);
   const unnamed = isLast ? 'options' : 'selection';
   const name = pattern.type === 'Identifier' ? pattern.name : unnamed;
@@ -138,8 +140,9 @@ function membersOf(
       name === 'constructor' ||
       comment.includes('@internal') ||
       CLIENT_ONLY.includes(`${owner}.${name}`)
-    )
+    ) {
       return [];
+    }
     const prefix = 'static' in node && node.static ? `${owner}.` : '';
     return [{ name, signature: prefix + name + type, comment }];
   });
@@ -194,8 +197,9 @@ const UNEXPORTED = Map.groupBy(
 
 export function findDeclaration(name: string): Declaration | undefined {
   const [found, other] = DECLARATIONS.get(name) ?? UNEXPORTED.get(name) ?? [];
-  if (other !== undefined)
+  if (other !== undefined) {
     throw new Error(`Both ${found?.file} and ${other.file} declare ${name}. Rename one of them.`);
+  }
   return found;
 }
 
@@ -228,11 +232,12 @@ export function listClassMembers({ bases: [base = ''], members }: Declaration): 
   const all = new Map(
     (parent === undefined ? [] : listClassMembers(parent)).map((member) => [member.name, member]),
   );
-  for (const member of members)
+  for (const member of members) {
     all.set(member.name, {
       ...member,
       comment: member.comment || (all.get(member.name)?.comment ?? ''),
     });
+  }
   return [...all.values()];
 }
 

@@ -74,8 +74,9 @@ export function insertSetups(
       before === null
         ? remaining.length
         : remaining.findIndex((each) => 'line' in each && each.line.startsWith(before));
-    if (at === -1)
+    if (at === -1) {
       throw new Error(`No command begins with "${before}". Update test/docs/setups.ts.`);
+    }
     const commands = lines.map((line) => ({
       line,
       exitCode: 0,

@@ -21,8 +21,9 @@ function cellOf(results: string, section: string, row: string, column: string): 
   const [head = '', ...rows] = readSection(results, section).match(/(?<=^\| ).*(?= \|$)/gm) ?? [];
   const place = head.split(' | ').findIndex((name) => name.startsWith(column));
   const cell = rows.find((line) => line.startsWith(row))?.split(' | ')[place];
-  if (cell === undefined)
+  if (cell === undefined) {
     throw new Error(`The section ${section} of bench/results.md has no "${column}" for "${row}".`);
+  }
   return cell;
 }
 
@@ -113,8 +114,9 @@ const WORDS = {
 
 function verdictOf([name, , { kind, own, ratios }]: Headline, language: 'en' | 'zh'): string {
   const [ratio = 0, least = 0, most = Number.NaN] = ratios;
-  if (!Number.isFinite(most))
+  if (!Number.isFinite(most)) {
     throw new Error(`bench/results.md has no ratio with an interval for "${name}".`);
+  }
   const rounded = Number(ratio.toPrecision(2));
   const words = WORDS[language];
   const isEqual = (least <= 1 && most >= 1) || rounded === 1;

@@ -5,8 +5,9 @@ import { renderProtocolMarkdown } from './protocol-markdown.ts';
 describe('the protocol reference', () => {
   it('names every method', () => {
     const reference = renderProtocolMarkdown();
-    for (const name of Object.keys(RPC_METHODS))
+    for (const name of Object.keys(RPC_METHODS)) {
       expect(reference).toMatch(new RegExp(`\`${name}[(\`]`));
+    }
     expect(reference).not.toContain('undefined');
     expect(reference).not.toContain('[object');
   });

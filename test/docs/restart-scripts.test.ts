@@ -75,14 +75,16 @@ function openDesk(page: string) {
   const site = mkdtempSync(join(tmpdir(), 'raftkv-scripts-'));
   onTestFinished(() => rmSync(site, { recursive: true }));
   const cwd = join(site, 'desk');
-  for (const folder of ['bin', 'desk/dev', 'desk/prod/n1', 'downloads', 'host'])
+  for (const folder of ['bin', 'desk/dev', 'desk/prod/n1', 'downloads', 'host']) {
     mkdirSync(join(site, folder), { recursive: true });
+  }
   writeFileSync(join(site, 'states'), 'up\n');
   writeFileSync(join(cwd, PACKAGE), '');
   writeFileSync(join(cwd, EXECUTABLE), STAND_IN, { mode: 0o755 });
   for (const name of PROGRAMS) symlinkSync(EXECUTABLE, join(site, 'bin', name));
-  for (const example of parseExamples(readPage(`docs/operate/${page}.md`)))
+  for (const example of parseExamples(readPage(`docs/operate/${page}.md`))) {
     if ('name' in example) writeFileSync(join(cwd, example.name), example.text);
+  }
   return (line: string, failing = 'no call') => {
     const env = { FAILING: failing, PATH: `${join(site, 'bin')}:/usr/bin:/bin`, SITE: site };
     const { status, stderr } = spawnSync('sh', ['-c', line], { cwd, encoding: 'utf8', env });

@@ -42,10 +42,11 @@ it.runIf(RUNS_LONG_SEARCHES)(
       await closed;
     });
     let log = '';
-    for (const stream of [node.stdout, node.stderr])
+    for (const stream of [node.stdout, node.stderr]) {
       stream.on('data', (text) => {
         log += text;
       });
+    }
     await until(
       () => log.includes('"serving"') || node.exitCode !== null || node.signalCode !== null,
     );

@@ -35,11 +35,12 @@ let shell: Shell;
 beforeEach(() => {
   mkdirSync(at('.bin'));
   symlinkSync(EXECUTABLE, at('.bin/raftkv-tui'));
-  for (const tool of TOOLS)
+  for (const tool of TOOLS) {
     symlinkSync(
       execFileSync('sh', ['-c', `command -v ${tool}`], { encoding: 'utf8' }).trim(),
       at(`.bin/${tool}`),
     );
+  }
   const env = { PATH: at('.bin'), HOME: home.path, RAFTKV_HOME: home.path };
   shell = openShell({ enter: [], env, cwd: home.path, outputFile: '.output' });
 });
@@ -95,8 +96,9 @@ it("takes none of Node's arguments, but its NODE_OPTIONS", async () => {
     '--require ./a.cjs',
     './a.cjs',
     '/raftkv-tui.executable/dist/client.js',
-  ])
+  ]) {
     expect(await run(`raftkv-tui ${words}`, 2)).toMatch(/^raftkv-tui: (?!.*required)/);
+  }
   const options = `--import "${at('a b.mjs')}" --require ./a.cjs`;
   expect(await run(`NODE_OPTIONS='${options}' raftkv-tui start 1 --detach`)).toMatch(
     /^required\nimported\n/,

@@ -35,11 +35,13 @@ async function openDesk(names: readonly string[], tarball?: string) {
   const hosts = new Hosts(names);
   onTestFinished(() => hosts.close());
   await hosts.open(tarball ?? '', tarball === undefined ? [] : [DESK, ...names]);
-  for (const file of tarball === undefined ? [EXECUTABLE] : [EXECUTABLE, tarball])
+  for (const file of tarball === undefined ? [EXECUTABLE] : [EXECUTABLE, tarball]) {
     hosts.giveToOperator(file);
+  }
   const shell = openShell(hosts.shell);
-  for (const example of parseExamples(readPage('docs/operate/executable.md')))
+  for (const example of parseExamples(readPage('docs/operate/executable.md'))) {
     if ('name' in example) writeFileSync(join(shell.cwd, example.name), example.text);
+  }
   return async (line: string, text: string | RegExp = '', exitCode = 0): Promise<void> =>
     expect(await shell.run(line), line).toEqual({ exitCode, printed: expect.stringMatching(text) });
 }

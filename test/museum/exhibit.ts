@@ -60,8 +60,9 @@ async function huntBySlowness(seeds: number): Promise<Verdict> {
   for (let seed = 1; seed <= seeds; seed += 1) {
     if (await isSeedSlow(seed)) slow += 1;
     const how = `${slow} of ${seed} seeds take over ${RECOVERY_P99_LIMIT_MS} ms to recover`;
-    if (slow > seeds / 100 || seed === seeds)
+    if (slow > seeds / 100 || seed === seeds) {
       return { caught: slow > seeds / 100, seeds: seed, seed: null, how };
+    }
     say({ type: 'progress', seeds: seed });
   }
   throw new Error('no seeds to run');
@@ -89,8 +90,9 @@ async function huntBySeeds(
   const story = (): string | null =>
     caught.scenario === undefined ? null : scenarioDiffers(caught.scenario);
   const told = searches ? null : story();
-  if (told !== null)
+  if (told !== null) {
     return { caught: true, seeds: remembered === null ? 0 : 1, seed: null, how: told };
+  }
   let seeds = 0;
   for (const seed of suitableSeeds(caught)) {
     if (++seeds > most) break;
@@ -119,11 +121,13 @@ async function control(): Promise<Verdict> {
     let scenario: string | undefined;
     if (caught.by === 'scenario') scenario = caught.name;
     else if (caught.by === 'simulation') scenario = caught.scenario;
-    if (scenario !== undefined)
+    if (scenario !== undefined) {
       failed.push(...[scenarioDiffers(scenario)].flatMap((how) => how ?? []));
+    }
     const seed = rememberedSeed(name);
-    if (caught.by === 'walks' && seed !== null)
+    if (caught.by === 'walks' && seed !== null) {
       failed.push(...[walk(seed)].flatMap((how) => how ?? []));
+    }
     if (caught.by !== 'simulation' || seed === null) continue;
     const run = JSON.stringify(optionsOf(seed, caught));
     if (ran.has(run)) continue;
@@ -149,8 +153,9 @@ const { positionals, values } = parseArgs({
   },
 });
 const bug = BUGS.find(({ name }) => name === positionals[0]);
-if (bug === undefined && positionals[0] !== 'control')
+if (bug === undefined && positionals[0] !== 'control') {
   throw new Error(`there is no exhibit ${positionals[0]}`);
+}
 say({
   type: 'verdict',
   ...(bug === undefined ? await control() : await hunt(bug, Number(values.seeds), values.search)),

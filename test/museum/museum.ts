@@ -133,10 +133,12 @@ async function main(): Promise<number> {
       progress.end(name);
       if (bug === null) controls.push(verdict);
       else verdicts.set(bug, verdict);
-      if (bug !== null && verdict.seed !== null && values.remember)
+      if (bug !== null && verdict.seed !== null && values.remember) {
         remember(bug.name, verdict.seed);
-      if (bug !== null || verdict.caught)
+      }
+      if (bug !== null || verdict.caught) {
         process.stdout.write(`${values.json ? jsonRow(bug, verdict) : row(bug, verdict)}\n`);
+      }
     }
   };
   await Promise.all(Array.from({ length: Math.max(1, Number(values.jobs)) }, work));

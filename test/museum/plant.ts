@@ -11,10 +11,11 @@ const SRC = join(import.meta.dirname, '../../src');
 export function mutated(bug: Pick<Bug, 'name'>, text: string, edits: readonly Edit[]): string {
   return edits.reduce((before, { file, find, replace }) => {
     const parts = before.split(find);
-    if (parts.length !== 2)
+    if (parts.length !== 2) {
       throw new Error(
         `the code moved: ${bug.name} must be planted anew (its place stands ${parts.length - 1} times in src/${file})`,
       );
+    }
     return parts.join(replace);
   }, text);
 }

@@ -49,8 +49,9 @@ export function* suitableSeeds(aim: Aim): Generator<number> {
         randomFaultSchedule(options, createSeededRandom(seed).fork('nemesis')),
       ) ??
       true
-    )
+    ) {
       yield seed;
+    }
   }
 }
 

@@ -46,8 +46,9 @@ export async function failuresOf(
     for (const test of module.children.allTests()) {
       const { state, errors } = test.result();
       if (state !== 'skipped') ran.push(test.fullName);
-      if (state === 'failed')
+      if (state === 'failed') {
         failures.push(`${test.fullName}: ${errors[0]?.message.split('\n')[0]}`);
+      }
     }
   }
   const idle = tests.find(

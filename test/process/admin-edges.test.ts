@@ -98,13 +98,14 @@ it.each(SEEDS)(
       // design.
       const id = params.id && `${at}`.padEnd(params.id.length, 'x');
       for (const rule of params.plan?.disks ?? []) if (rule.node === '*') rule.node = 'absent';
-      if (id && method !== 'cluster.addMember')
+      if (id && method !== 'cluster.addMember') {
         await cluster.call('cluster.addMember', {
           id,
           url: `${url}/before`,
           learner: true,
           force: true,
         });
+      }
       if (await isAccepted(cluster, method, id ? { ...params, id } : params)) accepted.add(method);
       await cluster.call('fault.clear', {});
       await (id ? remove(cluster, id) : cluster.settle());

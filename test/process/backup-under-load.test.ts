@@ -25,7 +25,9 @@ function writeAll(
       if (i % 10 === 9) {
         const { deleted, revision } = await client.delete(key);
         if (deleted) changes.push([revision, key, null]);
-      } else changes.push([(await client.put(key, `${i}`)).revision, key, `${i}`]);
+      } else {
+        changes.push([(await client.put(key, `${i}`)).revision, key, `${i}`]);
+      }
     }
   };
   return Promise.all(Array.from({ length: callers }, (_, own) => caller(own))).then(() => changes);

@@ -24,7 +24,8 @@ export async function clientOf(home: string, cluster: string): Promise<ClusterCl
 
 export async function contentOf(client: ClusterClient): Promise<readonly (readonly string[])[]> {
   const found: (readonly string[])[] = [];
-  for await (const page of readRangePages(client, {}))
+  for await (const page of readRangePages(client, {})) {
     found.push(...page.kvs.map(({ key, value }) => [key, value]));
+  }
   return found.toSorted();
 }

@@ -121,12 +121,13 @@ describe.concurrent.each(searchCases(GROUPS, SAMPLES))('%s', (_, kind, troubles)
       }
       await followRemedy(site, first.steps);
       roles = await untilHealthy(site);
-      if (trouble.isOnlyInDoctor)
+      if (trouble.isOnlyInDoctor) {
         await vi.waitFor(
           async () =>
             expect(await site.must(`raftkv-tui doctor ${site.flags}`)).not.toMatch(trouble.says),
           PATIENCE,
         );
+      }
       await site.must(`raftkv-tui put works yes ${site.flags}`);
     });
   }

@@ -44,10 +44,11 @@ export class Site {
   }
 
   async open(): Promise<void> {
-    if (this.isLocal)
+    if (this.isLocal) {
       return void (await this.must(
         `raftkv-tui start 3 --detach --quota 1MiB --snapshot-entries 20 ${this.flags}`,
       ));
+    }
     if (this.#isIsolated) this.#network.open();
     const ports = await findFreePorts(IDS.length);
     await this.must(
@@ -78,8 +79,9 @@ export class Site {
   run(
     line: string,
   ): Promise<{ readonly exit: number; readonly out: string; readonly err: string }> {
-    if (this.isLocal && PLAIN_COMMAND.test(line))
+    if (this.isLocal && PLAIN_COMMAND.test(line)) {
       return runCommand(line.split(' ').slice(1), this.#env);
+    }
     const [program = '', ...words] = [...this.#enter(DESK), 'sh', '-c', line];
     return new Promise((done) => {
       execFile(program, words, { cwd: this.root, env: this.#machines.env }, (error, out, err) =>
@@ -113,9 +115,11 @@ export class Site {
   }
 
   signal(id: string, signal: NodeJS.Signals): void {
-    if (this.isLocal)
+    if (this.isLocal) {
       process.kill(JSON.parse(readFileSync(this.path(id, 'pid.json'), 'utf8')).pid, signal);
-    else this.#machines.processOf(id)?.kill(signal);
+    } else {
+      this.#machines.processOf(id)?.kill(signal);
+    }
   }
 
   end(id: string, signal: NodeJS.Signals): Promise<void> {

@@ -54,8 +54,9 @@ it('runs a command without a file of a package, and without Ink or gRPC', async 
   const scripts = join(ROOT, 'dist/program');
   const lazy: string[] = [];
   for (const name of await readdir(scripts)) {
-    if (/grpc\.keepalive_time_ms/.test(await readFile(join(scripts, name), 'utf8')))
+    if (/grpc\.keepalive_time_ms/.test(await readFile(join(scripts, name), 'utf8'))) {
       lazy.push(name);
+    }
   }
   expect(lazy).not.toEqual([]);
   const { files, builtins } = await startProgram(['ls', '--home', '/nonexistent']).loaded;

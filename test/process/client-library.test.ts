@@ -28,12 +28,13 @@ it('finds the cluster on this machine with its urls and its token, and iterates 
   const seen: string[] = [];
   for await (const { key, value } of client.entries('item:')) {
     // The second page is read after these writes, and knows nothing of them.
-    if (seen.length === 0)
+    if (seen.length === 0) {
       await Promise.all([
         client.put(keys.at(-1) ?? '', 'new'),
         client.delete(keys.at(-2) ?? ''),
         client.put('item:99999', 'new'),
       ]);
+    }
     seen.push(`${key} ${value}`);
   }
   expect(seen).toEqual(keys.map((key) => `${key} old`));

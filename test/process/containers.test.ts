@@ -214,8 +214,9 @@ it.runIf(hasKustomize).concurrent(
     const apply = async (mode?: number) => {
       const objects = JSON.parse(await sh(`${KUBECTL} kustomize . | ${YAML_TO_JSON}`, dir));
       const find = (kind: string) => objects.find((each: { kind: string }) => each.kind === kind);
-      for (const pod of POD_NAMES)
+      for (const pod of POD_NAMES) {
         mountSecret(site, pod, find('StatefulSet').spec.template.spec, find('Secret').data, mode);
+      }
       return find('StatefulSet').spec;
     };
     const { podManagementPolicy, replicas, template } = await apply();

@@ -89,8 +89,9 @@ export class Containers {
       return `net.createServer((near) => ${relay}).listen(${port}, '127.0.0.1', () => console.error('forwarding ${port}'));`;
     });
     await this.start({ ...this.desk, command: ['node', '-e', servers.join('')] });
-    for (const port of Object.keys(machines))
+    for (const port of Object.keys(machines)) {
       await untilSuccess(async () => expect(this.log).toContain(`forwarding ${port}`));
+    }
   }
 
   /** Returns the path of a folder, which is created with this owner and mode if it is new. */
@@ -106,9 +107,11 @@ export class Containers {
   async loseVolumes(containers: readonly Container[]): Promise<void> {
     for (const { machine, mounts } of containers) {
       await this.stop(machine, 'SIGKILL');
-      for (const [source = '', target] of mounts.map((mount) => mount.split(':')))
-        if (target === STATE_DIR)
+      for (const [source = '', target] of mounts.map((mount) => mount.split(':'))) {
+        if (target === STATE_DIR) {
           for (const name of readdirSync(source)) rmSync(join(source, name), { recursive: true });
+        }
+      }
     }
     const countStarts = (): number => this.log.split('"message":"serving"').length;
     const expected = countStarts() + containers.length;

@@ -63,8 +63,9 @@ describe.each(searchCases(['running', 'stopped'], ['running']))(
       await moveToProcess(original, 'n1');
       await (await original.client()).put('city', 'Oslo');
       await waitForLife(original.home, 3);
-      if (state === 'stopped')
+      if (state === 'stopped') {
         await original.stop().then(() => stopCluster({ home: original.home }));
+      }
       await copyHome(original.home);
       if (state === 'stopped') for (const id of original.ids) await original.startNode(id);
       await original.settle();
@@ -149,8 +150,9 @@ it('a cluster that was copied under another name, or has lost its files, gets ne
     clusterFilePaths.cluster(dir),
     clusterFilePaths.token(dir, 'client'),
     clusterFilePaths.config(dir, 'n1'),
-  ])
+  ]) {
     await writeFile(path, '');
+  }
   expect((await listClusters(cluster.home)).map(({ problem }) => problem)).toEqual([
     expect.stringMatching(/is empty.*separate/),
     null,
@@ -160,6 +162,7 @@ it('a cluster that was copied under another name, or has lost its files, gets ne
     startCluster({ home: cluster.home, count: 1 }),
     startCluster({ home: cluster.home, name: 'second', count: 1 }),
   ]);
-  for (const name of ['default', 'second'])
+  for (const name of ['default', 'second']) {
     expect((await (await clientOf(cluster.home, name)).get('city')).kv?.value).toBe('Oslo');
+  }
 });

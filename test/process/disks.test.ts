@@ -29,8 +29,9 @@ it('saves every acknowledged write, with its lease, after all data folders were 
   await untilLifeIsStored(client);
   for (const id of ids(3)) removeLiveFolder(clusterFilePaths.data(cluster.dir, id));
   let acknowledged = 0;
-  while (await client.put(`k${acknowledged}`, 'v', { deadlineMs: 1_000 }).catch(() => null))
+  while (await client.put(`k${acknowledged}`, 'v', { deadlineMs: 1_000 }).catch(() => null)) {
     acknowledged += 1;
+  }
   // The nodes halt one after the other, and the last two may elect another leader meanwhile.
   const halted = await until(async () => {
     const statuses = await Promise.all(ids(3).map((id) => client.status(id)));
@@ -47,11 +48,12 @@ it('saves every acknowledged write, with its lease, after all data folders were 
     ['backup', file, '--from', newest?.id ?? ''],
     ['backup', '--verify', file],
     ['restore', file, '1', '--cluster', 'rescued'],
-  ])
+  ]) {
     expect(await cli(cluster, ...args)).toMatchObject({
       exit: 0,
       out: expect.stringContaining('POSSIBLY STALE'),
     });
+  }
   await runEmbeddedNodes(cluster.home, 'rescued');
   const rescued = await RaftKvClient.local({ home: cluster.home, cluster: 'rescued' });
   onTestFinished(() => rescued.close());
@@ -79,8 +81,9 @@ it.runIf(RUNS_FULL_SEARCHES)(
       return peers.every(({ matchIndex }) => matchIndex === lastIndex) ? true : null;
     });
     await cli(cluster, 'fault', 'kill', 'n3', '--yes');
-    for (const path of [data, clusterFilePaths.operations(cluster.dir, 'n3')])
+    for (const path of [data, clusterFilePaths.operations(cluster.dir, 'n3')]) {
       rmSync(path, { recursive: true });
+    }
     renameSync(saved, data);
     await cluster.heal();
     await until(isFilled);

@@ -66,8 +66,9 @@ async function callInBatch(
   );
   const [first, ...rest] = responses;
   expect(rest.map(({ result }) => result)).toMatchObject(others.map(() => ({ deleted: false })));
-  if (first?.error !== undefined)
+  if (first?.error !== undefined) {
     throw new RpcError(errorKindFromRpcCode(first.error.code) ?? 'INTERNAL');
+  }
   return null;
 }
 
@@ -85,8 +86,9 @@ async function expectState(
   expect(hashes).toEqual([expect.any(Number), hashes[0], hashes[0]]);
   for (const [node, { keys }] of statuses.entries()) {
     expect(keys).toBe(kvs.size);
-    for (const [key, kv] of kvs)
+    for (const [key, kv] of kvs) {
       expect((await cluster.call('kv.get', { key, consistency: 'stale' }, node)).kv).toEqual(kv);
+    }
   }
   return hashes[0];
 }
@@ -137,29 +139,34 @@ it.each(SEEDS)(
       if (params['session'] === newSession) {
         const { session } = await cluster.call('session.open', {});
         params['session'] = session;
-        if (params['after'])
+        if (params['after']) {
           await cluster.call('kv.delete', { key: 'absent', session, sequence: EARLIER_SEQUENCE });
+        }
       }
       const isBatched = BATCHED_METHODS.some((each) => each === method) && random.next() < 0.3;
       try {
         const result: Params | null = await (isBatched
           ? callInBatch(cluster, method, params, node)
           : cluster.call(method, params, node));
-        if (method === 'kv.watch')
+        if (method === 'kv.watch') {
           await cluster.call('kv.unwatch', { watch: result?.['watch'] }, node);
+        }
         accepted += 1;
       } catch (error) {
-        if (!isExpected(error, method, params))
+        if (!isExpected(error, method, params)) {
           throw new Error(`${method} ${JSON.stringify(params).slice(0, 300)}`, { cause: error });
+        }
       }
     }
     expect(accepted / calls.length).toBeGreaterThan(0.6);
 
     // Deletes may have left few keys, and a lease that expires would change the hash.
-    for (const [at, value] of edges.of(RPC_METHODS['kv.put'].params.shape.base64).entries())
+    for (const [at, value] of edges.of(RPC_METHODS['kv.put'].params.shape.base64).entries()) {
       await cluster.call('kv.put', { key: `last${at}`, base64: value });
-    for (const { lease, ttlMs } of (await cluster.call('lease.list', {})).leases)
+    }
+    for (const { lease, ttlMs } of (await cluster.call('lease.list', {})).leases) {
       if (ttlMs < 2 ** 32) await cluster.call('lease.revoke', { lease });
+    }
     const { revision } = await cluster.call('kv.range', { countOnly: true });
     await expect.poll(() => progress, { timeout: 30_000 }).toEqual({ revision });
     const hash = await expectState(cluster, watched);

@@ -197,8 +197,9 @@ class Script {
   }
 
   async #write(endpoints = this.#subject.endpoints): Promise<void> {
-    for (const end = this.#written + WRITES_PER_STEP; this.#written < end; this.#written += 1)
+    for (const end = this.#written + WRITES_PER_STEP; this.#written < end; this.#written += 1) {
       await this.#create(`app/${this.#written}`, 0, endpoints);
+    }
   }
 
   #grant(ID: number, TTL: number): Promise<unknown> {

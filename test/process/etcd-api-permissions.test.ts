@@ -70,11 +70,14 @@ class NestingChecker extends EtcdGrpc {
   ): Promise<ResponseOf<M>> {
     const nested = nestedIn(request as Init<TxnRequest>);
     // An invalid request fails before any permission is checked.
-    if (nested.length > 0)
+    if (nested.length > 0) {
       await super.call('Txn', { failure: [{ request_txn: request as Init<TxnRequest> }] });
-    for (const { compare = [], success = [], failure = [] } of nested)
-      for (const part of [{ compare }, { failure: success }, { failure }])
+    }
+    for (const { compare = [], success = [], failure = [] } of nested) {
+      for (const part of [{ compare }, { failure: success }, { failure }]) {
         await super.call('Txn', part);
+      }
+    }
     return super.call(method, request);
   }
 }
@@ -116,11 +119,12 @@ function ask(client: EtcdGrpc, [method, request]: Call, deadlineMs?: number): Pr
 
 async function askEach(client: EtcdGrpc, calls: readonly Call[]): Promise<readonly Message[]> {
   const responses: Message[] = [];
-  for (const call of calls)
+  for (const call of calls) {
     responses.push({
       method: call[0],
       ...(await (call[0] === 'Watch' ? watch(client, call[1]) : ask(client, call))),
     });
+  }
   return responses;
 }
 
@@ -180,10 +184,11 @@ describe('a user for one prefix', { ...needs('etcd'), timeout: 60_000 + 50 * CAL
     const root = new Comparison(real.root, [ours.root]);
     for (let steps = 0; user.calls < CALLS; steps += 1) {
       if (steps % 10 === 0) await root.both('Put', { key: root.draw.key() });
-      if (steps % 25 === 0)
+      if (steps % 25 === 0) {
         draw.granted.push(
           (await real.root.call('LeaseGrant', await app.call('LeaseGrant', { TTL }))).ID,
         );
+      }
       if (steps % 100 === 0) await user.endWatches();
       await step(user);
     }
@@ -199,10 +204,11 @@ describe('a user for one prefix', { ...needs('etcd'), timeout: 60_000 + 50 * CAL
     compare(1, async ({ root }, app) => {
       const leases: Int64[] = [];
       // On a loaded machine, a lease may expire before it has its key.
-      for (const client of [app, root])
+      for (const client of [app, root]) {
         leases.push(
           await vi.waitFor(() => putWithLease(client, bytes(`a/${leases.length}`), 1), WAIT_MS),
         );
+      }
       await vi.waitUntil(async () => (await root.call('Range', ALL_KEYS)).count === 0, WAIT_MS);
       const locks = leases.flatMap((lease): Call[] => [
         ['Lock', { name: OWN.key, lease }],
@@ -230,8 +236,9 @@ describe('a user for one prefix', { ...needs('etcd'), timeout: 60_000 + 50 * CAL
         ['LeaseGrant', { TTL }],
       ];
       const failures = await Promise.all(needQuorum.map((call) => ask(app, call, 500)));
-      for (const [at, { details }] of failures.entries())
+      for (const [at, { details }] of failures.entries()) {
         expect(details, needQuorum[at]?.[0]).toMatch(/deadline|cancel|no leader|timed out/i);
+      }
       return askEach(app, [
         ...[OWN, OTHER].flatMap((keys): Call[] => [
           ...reads({ ...keys, serializable: true }),
@@ -281,8 +288,9 @@ describe('a user for one prefix', { ...needs('etcd'), timeout: 60_000 + 50 * CAL
     const real = await startEtcdWithUser(1);
     expect(await findLeaks(ours)).toMatchObject({ open: [] });
     // Other releases of etcd may have closed some of these leaks.
-    if ((await real.root.call('Status', {})).version === '3.4.23')
+    if ((await real.root.call('Status', {})).version === '3.4.23') {
       expect(await findLeaks(real)).toMatchObject({ closed: [] });
+    }
   });
 });
 

@@ -80,8 +80,9 @@ describe('a cluster of etcd that is known by its urls', needs('etcd'), () => {
       for await (const { kv } of remote.kv.watch(
         { prefix: 'watched/' },
         { signal: ended.signal, onStart },
-      ))
+      )) {
         heard.push(kv?.value ?? '');
+      }
     })();
     await eventually(() => servedBy !== null);
     const dying = asNodeId(servedBy ?? '');

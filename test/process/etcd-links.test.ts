@@ -130,8 +130,9 @@ describe('link faults on etcd', needs('etcd'), () => {
           body: '{"key":"YQ=="}',
         }).then((response) => response.text());
       // etcd keeps 5,000 entries before its last snapshot.
-      for (let round = 0; round < 125; round += 1)
+      for (let round = 0; round < 125; round += 1) {
         await Promise.all(Array.from({ length: 50 }, write));
+      }
       await cluster.heal();
       expect(await page(cluster, follower, '/metrics')).toMatch(
         /^etcd_network_snapshot_receive_success\S+ [1-9]/m,
@@ -179,8 +180,9 @@ describe('link faults on etcd', needs('etcd'), () => {
     const cluster = await shared();
     const [leader, follower, other] = await rolesOf(cluster);
     const kv = await cluster.client(PATIENT);
-    for (const node of [follower, other])
+    for (const node of [follower, other]) {
       await cluster.fault(`link ${leader} ${node} --delay 200ms`);
+    }
     const startedAt = performance.now();
     await kv.put('slow', '');
     expect(performance.now() - startedAt).toBeGreaterThan(195);
@@ -203,8 +205,9 @@ describe('link faults on etcd', needs('etcd'), () => {
       );
       // A standby that is paused cannot take over.
       for (const pid of killed) if (pid !== active) process.kill(pid, 'SIGSTOP');
-      for (const pid of [active, ...all.filter((pid) => pid !== active)])
+      for (const pid of [active, ...all.filter((pid) => pid !== active)]) {
         if (killed.includes(pid)) process.kill(pid, 'SIGKILL');
+      }
       await untilTrue(async () => {
         // Any command or console replaces a proxy that has no standby left.
         if (victim === 'both') await cluster.run('faults');
@@ -231,8 +234,9 @@ describe('link faults on etcd', needs('etcd'), () => {
       ['link n1 n2 --duplicate 1', '--duplicate does not work on etcd: '],
       ['link n1 n2 --drop 1 --only append', '--only does not work on etcd: '],
     ] as const;
-    for (const [line, reason] of refusals)
+    for (const [line, reason] of refusals) {
       await expect(cluster.fault(line), line).rejects.toThrow(reason);
+    }
   });
 
   it('leave a client with the methods of the other engine', async () => {

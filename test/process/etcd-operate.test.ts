@@ -68,8 +68,9 @@ async function enableAuthentication(etcd: EtcdMembers): Promise<void> {
     'role grant-permission app readwrite app/ --prefix',
     'user grant-role ann app',
     'auth enable',
-  ])
+  ]) {
     await etcd.etcdctl(...line.split(' '));
+  }
 }
 
 describe('etcd', needs('etcd'), () => {
@@ -155,13 +156,15 @@ describe('etcd', needs('etcd'), () => {
       err: '',
     });
     expect((await rk('attach', '--diagnose', ...trusting('server.crt'))).exit).toBe(0);
-    for (const trust of [trusting('ann.crt'), []])
+    for (const trust of [trusting('ann.crt'), []]) {
       expect((await rk('attach', '--diagnose', ...trust)).exit).toBe(4);
-    for (const flag of ['--insecure-skip-tls-verify', '--insecure-skip-tls-verify=true'])
+    }
+    for (const flag of ['--insecure-skip-tls-verify', '--insecure-skip-tls-verify=true']) {
       expect(await rk('get', 'k', '--quiet', flag)).toMatchObject({
         exit: 0,
         err: expect.stringMatching(/^warning: .*not verified/),
       });
+    }
     expect((await rk('doctor', '--insecure-skip-tls-verify')).out).toContain(
       'TLS certificates are not verified',
     );
@@ -207,8 +210,9 @@ describe('etcd', needs('etcd'), () => {
       ['snapshot', 'save', snapshot],
       ['backup', backup],
       ['export', exported],
-    ])
+    ]) {
       expect((await rk(...args)).exit).toBe(0);
+    }
     expect((await rk('export', '-', '--format', 'tsv')).err).toMatch(/not text/);
 
     const target = await etcdWith({ snapshots: [snapshot] });
@@ -279,10 +283,11 @@ describe('etcd', needs('etcd'), () => {
           .split('\n')
           .find((line) => line.includes('master-2'))
           ?.split(',') ?? [];
-      for (const name of [id, 'master-2.example.org', 'master-2-example-org', '…ter-2'])
+      for (const name of [id, 'master-2.example.org', 'master-2-example-org', '…ter-2']) {
         await until(async () =>
           /^defragmented master-2 /.test((await rk('defragment', name)).out) ? true : null,
         );
+      }
       etcd.processes[2]?.kill('SIGSTOP');
       expect(await json('member', 'remove', id)).toMatchObject({
         error: { kind: 'MEMBERSHIP_REFUSED' },

@@ -149,8 +149,9 @@ it('prints the same in a scenario: virtual or live, through the client or at one
   const live: ScenarioEnvironmentFactory = (shape) => startScenarioCluster(shape, signal);
   const expected = await play(virtual, '');
   expect(expected.failure).toBeNull();
-  for (const [line] of TABLE.filter(([, , part]) => part === 'older'))
+  for (const [line] of TABLE.filter(([, , part]) => part === 'older')) {
     expect(expected.outputs[lines.indexOf(line) + 1]?.join(), line).toContain('older');
+  }
   expect(await play(virtual, 'at n1 ')).toEqual(expected);
   expect(await play(live, '')).toEqual(expected);
   if (RUNS_FULL_SEARCHES) expect(await play(live, 'at n1 ')).toEqual(expected);
@@ -229,8 +230,9 @@ describe.runIf(RUNS_FULL_SEARCHES)(
         if (line === STORY[0]) expect(parsed.command.consequence?.text).toContain('within 4.5 s');
         expect(await parsed.command.run()).toMatchObject({ exit: 0 });
         // The user sees the new leader before typing the next line.
-        if (line === STORY[1])
+        if (line === STORY[1]) {
           await until(() => ([first, null].includes(driver.status().leader) ? null : true));
+        }
       }
     }
 

@@ -36,8 +36,9 @@ it('keeps a lease through a failover, and deletes its key on all nodes when it e
   expect(countKeysAndLeases()).toEqual(ids(3).map(() => [1, 1]));
   await world.pass(TTL_MS);
   expect(countKeysAndLeases()).toEqual(ids(3).map(() => [0, 0]));
-  for (const node of ids(3))
+  for (const node of ids(3)) {
     expect((await world.run(kv.get('alive', { consistency: 'stale', node }))).kv).toBeNull();
+  }
 });
 
 it.runIf(canBuildRelease())(

@@ -336,8 +336,9 @@ describe('a cluster known by its urls', () => {
     await expect(driver.act({ type: 'kill', nodes: [leader], forMs: null })).rejects.toThrow(
       /need nodes that .* has launched/,
     );
-    for (const action of [{ type: 'disarm' }, { type: 'defragment', nodes: [leader] }] as const)
+    for (const action of [{ type: 'disarm' }, { type: 'defragment', nodes: [leader] }] as const) {
       await expect(driver.act(action)).rejects.toThrow('there is no database file');
+    }
     await killNode(dir, leader);
     await until(() =>
       driver.status().nodes.find(({ id }) => id === leader)?.state === 'down' ? true : null,

@@ -34,8 +34,9 @@ export class Hosts {
     this.#network.open();
     this.#deskPid = await this.#boot(DESK);
     fs.mkdirSync(this.#path(DESK, 'run/hosts'));
-    for (const name of this.#names)
+    for (const name of this.#names) {
       fs.writeFileSync(this.#path(DESK, 'run/hosts', name), String(await this.#boot(name)));
+    }
     for (const name of on) {
       fs.mkdirSync(this.#path(name, PACKAGE_DIR), { recursive: true });
       execFileSync('tar', [
@@ -97,8 +98,9 @@ export class Hosts {
       at(''),
       this.#names.map((each) => `${this.#network.address(each)} ${each}`),
     );
-    for (const folder of ['etc/systemd/system', 'root', 'tmp', HOME])
+    for (const folder of ['etc/systemd/system', 'root', 'tmp', HOME]) {
       fs.mkdirSync(at(folder), { recursive: true });
+    }
     fs.chmodSync(at('tmp'), 0o1777);
     fs.chownSync(at(HOME), OPERATOR_UID, OPERATOR_UID);
     fs.appendFileSync(

@@ -85,8 +85,9 @@ export function testInheritance(program: readonly string[]): void {
     ).rejects.toMatchObject({
       stdout: expect.stringContaining('request'),
     });
-    for (const step of ['setup', 'service', 'driver', 'check'])
+    for (const step of ['setup', 'service', 'driver', 'check']) {
       await caller.expectInherited(step, OF_EXPLORE);
+    }
   });
 
   it("gives the shell's editor the caller's environment, folder and umask", async () => {

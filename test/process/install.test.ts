@@ -58,8 +58,9 @@ it('installs from the tarball without a network, with the manual and without a w
   expect(manual).toContain(prefix());
   expect(await readdir(manual)).toEqual(await readdir(join(ROOT, 'docs')));
   // readme.test.ts runs them on the program of the checkout.
-  if (RUNS_FULL_SEARCHES)
+  if (RUNS_FULL_SEARCHES) {
     await expectExamples('README.md', home.path, join(prefix(), 'bin/raftkv-tui'));
+  }
 });
 
 // npm installs the tools from its registry and builds the program, which takes minutes.

@@ -51,7 +51,8 @@ it.each(searchSample(READS, 3))(
       Array.from({ length: 30 }, () => cluster.call(method, params, follower)),
     );
     await cluster.pauseReading(follower, 1_000);
-    for (const response of await responses)
+    for (const response of await responses) {
       expect(estimateJsonUnits(response)).toBeGreaterThan(1_000_000);
+    }
   },
 );

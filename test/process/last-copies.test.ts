@@ -152,8 +152,9 @@ async function stopWithOlderCopy({ isPaused }: { isPaused: boolean }) {
   cpSync(copy, data, { recursive: true });
   if (isPaused) expect((await cli(cluster, 'doctor')).out).not.toContain('EADDRINUSE');
   else await cli(cluster, 'fault resume n1');
-  if (!isPaused)
+  if (!isPaused) {
     await until(async () => (await cli(cluster, 'status')).out.includes('Data files of n1'));
+  }
   await cli(cluster, 'stop');
   return cluster;
 }
@@ -174,8 +175,9 @@ it('saves a paused node whose files were replaced, and a start from the older co
 it('warns before a recovery that would keep less than a backup for which release 0.11.0 has left no list', async () => {
   const cluster = await stopWithOlderCopy({ isPaused: false });
   rmSync(clusterFilePaths.savedMemory(cluster.dir));
-  for (const name of ['meta-a', 'meta-b'])
+  for (const name of ['meta-a', 'meta-b']) {
     rmSync(join(clusterFilePaths.data(cluster.dir, 'n1'), name));
+  }
   const { err, exit } = await cli(cluster, 'recover');
   expect(err).toMatch(
     /but the recovered store would have only revision 1.*restore \S+ 1 .*--replace/s,

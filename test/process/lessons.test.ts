@@ -21,8 +21,9 @@ afterEach(async () => {
   await screen?.close();
   screen = null;
   // A console that was ended leaves its nodes to its guard, which needs their folder.
-  for (const { name, problem } of await listClusters(home))
+  for (const { name, problem } of await listClusters(home)) {
     if (problem === null) await stopCluster({ home, name });
+  }
   rmSync(home, { recursive: true, force: true });
 });
 

@@ -27,8 +27,9 @@ async function start(count: number, flags = ''): Promise<readonly number[]> {
     Array.from({ length: count }, (_, index) => findNodeProcess(at(), `n${index + 1}`)),
   );
   const pids = found.map(({ pid }) => pid ?? expect.fail('A node has no process.'));
-  for (const pid of pids)
+  for (const pid of pids) {
     home.atEnd(async () => void ((await isRunning(pid)) && trySignal(pid, 'SIGKILL')));
+  }
   return pids;
 }
 

@@ -99,12 +99,14 @@ export class Machines {
   start(id: string, line = `raftkv-tui node --config ${id}/node.json`): void {
     if (existsSync(join(this.desk, 'prod', id))) this.#site.copy(id, [''], `desk/prod/${id}`);
     const machines = this.#site.path('machines');
-    if (this.isEmbedded(id))
+    if (this.isEmbedded(id)) {
       this.#embeddedNodes.set(
         id,
         startEmbeddedNode(join(machines, id, 'node.json'), join(machines, `${id}.log`)),
       );
-    else this.#site.launch(id, ['sh', '-c', `exec ${line}`], machines);
+    } else {
+      this.#site.launch(id, ['sh', '-c', `exec ${line}`], machines);
+    }
   }
 
   /** Starts the program of release c33900a, which asks for `faults` in node.json. */

@@ -36,8 +36,9 @@ export class Network {
   }
 
   close(): void {
-    for (const id of [DESK, ...this.#machines])
+    for (const id of [DESK, ...this.#machines]) {
       spawnSync('ip', ['netns', 'del', this.#namespace(id)]);
+    }
   }
 
   address(id: string): string {

@@ -111,8 +111,9 @@ describe('a new cluster', () => {
     await runEmbeddedNode(dir, N3);
     await leaderOf(client, ids(3));
     await client.put('key', 'value');
-    for (const id of ids(3))
+    for (const id of ids(3)) {
       expect((await readLastLogFileLines(dir, id, 50)).join('\n')).not.toContain('repair');
+    }
   });
 
   it('refuses --new-cluster on a node that has data', async () => {

@@ -179,8 +179,9 @@ describe('a power loss', () => {
         for (const path of [
           clusterFilePaths.process(dir, id),
           clusterFilePaths.operations(dir, id),
-        ])
+        ]) {
           await writeFile(path, '', { mode: 0o600 });
+        }
       }
       await cluster.start();
       const again = await open();
@@ -225,8 +226,9 @@ it('gives a node that was paused from outside the faults that were set and heale
       ids(3).map(async (id) => Number((await findNodeProcess(dir, id)).pid)),
     );
     for (const each of pids) process.kill(each, 'SIGSTOP');
-    for (const id of ids(3))
+    for (const id of ids(3)) {
       await until(async () => ((await findNodeProcess(dir, id)).state === 'paused' ? true : null));
+    }
     await driver.act(action).finally(() => {
       for (const each of pids) process.kill(each, 'SIGCONT');
     });

@@ -100,10 +100,11 @@ it('hands out an edit of access.json, unless a node could not start with it', as
   edit('prod/access.json', { settings: { electionMs: 1 } });
   expect(await prod('sync')).toMatchObject(refusal('could not start with the settings'));
   edit('prod/access.json', { settings: { electionMs: 800 } });
-  for (const _ of ['first', 'repeated'])
+  for (const _ of ['first', 'repeated']) {
     expect((await prod('sync')).out).toContain(
       'access.json has electionMs 800, but n1 runs with electionMs 500.',
     );
+  }
   expect(json('prod/n1/node.json').electionMs).toBe(800);
   expect(json('prod/n1/node.json')).not.toHaveProperty('quotaBytes');
 });
@@ -118,8 +119,9 @@ it('finishes a change that reached the cluster but not the folder', async () => 
     fs.rmSync(at('prod'), { recursive: true });
     fs.renameSync(at('before'), at('prod'));
     expect(await prod(line)).toMatchObject(OK);
-    for (const file of ['access.json', 'n1/node.json'])
+    for (const file of ['access.json', 'n1/node.json']) {
       expect(json(`prod/${file}`).members).toHaveLength(count);
+    }
   }
   expect(await prod('member remove n2')).toMatchObject({ exit: 2 });
 });
@@ -149,8 +151,9 @@ it("refuses a member's address, another cluster's folder and an old peer token b
 it('distributes no token file that a node would refuse', async () => {
   const before = text('prod/n1/client.token');
   fs.appendFileSync(at('prod/client.token'), 'hunter2 reports\n');
-  for (const line of ['sync', `member add n2=${second}`])
+  for (const line of ['sync', `member add n2=${second}`]) {
     expect(await prod(line)).toMatchObject(refusal('line 2 holds no token'));
+  }
   expect(await prod('sync')).toMatchObject(refusal('copy it from the folder of a node'));
   expect([text('prod/n1/client.token'), (await members()).length]).toEqual([before, 1]);
   await expect(loadNodeConfig(at('prod/n1/node.json'))).resolves.toBeDefined();
@@ -188,12 +191,14 @@ it('renews certificates so that old and new ones work together', async () => {
   const old = text('prod/ca.crt');
   expect(await prod('renew')).toMatchObject(OK);
   expect(await prod('put a 1')).toMatchObject(OK);
-  for (const name of ['ca.crt', 'node.crt', 'node.key'])
+  for (const name of ['ca.crt', 'node.crt', 'node.key']) {
     fs.copyFileSync(at(`prod/n1/${name}`), at(`n1/${name}`));
-  for (const name of ['ca.crt', 'node.crt'])
+  }
+  for (const name of ['ca.crt', 'node.crt']) {
     expect(new X509Certificate(text(`n1/${name}`)).validToDate.getFullYear()).toBeGreaterThan(
       new Date().getFullYear() + 8,
     );
+  }
   await reload();
   fs.writeFileSync(at('prod/ca.crt'), old);
   expect(await prod('put a 2')).toMatchObject(OK);
@@ -222,8 +227,9 @@ it('restores the quota of the backup, unless another is given', async () => {
 it('reaches the only node again when its move is cancelled', async () => {
   const { out } = await prod(`member update n1=${second}`);
   expect(out).toContain(`sync n1=${first} --cluster`);
-  for (const line of [`sync n1=${first}`, 'sync', 'put a 1'])
+  for (const line of [`sync n1=${first}`, 'sync', 'put a 1']) {
     expect(await prod(line)).toMatchObject(OK);
+  }
   expect(json('prod/n1/node.json').listen).toEqual(json('n1/node.json').listen);
 });
 

@@ -137,8 +137,9 @@ describe('the installed package', () => {
 
   it('has the notices of the packages in it, and no source map', async () => {
     const notices = await readFile(installed('dist/NOTICES.txt'), 'utf8');
-    for (const name of ['ink', 'react', 'ws', 'zod'])
+    for (const name of ['ink', 'react', 'ws', 'zod']) {
       expect(notices).toMatch(new RegExp(`^${name} [0-9.]+ \\(MIT\\)$`, 'm'));
+    }
     expect(packed.filter((path) => path.endsWith('.map'))).toEqual([]);
   });
 });
@@ -165,8 +166,9 @@ describe('the examples, copied out of the installed package', () => {
   it('are shorter than 40 lines', async () => {
     const examples = packed.filter((path) => /^examples\/.*\.mjs$/.test(path));
     expect(examples).toHaveLength(12);
-    for (const path of examples)
+    for (const path of examples) {
       expect((await readFile(installed(path), 'utf8')).split('\n').length, path).toBeLessThan(40);
+    }
   });
 
   it.runIf(RUNS_FULL_SEARCHES).each([
@@ -217,13 +219,14 @@ describe('the examples, copied out of the installed package', () => {
     },
   );
 
-  for (const [ENGINE, options] of Object.entries({ raftkv: {}, etcd: needs('etcd') }))
+  for (const [ENGINE, options] of Object.entries({ raftkv: {}, etcd: needs('etcd') })) {
     it.runIf(RUNS_FULL_SEARCHES)(`pass one test on the engine ${ENGINE}`, options, async () => {
       const args = ['--test', '--test-reporter', 'tap', 'either-engine.test.mjs'];
       expect(
         (await run(process.execPath, args, { cwd: folder, env: { ...env(), ENGINE } })).stdout,
       ).toContain('# pass 1');
     });
+  }
 });
 
 describe('on a Node that is too old', () => {

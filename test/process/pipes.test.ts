@@ -93,8 +93,9 @@ describe.skipIf(process.platform === 'win32')('pipes, devices and links', () => 
     expect(readFileSync(inFolder('read'), 'utf8')).toBe('{"key":"a","value":"1"}\n');
     expect(lstatSync(inFolder('pipe')).isFIFO()).toBe(true);
 
-    for (const link of ['latest.ndjson', 'next.ndjson'])
+    for (const link of ['latest.ndjson', 'next.ndjson']) {
       expect(await runHere('export', inFolder(link))).toMatchObject({ exit: 0, err: '' });
+    }
     expect(
       ['latest.ndjson', 'next.ndjson'].map((name) => lstatSync(inFolder(name)).isSymbolicLink()),
     ).toEqual([true, true]);
@@ -116,8 +117,9 @@ describe.skipIf(process.platform === 'win32')('pipes, devices and links', () => 
     const imported = { exit: 0, err: '', out: expect.stringContaining('imported 2 records') };
     expect(await runHere('import', join(folder, 'pipe'))).toMatchObject(imported);
     await writer;
-    for (const line of ['$RAFTKV import <(cat d.ndjson)', '$RAFTKV import /dev/stdin < d.ndjson'])
+    for (const line of ['$RAFTKV import <(cat d.ndjson)', '$RAFTKV import /dev/stdin < d.ndjson']) {
       expect(await run(line), line).toMatchObject(imported);
+    }
     expect((await runHere('range')).out).toBe('a\t1\nb\t2\n');
   });
 

@@ -59,16 +59,18 @@ export function mountSecret(
     const file = join(version, path);
     const content = data[key];
     if (content === undefined && secret?.optional === true) continue;
-    if (content === undefined)
+    if (content === undefined) {
       throw new Error(`${pod} cannot mount its Secret, which lacks ${key}.`);
+    }
     fs.mkdirSync(dirname(file), { recursive: true });
     fs.writeFileSync(file, Buffer.from(content, 'base64'), { mode: mode ?? secret?.defaultMode });
     fs.chownSync(file, 0, spec.securityContext.fsGroup);
   }
   fs.symlinkSync(version.slice(dir.length + 1), join(dir, '..next'));
   fs.renameSync(join(dir, '..next'), join(dir, '..data'));
-  for (const name of fs.readdirSync(version))
+  for (const name of fs.readdirSync(version)) {
     if (!fs.existsSync(join(dir, name))) fs.symlinkSync(`..data/${name}`, join(dir, name));
+  }
 }
 
 /** The pod's volume is called `data-POD`, and outlives the pod. */

@@ -65,8 +65,9 @@ export function writeTarball(folder: string, out: string): string {
   } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
   const tarball = join(out, `raftkv-tui-${manifest.version}.tgz`);
   const staging = mkdtempSync(join(out, '.pack-'));
-  for (const path of manifest.files.filter((each: string) => /^(bin|dist)\b/.test(each)))
+  for (const path of manifest.files.filter((each: string) => /^(bin|dist)\b/.test(each))) {
     cpSync(join(folder, path), join(staging, 'package', path), { recursive: true });
+  }
   writeFileSync(join(staging, 'package/package.json'), JSON.stringify(manifest));
   execFileSync('tar', ['-czf', tarball, '--mode=a+rX', '-C', staging, 'package']);
   rmSync(staging, { recursive: true });

@@ -76,8 +76,9 @@ describe('a node whose log was damaged while it was down', () => {
         await driver.act({ type: 'transfer', to: victim }).catch(() => null);
         return null;
       });
-      for (let key = 0; key < KEYS; key += 1)
+      for (let key = 0; key < KEYS; key += 1) {
         expect((await client.get(`key/${key}`)).kv?.value).toBe(`value ${key}`);
+      }
     },
   );
 });

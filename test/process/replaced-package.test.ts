@@ -44,8 +44,9 @@ it('lets an open shell run a command whose code it has not yet loaded', async ()
   await put();
 
   await writeFile(inPackage('dist/build-id'), 'another');
-  for (const name of await readdir(inPackage('dist/program')))
+  for (const name of await readdir(inPackage('dist/program'))) {
     await rm(inPackage(`dist/program/${name}`));
+  }
 
   let errors = '';
   shell.stderr.on('data', (chunk) => (errors += chunk));

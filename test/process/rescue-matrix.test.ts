@@ -117,8 +117,9 @@ function startWriters({ client, run }: Site) {
 
 async function writeEarlyKeys({ client }: Site) {
   const keys = Array.from({ length: EARLY_KEYS }, (_, number) => `early-${number}`);
-  for (const [number, key] of keys.entries())
+  for (const [number, key] of keys.entries()) {
     await client.put(key, `early-value-${number}.`, { deadlineMs: 30_000 });
+  }
   return keys;
 }
 
@@ -140,10 +141,12 @@ async function causeUnderWrites(site: Site, [name, hit]: Cell) {
   await until(() => writers.acknowledged.filter((key) => key.startsWith('command')).length > 2);
 
   const accident: Accident = ACCIDENTS[name];
-  for (const [place, id] of victims.entries())
+  for (const [place, id] of victims.entries()) {
     accident.apply(site.data(id), olderLogs[place] ?? Buffer.of(), place);
-  for (const id of victims)
+  }
+  for (const id of victims) {
     await until(async () => accident.isNoticed(await site.client.status(id)));
+  }
   return { early, writers };
 }
 

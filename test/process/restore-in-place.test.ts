@@ -12,8 +12,9 @@ async function clusterWithOlderBackup() {
   const cli = (line: string) =>
     runCommand(line.split(' '), { RAFTKV_HOME: home, XDG_CONFIG_HOME: home, XDG_STATE_HOME: home });
   const backup = join(home, '.older.backup');
-  for (const line of ['put key older', `backup ${backup}`, 'put key newer'])
+  for (const line of ['put key older', `backup ${backup}`, 'put key newer']) {
     expect(await cli(line)).toMatchObject({ exit: 0 });
+  }
   return { cli, restore: `restore ${backup}`, saved: join(home, '.saved') };
 }
 

@@ -93,8 +93,9 @@ it('replaces the tokens and certificates of a cluster under load without a faile
   }
   // The other nodes notice the new files by themselves, and so does n1 the second time.
   n1.kill('SIGHUP');
-  for (const [place, port] of ports.entries())
+  for (const [place, port] of ports.entries()) {
     await until(async () => ((await servedSerial(port, ca)) === before[place] ? null : true));
+  }
   const renewed = clientWith(fresh);
   await Promise.all(
     members.map(({ id }) => until(() => renewed.status(asNodeId(id)).catch(() => null))),
@@ -102,8 +103,9 @@ it('replaces the tokens and certificates of a cluster under load without a faile
   client = renewed;
   const lastOld = load.written;
   await until(async () => load.written > lastOld || null);
-  for (const { folder } of nodes)
+  for (const { folder } of nodes) {
     await writeFile(join(folder, 'client.token'), `${fresh} new\n`, { mode: 0o600 });
+  }
   for (const { id } of members) {
     const isRefused = () =>
       clientWith(oldToken)

@@ -97,8 +97,9 @@ export async function findMismatch(shell: Shell, command: ExampleCommand): Promi
   for (;;) {
     const { printed, exitCode } = await shell.run(command.line);
     if (exitCode === command.exitCode && isAsShown(printed, command)) return null;
-    if (!REPORTS.test(command.line) || performance.now() > deadline)
+    if (!REPORTS.test(command.line) || performance.now() > deadline) {
       return `$ ${command.line}\nshown:\n${command.output.join('\n')}\nprinted, with exit code ${exitCode}:\n${printed}`;
+    }
   }
 }
 
@@ -131,8 +132,9 @@ export async function followPages(pages: readonly string[], setting: ShellSettin
     for (const example of examples) {
       if ('name' in example) await writeFile(join(shell.cwd, example.name), example.text);
       const mismatch = 'name' in example ? null : await findMismatch(shell, example);
-      if (mismatch !== null)
+      if (mismatch !== null) {
         expect.fail(`${page} does not show what its commands print.\n\n${mismatch}`);
+      }
     }
   }
 }

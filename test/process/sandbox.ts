@@ -47,16 +47,18 @@ export const needsSandbox = (...programs: readonly string[]): Requirements =>
  */
 export function createSystem(dir: string, hosts: readonly string[]): readonly string[] {
   const local = join(dir, 'usr/local');
-  for (const folder of ['etc', 'home', 'run', 'var/lib', 'usr/local/bin'])
+  for (const folder of ['etc', 'home', 'run', 'var/lib', 'usr/local/bin']) {
     mkdirSync(join(dir, folder), { recursive: true });
+  }
   const files = {
     hosts: ['127.0.0.1 localhost', ...hosts].join('\n'),
     'nsswitch.conf': 'passwd: files\ngroup: files\nhosts: files',
     passwd: 'root:x:0:0::/root:/bin/sh',
     group: 'root:x:0:',
   };
-  for (const [name, text] of Object.entries(files))
+  for (const [name, text] of Object.entries(files)) {
     writeFileSync(join(dir, 'etc', name), `${text}\n`);
+  }
   symlinkSync(`${PACKAGE_DIR}/bin/raftkv-tui.js`, join(local, 'bin/raftkv-tui'));
   const programs = ['/bin', '/sbin', '/lib', '/lib64', '/etc/alternatives']
     .filter((path) => existsSync(path))

@@ -47,8 +47,9 @@ it('fails ping and endpoint health on a stopped cluster, and nothing else', asyn
   await cluster.stop();
   await run('stop');
   const status = await run('status');
-  for (const line of ['ping', 'endpoint health'])
+  for (const line of ['ping', 'endpoint health']) {
     expect(await run(line)).toEqual({ ...status, exit: 4 });
+  }
   for (const line of ['status', 'info', 'endpoint status']) expect((await run(line)).exit).toBe(0);
   expect((await run('sh -c ping')).exit).toBe(4);
 });

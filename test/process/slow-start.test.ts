@@ -18,8 +18,9 @@ async function expectStartAndStop(options: Parameters<typeof startCluster>[0]): 
   const members = await findMemberProcesses(dir, file);
   expect(members.map(({ state }) => state)).toEqual(file.nodes.map(() => 'up'));
   await stopCluster({ home: home.path });
-  for (const { pid } of members)
+  for (const { pid } of members) {
     expect((await inspectOsProcess(pid ?? 0))?.state ?? 'ended').toBe('ended');
+  }
 }
 
 it('starts and stops nodes that load slowly', async () => {

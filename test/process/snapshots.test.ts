@@ -73,8 +73,9 @@ describe('a cluster that takes snapshots', () => {
     await restartAll(cluster);
     await leaderOf(client, ids(3));
     for (const id of ids(3)) expect((await client.status(id)).compactedIndex).toBeGreaterThan(0);
-    for (let key = 0; key < KEYS; key += 7)
+    for (let key = 0; key < KEYS; key += 7) {
       expect((await client.get(`key/${key}`)).kv?.value).toBe(`value ${key}`);
+    }
     expect((await client.range({ countOnly: true })).count).toBe(KEYS);
   });
 });

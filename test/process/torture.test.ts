@@ -215,8 +215,9 @@ describe('torture', () => {
           options: { seed: 1, seconds: 1, kinds: ['transfer'], perSecond: 200, minPerSecond: 10 },
           onOperation: () => {},
           onProgress: ({ phase }) => {
-            if (phase === 'last look')
+            if (phase === 'last look') {
               transfers ??= poll(transfer, { timeoutMs: MAX_LEASE_EXPIRY_MS, intervalMs: 300 });
+            }
           },
           signal: new AbortController().signal,
         }).run();

@@ -74,8 +74,9 @@ it.runIf(canBuildRelease())(
       await machines.run('member remove n2');
       await add(machines, serve, 'n6', 'host6:7000', ['n1', 'n3', 'n4', 'n5', 'n6']);
       const left = await removeLeader(machines, serve, ['n1', 'n3', 'n4', 'n5', 'n6']);
-      for (const [at, id] of left.slice(0, 2).entries())
+      for (const [at, id] of left.slice(0, 2).entries()) {
         await move(machines, serve, id, `host${7 + at}:7000`, left);
+      }
       for (const id of left) {
         await machines.stop(id);
         machines.start(id);

@@ -19,14 +19,17 @@ export async function followTour(
     await screen?.until((text) => !hasTexts(text));
     for (const input of inputs) {
       const [, command] = /^(?:npx )?raftkv-tui (.*)/.exec(input) ?? [];
-      if (command !== undefined) screen = open(command);
-      else if (input === 'y' && screen !== undefined)
+      if (command !== undefined) {
+        screen = open(command);
+      } else if (input === 'y' && screen !== undefined) {
         await answer(
           screen,
           input,
           screen.until((text) => !text.includes('y/N')),
         );
-      else screen?.keys(NAMED_KEYS[input] ?? input);
+      } else {
+        screen?.keys(NAMED_KEYS[input] ?? input);
+      }
     }
     await (screen ?? expect.fail('A tour begins with a command.')).until(hasTexts);
   }

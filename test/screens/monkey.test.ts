@@ -32,8 +32,9 @@ function checked(written: string, told: string): string {
   if (frame < 0) return written;
   const end = frame + FRAME_END.length;
   const parts = written.slice(0, end).split(ENTER);
-  for (const part of parts)
+  for (const part of parts) {
     expect(strayBytes(part.split(LEAVE)[0] ?? ''), told).not.toMatch(/\p{Cc}/u);
+  }
   return ((parts.at(-1) ?? '').includes(LEAVE) ? LEAVE : '') + written.slice(end);
 }
 
@@ -50,9 +51,11 @@ async function play(home: string, random: RandomSource, end: number, told: strin
   screen.takeWritten();
   let rest = '';
   while (code === null && performance.now() < end) {
-    if (random.next() < 0.06) screen.resize(random.integer(1, 220), random.integer(1, 66));
-    else
+    if (random.next() < 0.06) {
+      screen.resize(random.integer(1, 220), random.integer(1, 66));
+    } else {
       screen.keys(Array.from({ length: random.integer(1, 4) }, () => pick(random, BYTES)).join(''));
+    }
     await new Promise((resolve) => setTimeout(resolve, random.integer(5, 40)));
     rest = checked(rest + screen.takeWritten(), told);
   }

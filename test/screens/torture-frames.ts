@@ -123,21 +123,25 @@ try {
   const faults = frames.flatMap(({ status }) => status.faults);
   for (const { node, text } of events.filter(
     (event) => event.kind === 'process' && event.text.startsWith('killed'),
-  ))
+  )) {
     if (
       !faults.some(
         ({ kind, nodes }) => /kill|power-loss/.test(kind) && nodes.some((id) => id === node),
       )
-    )
+    ) {
       claims.push(`${node} ${text}, but no fault killed it`);
-  for (const [claim, { length }] of Map.groupBy(claims, (each) => each))
+    }
+  }
+  for (const [claim, { length }] of Map.groupBy(claims, (each) => each)) {
     console.log(`${length} times: ${claim}`);
+  }
   const injected = new Set(faults.map(({ id }) => id)).size;
   console.log(
     `${frames.length} frames, ${events.length} events, ${injected} faults, ${claims.length} false claims`,
   );
-  if (injected === 0)
+  if (injected === 0) {
     console.log(`A run without faults proves nothing. Its last screen:\n${screen.text}`);
+  }
   process.exitCode = claims.length === 0 && injected > 0 ? 0 : 1;
 } finally {
   clearInterval(sampler);

@@ -12,12 +12,13 @@ async function showTwoValues(...flags: readonly string[]): Promise<void> {
   onTestFinished(() => screen.close());
   const run = async (line: string, wanted: RegExp): Promise<void> => {
     await screen.press(`:${line}\r`, (text) => wanted.test(text) || text.includes('y/N'));
-    if (screen.text.includes('y/N'))
+    if (screen.text.includes('y/N')) {
       await answer(
         screen,
         'y',
         screen.until((text) => !text.includes('y/N')),
       );
+    }
     await screen.until((text) => wanted.test(text));
   };
   await screen.until((text) => text.includes('All nodes follow'));

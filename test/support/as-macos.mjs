@@ -59,8 +59,9 @@ function addFileLocks() {
     if (
       spawnSync(FLOCK, ['--nonblock', '3'], { stdio: ['ignore', 'ignore', 'inherit', descriptor] })
         .status === 0
-    )
+    ) {
       return descriptor;
+    }
     fs.closeSync(descriptor);
     throw Object.assign(new Error(`EAGAIN: ${path} is locked`), { code: 'EAGAIN' });
   };
@@ -68,8 +69,9 @@ function addFileLocks() {
 
 if (process.platform === 'linux') {
   const option = `--import=${import.meta.url}`;
-  if (!process.env.NODE_OPTIONS?.includes(option))
+  if (!process.env.NODE_OPTIONS?.includes(option)) {
     process.env.NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ''} ${option}`;
+  }
   claimMacOs();
   hideLinuxFiles();
   addFileLocks();

@@ -98,8 +98,9 @@ function isTrueFailure(
   truth: Truth,
 ): boolean {
   if (tallies.some((tally) => !isCast(truth, tally) || isMajority(truth, tally))) return false;
-  if (tallies.some((tally) => tally.candidate === nextCandidate && !isComplete(truth, tally)))
+  if (tallies.some((tally) => tally.candidate === nextCandidate && !isComplete(truth, tally))) {
     return false;
+  }
   const hadMajority = truth.initial.nodes.some(
     ({ id }) => listTrueVoters(truth, id, term).length >= quorumOf(truth),
   );
@@ -108,8 +109,9 @@ function isTrueFailure(
 
 function isTrueDefeat(claim: Claim<'defeat'>, truth: Truth): boolean {
   const { candidate, term, cause } = claim;
-  if (hasWon(truth, candidate, term) || !isCast(truth, claim) || !isComplete(truth, claim))
+  if (hasWon(truth, candidate, term) || !isCast(truth, claim) || !isComplete(truth, claim)) {
     return false;
+  }
   if (cause.kind === 'rival-won') return hasWon(truth, cause.winner, term);
   const lateAnswers = listAnswers(truth, candidate, term - 1, false).filter(
     ({ refusal }) => refusal === 'older-term',
@@ -226,14 +228,17 @@ export function* findContradictions(
     claim.kind === 'return' ||
     claim.kind === 'stop' ||
     (claim.kind === 'vote' && claim.hasVoterStopped);
-  if (!mayBeStopped && nodes[0] !== undefined && listStopped(earlier).has(nodes[0]))
+  if (!mayBeStopped && nodes[0] !== undefined && listStopped(earlier).has(nodes[0])) {
     yield 'a stopped node acts';
-  if (text.includes('same rule') && earlier.at(-1)?.kind !== 'vote')
+  }
+  if (text.includes('same rule') && earlier.at(-1)?.kind !== 'vote') {
     yield 'the rule before it is another one';
+  }
   if (skipsTerms(claim, earlier)) yield 'a term is left out';
   const isLeaderless =
     earlier.some((each) => each.kind === 'leader-stop' && each.how === 'killed') &&
     earlier.every(({ kind }) => kind !== 'victory');
-  if (claim.kind === 'refusal' && claim.rule === 'leader-is-alive' && isLeaderless)
+  if (claim.kind === 'refusal' && claim.rule === 'leader-is-alive' && isLeaderless) {
     yield 'there is no leader yet';
+  }
 }

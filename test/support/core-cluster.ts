@@ -341,8 +341,9 @@ export class CoreCluster {
   hand(message: RaftMessage): void {
     // No core ever shares an object with another.
     const copy = this.#sharesMessages ? message : copyAsJson(message);
-    if (this.node(message.to).core !== null)
+    if (this.node(message.to).core !== null) {
       this.step(message.to, { type: 'message', message: copy });
+    }
   }
 
   /** The oldest batch of `id` becomes durable. */
@@ -363,8 +364,9 @@ export class CoreCluster {
   #refuseBatches(node: CoreNode, batches: readonly RaftReady[]): void {
     for (const { persist, seq } of batches) {
       if (persist?.hardState) node.disk.hardState = persist.hardState;
-      if (seq !== null)
+      if (seq !== null) {
         node.core?.step(this.now, { type: persist?.entries.length ? 'no-room' : 'persisted', seq });
+      }
     }
     this.collect(node.id);
   }
@@ -381,8 +383,9 @@ export class CoreCluster {
       this.#apply(node, ready);
     }
     this.#observe(id);
-    if (wasReady && this.quickDisks)
+    if (wasReady && this.quickDisks) {
       while (node.unsynced.length > 0 && node.core === core) this.persist(id);
+    }
   }
 
   #send(message: RaftMessage): void {

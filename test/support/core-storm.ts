@@ -237,8 +237,9 @@ export class CoreStorm {
 
   /** All nodes in the role of a leader, also deposed ones. */
   #onLeaders(act: (id: NodeId) => void): void {
-    for (const { id } of this.cluster.up())
+    for (const { id } of this.cluster.up()) {
       if (!this.#paused.has(id) && this.cluster.status(id).role === 'leader') act(id);
+    }
   }
 
   #restart(id: NodeId): void {
@@ -290,8 +291,9 @@ export class CoreStorm {
     if (leader === null) return;
     this.#crashes += 1;
     this.cluster.crash(leader);
-    for (const { id } of this.cluster.up())
+    for (const { id } of this.cluster.up()) {
       this.cluster.step(id, { type: 'peer-closed', peer: leader });
+    }
   }
 
   #restartSomeone(): void {
@@ -307,8 +309,9 @@ export class CoreStorm {
   #memberChanges(): { weight: number; run: Action }[] {
     const change = (make: (id: NodeId) => MembershipChange): void =>
       this.#onLeaders((id) => {
-        if (this.cluster.changeMembers(id, make(this.#anyNode()), this.#random.next() < 0.5).ok)
+        if (this.cluster.changeMembers(id, make(this.#anyNode()), this.#random.next() < 0.5).ok) {
           this.#changes += 1;
+        }
       });
     return [
       { weight: 40, run: () => this.#onWire((message) => this.cluster.deliver(message), 1) },
@@ -325,8 +328,9 @@ export class CoreStorm {
       .up()
       .filter((node) => this.cluster.status(node.id).role === 'leader')) {
       const change = { type: 'add', id, url: `ws://${id}`, staysLearner } as const;
-      if (this.#paused.has(leader.id) || !this.cluster.changeMembers(leader.id, change).ok)
+      if (this.#paused.has(leader.id) || !this.cluster.changeMembers(leader.id, change).ok) {
         continue;
+      }
       this.#changes += 1;
       if (!this.cluster.nodes.has(id)) this.cluster.createNode(id);
     }
@@ -352,8 +356,9 @@ export class CoreStorm {
     if (!isAllowed || !this.#leavesMajorities(new Set(whole.map(({ id }) => id)))) return;
     this.#wipes += 1;
     this.cluster.wipe(chosen);
-    for (const { id } of this.cluster.up())
+    for (const { id } of this.cluster.up()) {
       this.cluster.step(id, { type: 'peer-closed', peer: chosen });
+    }
     if (this.#random.next() < 0.7) this.cluster.start(chosen);
   }
 

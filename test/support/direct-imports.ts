@@ -6,11 +6,13 @@ import { registerHooks } from 'node:module';
 
 const RELATIVE_SOURCE = /^\.\.?\/.*\.tsx?$/;
 
-if (process.env['TEST_BUNDLES'] === '1')
+if (process.env['TEST_BUNDLES'] === '1') {
   registerHooks({
     resolve(specifier, context, nextResolve) {
-      if (context.parentURL === undefined || !RELATIVE_SOURCE.test(specifier))
+      if (context.parentURL === undefined || !RELATIVE_SOURCE.test(specifier)) {
         return nextResolve(specifier, context);
+      }
       return { url: new URL(specifier, context.parentURL).href, shortCircuit: true };
     },
   });
+}

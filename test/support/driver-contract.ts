@@ -221,8 +221,9 @@ export function describeDriverContract(
       const [active] = driver.status().faults;
       expect(active).toMatchObject({ id: fault, kind: action.type, nodes: [node], until: null });
       expect(active?.command).toMatch(new RegExp(`^${action.type} ${node}`));
-      if (action.type === 'kill' || action.type === 'power-loss')
+      if (action.type === 'kill' || action.type === 'power-loss') {
         await eventually(() => stateOf(node) === 'down');
+      }
       await act({ type: 'heal', fault });
       await eventually(isWhole);
     });
@@ -233,8 +234,9 @@ export function describeDriverContract(
     async () => {
       await eventually(isWhole);
       const { kv } = driver;
-      for (let version = 1; version <= 20; version += 1)
+      for (let version = 1; version <= 20; version += 1) {
         await subject.run(kv.put('grown', 'x'.repeat(10_000)));
+      }
       const { revision } = await subject.run(kv.put('grown', 'last'));
       await act({ type: 'compact', revision: null });
       await expect(subject.run(kv.get('grown', { revision: revision - 5 }))).rejects.toMatchObject({

@@ -55,8 +55,9 @@ export class EdgeValues {
    * is at an edge too.
    */
   of(schema: Schema): unknown[] {
-    if (isWrapper(schema))
+    if (isWrapper(schema)) {
       return [...this.of(schema.unwrap()), ...(accepts(schema, null) ? [null] : [])];
+    }
     if (schema instanceof z.ZodUnion) return schema.options.flatMap((option) => this.of(option));
     if (schema instanceof z.ZodObject) return this.#objects(schema);
     if (schema instanceof z.ZodURL) {
@@ -141,17 +142,20 @@ function listCandidates(schema: Schema): readonly unknown[] {
     );
     return lists.filter((list) => accepts(schema, list));
   }
-  if (schema instanceof z.ZodBase64)
+  if (schema instanceof z.ZodBase64) {
     return [
       '',
       '/w==',
       ...[0, 0xff].map((byte) => Buffer.alloc(LIMITS.valueBytes, byte).toString('base64')),
     ];
-  if (!(schema instanceof z.ZodString))
+  }
+  if (!(schema instanceof z.ZodString)) {
     throw new Error(`Add the edges of ${schema.constructor.name}.`);
+  }
   const size = schema.maxLength ?? SIZES.find((bytes) => accepts(schema, 'x'.repeat(bytes))) ?? 0;
-  if (accepts(schema, 'x'.repeat(size + 1)))
+  if (accepts(schema, 'x'.repeat(size + 1))) {
     throw new Error('A text has a limit that SIZES does not list.');
+  }
   return [
     '',
     '\0',

@@ -49,13 +49,15 @@ export function comparable(request: Message, { header, ...response }: Message): 
       ]),
     );
   }
-  if ('grantedTTL' in response)
+  if ('grantedTTL' in response) {
     Object.assign(result, {
       TTL: Math.sign(response['TTL']),
       keys: response['keys'].toSorted(Buffer.compare),
     });
-  if ('leases' in response)
+  }
+  if ('leases' in response) {
     result['leases'] = response['leases'].map(({ ID }: Message) => String(ID)).sort();
+  }
   return result;
 }
 
@@ -111,8 +113,9 @@ export class Comparison {
     if (draw.is(0.4)) return this.both('Put', draw.put());
     if (draw.is(0.6)) return this.both('Range', draw.range());
     if (draw.is(0.3)) return this.both('DeleteRange', draw.deleteRange());
-    if (draw.is(0.35))
+    if (draw.is(0.35)) {
       return this.both('LeaseGrant', { ID: draw.lease(), TTL: draw.is(0.05) ? 10 ** 10 : 86_400 });
+    }
     if (draw.is(0.15)) return this.both('LeaseRevoke', { ID: draw.lease() });
     if (draw.is(0.4)) return this.both('LeaseTimeToLive', { ID: draw.lease(), keys: draw.is(0.7) });
     if (draw.is(0.2)) return this.both('LeaseLeases', {});
@@ -178,8 +181,9 @@ export class Comparison {
     const watches = this.#watches.splice(0);
     for (const { streams } of watches) for (const stream of streams) stream.cancel();
     await restart();
-    for (const client of [this.#real, ...this.#nodes])
+    for (const client of [this.#real, ...this.#nodes]) {
       await vi.waitFor(() => client.call('Range', ALL_KEYS), 20_000);
+    }
     await this.both('Range', ALL_KEYS);
     for (const { request } of watches) await this.openWatch(request);
   }
@@ -192,11 +196,13 @@ export class Comparison {
         ({ code, details }) => ({ code, details }),
       );
     const ours = await ask(this.#ours);
-    if (/duplicate key/.test(ours['details']) && mayHideDuplicate(textOf(method, request)))
+    if (/duplicate key/.test(ours['details']) && mayHideDuplicate(textOf(method, request))) {
       return this.#count('not sent: duplicate key', 0);
+    }
     const real = await ask(this.#real);
-    if (!isDeepStrictEqual(ours, real))
+    if (!isDeepStrictEqual(ours, real)) {
       expect(ours, `call ${this.calls}: ${method} ${textOf(method, request)}`).toEqual(real);
+    }
     this.draw.revision = Math.max(this.draw.revision, ours['revision'] ?? 0);
     this.#count(ours['details'] ?? method);
     return !('code' in ours);
@@ -243,19 +249,22 @@ export class Comparison {
     );
     expect({ request, response: ours }).toEqual({ request, response: real });
     this.#count('Watch');
-    if (ours?.['canceled'] === true) for (const stream of streams) stream.cancel();
-    else
+    if (ours?.['canceled'] === true) {
+      for (const stream of streams) stream.cancel();
+    } else {
       this.#watches.push({
         request: { ...request, start_revision: request.start_revision || ours?.['revision'] + 1 },
         streams,
       });
+    }
   }
 
   /** Gives each watch a last event, and compares all its events. */
   async endWatches(): Promise<void> {
     for (const { request, streams } of this.#watches.splice(0)) {
-      while (this.draw.revision < Number(request.start_revision))
+      while (this.draw.revision < Number(request.start_revision)) {
         await this.both('Put', { key: request.key });
+      }
       await this.both('Put', { key: request.key });
       await this.both('DeleteRange', { key: request.key });
       const last = this.draw.revision - (request.filters?.includes('NODELETE') === true ? 1 : 0);

@@ -140,13 +140,14 @@ export class EtcdRequests {
       Array.from({ length: this.#random.integer(0, 4 - depth) }, draw);
     const op = (): Init<etcd.RequestOp> => {
       if (depth < 2 && this.is(0.15)) return { request_txn: this.txn(writes, depth + 1) };
-      if (!writes || this.is(0.4))
+      if (!writes || this.is(0.4)) {
         return {
           request_range: {
             ...this.range(),
             revision: !writes && this.is(0.3) ? this.someRevision() : 0,
           },
         };
+      }
       return this.is(0.75)
         ? { request_put: this.put() }
         : { request_delete_range: this.deleteRange() };

@@ -43,8 +43,9 @@ async function sendPut(
   const stream = session.request({ ...HEADERS, 'grpc-timeout': `${timeoutSeconds}S` });
   let status = '';
   const note = (headers: Record<string, unknown>): void => {
-    if ('grpc-status' in headers)
+    if ('grpc-status' in headers) {
       status = `${headers['grpc-status']} ${headers['grpc-message'] ?? ''}`.trim();
+    }
   };
   stream
     .on('response', note)
@@ -105,8 +106,9 @@ export class EtcdWriters {
     for (; !this.#isStopped; await pause(PAUSE_MS)) {
       const session = await openSession(endpoint);
       const write = async (): Promise<void> => {
-        for (; !this.#isStopped && !session.closed && !session.destroyed; await pause(PAUSE_MS))
+        for (; !this.#isStopped && !session.closed && !session.destroyed; await pause(PAUSE_MS)) {
           await this.#put(session);
+        }
       };
       await Promise.all(Array.from({ length: WRITERS }, write));
       session.destroy();

@@ -17,8 +17,9 @@ export function fakeChecks(
 ): SafetyChecks {
   const promises = CLUSTER_INVARIANTS.map((promise, at): InvariantCheckResult => {
     const detail = broken[promise.id] ?? null;
-    if (promise.id === 'leader-completeness')
+    if (promise.id === 'leader-completeness') {
       return { ...promise, state: 'not-yet', checked: 0, lastAt: null, detail: null };
+    }
     const state = detail === null ? 'holds' : 'broken';
     return {
       ...promise,

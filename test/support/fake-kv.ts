@@ -106,13 +106,14 @@ export class FakeStore extends FakeService {
     const parts = createEmptyParts();
     this.#rows.clear();
     for (const kv of kvs) {
-      for (let version = 1; version <= kv.version; version += 1)
+      for (let version = 1; version <= kv.version; version += 1) {
         parts.versions.put(
           kv.key,
           kv.value,
           version === 1 ? kv.createRevision : kv.modRevision,
           kv.lease,
         );
+      }
       this.#rows.set(kv.key, kv);
     }
     this.machine = new KvMachine({
@@ -136,9 +137,11 @@ export function fakeBackend(
     },
     watch: async function* ({ key }) {
       enter('watch', '');
-      for (const kv of store.rows.values())
-        if (key === undefined || kv.key === key)
+      for (const kv of store.rows.values()) {
+        if (key === undefined || kv.key === key) {
           yield { type: 'put', key: kv.key, revision: kv.modRevision, kv };
+        }
+      }
     },
     hasTransactions: true,
   };

@@ -210,11 +210,12 @@ export class FakeService implements NodeKvService, NodeAdminService {
   campaign(): void {}
 
   #mustLead(): void {
-    if (!this.leads)
+    if (!this.leads) {
       throw new RpcError('NOT_LEADER', {
         leader: this.known?.id ?? null,
         url: this.known?.url ?? null,
       });
+    }
   }
 
   changes(): ReadonlyRevisionHistory {

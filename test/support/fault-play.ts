@@ -31,8 +31,9 @@ export class Play {
     cluster.onFrame = () => {
       const { status } = cluster.session.state;
       this.note(this.isAllInjected ? checkAdvice(cluster) : checkRunningNodes(cluster));
-      if (RUNS_FULL_SEARCHES || classifyStatusChange(before, status) === 'state')
+      if (RUNS_FULL_SEARCHES || classifyStatusChange(before, status) === 'state') {
         this.note(checkOverview(cluster, this.isAllInjected));
+      }
       before = status;
     };
   }

@@ -26,8 +26,9 @@ export function* checkLongestOutage({
 }: LocalConsole): Generator<string> {
   const trueMs = Math.max(...listGaps(commits));
   const said = /resume after ([\d.]+) s/.exec(readView(state, 'events'))?.[1];
-  if (!(Math.abs(1_000 * Number(said) - trueMs) <= TOLERANCE_MS))
+  if (!(Math.abs(1_000 * Number(said) - trueMs) <= TOLERANCE_MS)) {
     yield `writes resume after ${trueMs} ms, and not ${said} s`;
+  }
 }
 
 export function* checkOutageLengths(cluster: LocalConsole): Generator<string> {
@@ -51,8 +52,9 @@ export function* checkOutageLengths(cluster: LocalConsole): Generator<string> {
     const mayBeIdle =
       !isOpen &&
       listGaps(commits).some((gapMs, i) => (commits[i] ?? 0) <= cluster.idleUntil && ms <= gapMs);
-    if (!mayBeIdle && !(isOpen ? [openMs] : gaps).some(fits))
+    if (!mayBeIdle && !(isOpen ? [openMs] : gaps).some(fits)) {
       yield `no outage fits "${said}"; the longest gap in commits has ${Math.round(Math.max(...gaps))} ms`;
+    }
   }
 }
 
@@ -92,8 +94,9 @@ export async function followAdvice(cluster: LocalConsole): Promise<readonly stri
     if (finding === undefined) return [];
     for (const line of linesOf(finding)) await cluster.type(line);
     await cluster.pass(RECOVERY_MS);
-    if (problemsOf(cluster.session.state).some((each) => nameOf(each) === nameOf(finding)))
+    if (problemsOf(cluster.session.state).some((each) => nameOf(each) === nameOf(finding))) {
       return [`"${linesOf(finding).join(', ')}" does not end "${finding.text}"`];
+    }
   }
   return ['the advice does not end'];
 }
@@ -116,10 +119,12 @@ export function* checkRunningNodes({
           step.name === 'restart' &&
           step.args.some((id) => running.includes(id)),
       )
-    )
+    ) {
       yield `a restart is advised for "${text}"`;
-    if (kind === 'busy-node' && steps.length > 0)
+    }
+    if (kind === 'busy-node' && steps.length > 0) {
       yield `the machine is blamed for "${text.replace(/\d{3,}/, 'N')}"`;
+    }
   }
 }
 
@@ -134,27 +139,32 @@ export function* checkCauses(cluster: LocalConsole): Generator<string> {
   if (
     new Set(hung).size >= majority(truth.nodes.length) &&
     /election (starts soon|in progress)|Writes (work|survive)/.test(overview)
-  )
+  ) {
     yield 'most disks hang, but writes or an election are promised';
+  }
   const captions =
     overview.split('\n').find((line) => /minority|majority/.test(line) && line.includes('╳')) ?? '';
-  if ((captions.match(/minority/g)?.length ?? 0) > 1 && truth.faults.length === 1)
+  if ((captions.match(/minority/g)?.length ?? 0) > 1 && truth.faults.length === 1) {
     yield 'both sides of a partition are called a minority';
+  }
   for (const { id, state, status } of truth.nodes) {
     if (state !== 'up' || status === null) continue;
-    if (new RegExp(`[╰┗][─━] pause ${id}`).test(overview))
+    if (new RegExp(`[╰┗][─━] pause ${id}`).test(overview)) {
       yield 'the card of a running node names its pause';
+    }
     if (status.role !== 'pre-candidate') continue;
     const why = readWhy(cluster, id);
     const needed = /of the (\d+) pre-votes/.exec(why)?.[1];
-    if (needed !== undefined && Number(needed) !== majority(status.configuration.voters.length))
+    if (needed !== undefined && Number(needed) !== majority(status.configuration.voters.length)) {
       yield 'why counts with voters that the node does not know';
+    }
     const rounds = events.filter(
       ({ node, raft, time }) =>
         node === id && raft?.type === 'election' && time > env.now - status.uptimeMs,
     );
-    if (Number(/after (\d+) failed/.exec(why)?.[1] ?? 0) > rounds.length)
+    if (Number(/after (\d+) failed/.exec(why)?.[1] ?? 0) > rounds.length) {
       yield 'why counts the rounds of a former process';
+    }
     const [, ms] = /after \d\d+ failed rounds: no heartbeat from \S+ for (\d+) ms/.exec(why) ?? [];
     if (ms !== undefined) yield 'why gives the silence of the first round as the present one';
   }
@@ -165,7 +175,8 @@ export function* checkOrder({ session: { state } }: LocalConsole): Generator<str
   const paused = new Set<string | null>();
   for (const { kind, node, raft, text } of state.events.items) {
     if (kind === 'process') paused[text.startsWith('paused') ? 'add' : 'delete'](node);
-    if (raft !== undefined && paused.has(node))
+    if (raft !== undefined && paused.has(node)) {
       yield 'an event of a node stands before its resumption';
+    }
   }
 }

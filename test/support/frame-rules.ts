@@ -39,12 +39,14 @@ function checkRoles({ status }: State): readonly string[] {
   const reports = status.nodes.filter(isReporting).map((node) => node.status);
   return reports.flatMap((own) =>
     reports.flatMap((other) => {
-      if (own === other)
+      if (own === other) {
         return own.commitIndex > own.lastIndex
           ? `${own.id} has committed entries that it lacks`
           : [];
-      if (own.role === 'leader' && other.role === 'leader' && own.term === other.term)
+      }
+      if (own.role === 'leader' && other.role === 'leader' && own.term === other.term) {
         return `term ${own.term} has two leaders`;
+      }
       const hasNotWon =
         other.term < own.term || (other.term === own.term && other.role === 'candidate');
       return own.leader === other.id && hasNotWon

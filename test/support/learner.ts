@@ -70,19 +70,22 @@ export async function learn(
       if (page.kind === 'trouble' && answered !== `${page.page} trouble`) {
         answered = `${page.page} trouble`;
         repeats -= 1;
-        if (repeats < 0)
+        if (repeats < 0) {
           leaving.abort(new Error(`${lesson.name}, step ${page.step}: ${page.text}`));
-        else setImmediate(() => run.input({ type: 'repeat' }));
+        } else {
+          setImmediate(() => run.input({ type: 'repeat' }));
+        }
       }
       const turn = `${page.page} ${page.kind}`;
       if (turn === answered) return;
       const input = learner.react(page);
       if (input !== null) answered = turn;
-      if (input !== null)
+      if (input !== null) {
         setImmediate(async () => {
           await learner.read?.(page);
           run.input(input);
         });
+      }
     },
   });
   await run.run();

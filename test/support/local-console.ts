@@ -132,10 +132,11 @@ export class LocalConsole {
     for (let left = ms; left > 0; left -= frameMs) {
       const leader = this.env.driver.leader();
       const route = { deadlineMs: frameMs, retry: false };
-      if (leader !== null && !this.isIdle)
+      if (leader !== null && !this.isIdle) {
         this.env.driver.kv
           .call('kv.put', { key: 'key', value: 'x' }, { ...route, node: leader })
           .catch(() => {});
+      }
       await this.env.pass(frameMs / 2);
       for (const [id, since] of this.starts) {
         if (this.env.now - since < START.servesMs) continue;
@@ -173,8 +174,9 @@ export class LocalConsole {
 
   #thaw(id: NodeId): void {
     const since = this.#frozen.get(id);
-    if (since !== undefined)
+    if (since !== undefined) {
       this.#stalls.set(id, { ms: this.env.now - since, until: this.env.now + STALL_WINDOW_MS });
+    }
     this.#frozen.delete(id);
   }
 
@@ -253,13 +255,17 @@ export class LocalConsole {
     const old = statuses.node(id);
     const process = { state, pid: state === 'down' ? null : (this.#pids.get(id) ?? 1) };
     statuses.updateProcess(id, process, false);
-    if (old !== null && (old.state !== state || old.pid !== process.pid))
+    if (old !== null && (old.state !== state || old.pid !== process.pid)) {
       this.#reportProcess(old, process);
-    if (state !== 'down') statuses.updateNode(id, { exitReason: undefined });
-    else if (own.some((action) => action.type === 'disk' && action.effect.fail !== null))
+    }
+    if (state !== 'down') {
+      statuses.updateNode(id, { exitReason: undefined });
+    } else if (own.some((action) => action.type === 'disk' && action.effect.fail !== null)) {
       statuses.updateNode(id, { exitReason: EXIT_REASON });
-    if (startMs >= START.silentMs || this.late.has(id))
+    }
+    if (startMs >= START.silentMs || this.late.has(id)) {
       statuses.updateNode(id, { silence: NO_ANSWER });
+    }
     const status = driver.reportedStatus(id);
     if (status === null || this.late.has(id)) return;
     const stall = this.#stalls.get(id);
@@ -304,8 +310,9 @@ export class LocalConsole {
     }
     statuses.updateFaults(truth.faults, truth.endedFaults);
     for (const node of truth.nodes) this.#observe(node, truth);
-    for (const node of statuses.status.nodes)
+    for (const node of statuses.status.nodes) {
       statuses.updateNode(node.id, judgeSilentNode(node, statuses.status.nodes, true));
+    }
     const commitIndex = Math.max(
       this.#commitIndex,
       ...truth.nodes.map(({ status }) => status?.commitIndex ?? 0),

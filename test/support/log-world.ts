@@ -149,22 +149,26 @@ export class LogWorld {
   objectionToRepair({ hardState, entries, commitHint, damage }: RecoveredNodeState): string | null {
     const highest = Math.max(...this.states.map((state) => state.hardState.term));
     const { term: now, votedFor, repairFrom } = hardState;
-    if (now <= highest || votedFor !== null || repairFrom !== now)
+    if (now <= highest || votedFor !== null || repairFrom !== now) {
       return `term ${now}, vote ${votedFor}, repair from ${repairFrom}`;
+    }
     const text = Array.from(entries, (entry) => JSON.stringify(entry));
     // A batch that is not whole leaves the beginning of the log that it made.
     const wasThere = this.states.some((state) =>
       text.every((entry, i) => entry === JSON.stringify(state.entries[i])),
     );
-    if (!wasThere)
+    if (!wasThere) {
       return `${entries.length} entries came back that were never the beginning of a log`;
+    }
     const committed = this.newest.entries
       .slice(0, commitHint)
       .map((entry) => JSON.stringify(entry));
-    if (committed.some((entry, i) => entry !== text[i]))
+    if (committed.some((entry, i) => entry !== text[i])) {
       return `commit hint ${commitHint} covers what was never committed`;
-    if (damage !== null && damage.firstLost !== entries.length + 1)
+    }
+    if (damage !== null && damage.firstLost !== entries.length + 1) {
       return `lost from ${damage.firstLost} on, of ${entries.length}`;
+    }
     return null;
   }
 
@@ -176,14 +180,17 @@ export class LogWorld {
       ({ entries }) =>
         entries.length === recovered.entries.length && JSON.stringify(entries) === text,
     );
-    if (match === undefined)
+    if (match === undefined) {
       return `${recovered.entries.length} entries came back that never followed an acknowledged batch`;
+    }
     const { term: t, votedFor } = recovered.hardState;
-    if (!allowed.some(({ hardState }) => hardState.term === t && hardState.votedFor === votedFor))
+    if (!allowed.some(({ hardState }) => hardState.term === t && hardState.votedFor === votedFor)) {
       return `hard state ${t} ${votedFor}`;
+    }
     const commits = Math.max(...this.states.map(({ commit }) => commit));
-    if (recovered.commitHint > Math.min(commits, recovered.entries.length))
+    if (recovered.commitHint > Math.min(commits, recovered.entries.length)) {
       return `commit hint ${recovered.commitHint}`;
+    }
     return null;
   }
 }

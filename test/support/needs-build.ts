@@ -10,10 +10,11 @@ import { findChangedSinceBuild } from './changed-files.ts';
 export function needsBuild(): void {
   beforeAll(() => {
     const changed = findChangedSinceBuild(join(import.meta.dirname, '../..')).at(-1);
-    if (changed !== undefined)
+    if (changed !== undefined) {
       throw new Error(
         `This file tests the build, which is older than ${changed}. Run: npm run build -- --noCheck`,
       );
+    }
     vi.stubEnv('RAFTKV_FROM_SOURCE', undefined);
   });
   afterAll(() => void vi.unstubAllEnvs());

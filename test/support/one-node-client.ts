@@ -26,12 +26,16 @@ class LoggingStore extends FakeService {
 
   override async propose(command: KvCommand): Promise<AppliedCommandReply> {
     const request = command.type === 'open-session' ? null : command.request;
-    if (request?.after?.some((earlier) => !this.machine.hasUsedSequence(request.session, earlier)))
+    if (
+      request?.after?.some((earlier) => !this.machine.hasUsedSequence(request.session, earlier))
+    ) {
       throw new RpcError('OVERLOADED');
+    }
     const before = this.machine.revision;
     const reply = super.propose(command);
-    if (this.machine.revision > before)
+    if (this.machine.revision > before) {
       this.applied.push(Number(/#(\d+)/.exec(JSON.stringify(command))?.[1]));
+    }
     return reply;
   }
 }

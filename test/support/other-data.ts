@@ -42,8 +42,9 @@ export async function writeOtherData(
     );
   }
   const last = applied.at(-1);
-  if (last === undefined || machine.get(key)?.value !== value)
+  if (last === undefined || machine.get(key)?.value !== value) {
     throw new Error(`${key} was not written since the last snapshot`);
+  }
   const configuration = {
     voters: file.nodes.map((node) => asNodeId(node.id)),
     outgoing: [],

@@ -21,8 +21,9 @@ export default class PlainLineReporter implements Reporter {
     for (const module of modules) {
       const file = module.relativeModuleId;
       // An error in a hook belongs to its suite, whose tests then count as skipped.
-      for (const suite of [module, ...module.children.allSuites()])
+      for (const suite of [module, ...module.children.allSuites()]) {
         failures.push(...suite.errors().map(({ message }) => `${file}: ${message}`));
+      }
       for (const test of module.children.allTests()) {
         const { errors, state } = test.result();
         if (state === 'passed') passed += 1;
@@ -31,8 +32,9 @@ export default class PlainLineReporter implements Reporter {
     }
     const unmet = modules.flatMap(findUnmet);
     const skipped = unmet.map(describeSkipped);
-    if (unmet.some((each) => each.meta().missingPrograms !== undefined))
+    if (unmet.some((each) => each.meta().missingPrograms !== undefined)) {
       skipped.push('On Debian and Ubuntu, .ci/install-programs installs the missing programs.\n');
+    }
     const lines = failures.map((failure) => `FAILED ${failure.split('\n')[0]}\n`);
     process.stdout.write(
       `\n${[this.#note, ...skipped, ...lines].join('')}${passed} passed, ${failures.length} failed\n`,

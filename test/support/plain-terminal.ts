@@ -50,23 +50,29 @@ export class PlainTerminal {
     const count = Number(parameters.split(';')[0] || 1);
     const last = this.#cells.length - 1;
     if (final === 'm') return;
-    if (final === 'A') this.#y = Math.max(0, this.#y - count);
-    else if (final === 'B') this.#y = Math.min(last, this.#y + count);
-    else if (final === 'E') {
+    if (final === 'A') {
+      this.#y = Math.max(0, this.#y - count);
+    } else if (final === 'B') {
+      this.#y = Math.min(last, this.#y + count);
+    } else if (final === 'E') {
       this.#x = 0;
       this.#y = Math.min(last, this.#y + count);
-    } else if (final === 'G') this.#x = Math.min(count, this.#row.length) - 1;
-    else if (final === 'H') {
+    } else if (final === 'G') {
+      this.#x = Math.min(count, this.#row.length) - 1;
+    } else if (final === 'H') {
       this.#x = Number(parameters.split(';')[1] || 1) - 1;
       this.#y = count - 1;
-    } else if (final === 'K') this.#erase(this.#y, parameters === '2' ? 0 : this.#x);
-    else if (final === 'J')
+    } else if (final === 'K') {
+      this.#erase(this.#y, parameters === '2' ? 0 : this.#x);
+    } else if (final === 'J') {
       for (let y = this.#y; y <= last; y += 1) this.#erase(y, y === this.#y ? this.#x : 0);
-    else if (parameters === '?7') this.#wraps = final === 'h';
-    else if (parameters === '?1049' && final === 'h')
+    } else if (parameters === '?7') {
+      this.#wraps = final === 'h';
+    } else if (parameters === '?1049' && final === 'h') {
       for (let y = 0; y <= last; y += 1) this.#erase(y, 0);
-    else if (!parameters.startsWith('?'))
+    } else if (!parameters.startsWith('?')) {
       throw new Error(`this terminal does not know CSI ${parameters} ${final}`);
+    }
   }
 
   get #row(): string[] {

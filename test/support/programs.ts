@@ -16,8 +16,9 @@ const LIST = readFileSync(new URL('../../.ci/programs', import.meta.url), 'utf8'
 
 export function isInstalled(program: string): boolean {
   const [, check] = new RegExp(`^${program} +\\S+ +\\S+ *(.*)$`, 'm').exec(LIST) ?? [];
-  if (check === undefined)
+  if (check === undefined) {
     throw new Error(`Add ${program} to .ci/programs, so that continuous integration installs it.`);
+  }
   return (
     spawnSync('sh', ['-c', check || `command -v ${program}`], { stdio: 'ignore' }).status === 0
   );
@@ -43,8 +44,9 @@ export function needsRoot(
 ): Requirements {
   const options = needs(...programs);
   if (isPermitted) return options;
-  if (process.getuid?.() !== 0)
+  if (process.getuid?.() !== 0) {
     return { skip: true, meta: { ...options.meta, missingRight: 'root' } };
+  }
   return options.skip === true
     ? options
     : { skip: true, meta: { missingRight: 'the right to create namespaces' } };

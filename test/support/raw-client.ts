@@ -21,9 +21,11 @@ export function frame(shape: FrameShape): Buffer {
   const length = shape.claim ?? payload.length;
   const head = [(fin ? 0x80 : 0) | (reserved << 4) | opcode];
   const maskBit = masked ? 0x80 : 0;
-  if (length < 126) head.push(maskBit | length);
-  else if (length < 65_536) head.push(maskBit | 126, length >> 8, length & 0xff);
-  else {
+  if (length < 126) {
+    head.push(maskBit | length);
+  } else if (length < 65_536) {
+    head.push(maskBit | 126, length >> 8, length & 0xff);
+  } else {
     const long = Buffer.alloc(8);
     long.writeBigUInt64BE(BigInt(length));
     head.push(maskBit | 127, ...long);
@@ -117,8 +119,9 @@ export class RawClient {
         length = this.#received.readUInt16BE(at + 2);
         head = 4;
       }
-      if (opcode === OPCODE.close)
+      if (opcode === OPCODE.close) {
         return length >= 2 ? this.#received.readUInt16BE(at + head) : 1005;
+      }
       at += head + length;
     }
     return null;

@@ -38,8 +38,9 @@ export class RawCluster implements Disposable {
 
   static async open(dir: string, nodes: Nodes): Promise<RawCluster> {
     const cluster = new RawCluster(dir, nodes);
-    for (const node of nodes.keys())
+    for (const node of nodes.keys()) {
       await waitFor('a connection', () => cluster.connect(node).catch(() => null));
+    }
     await cluster.settle();
     return cluster;
   }

@@ -122,15 +122,17 @@ export async function measureReturn(options: ReturnOptions): Promise<ReturnFigur
     };
     node.crash();
     await pause(1_500);
-    for (let key = 0; key < (megabytes * 1e6) / ENTRY_BYTES; key += 1)
+    for (let key = 0; key < (megabytes * 1e6) / ENTRY_BYTES; key += 1) {
       await put(`key${key}`, ENTRY_BYTES);
+    }
     const missedIndex = replica.appliedIndex;
     if (from === 'snapshot') replica.requestSnapshot();
     network.delay(leader.id, node.id, roundTripMs);
     network.delay(leader.id, other.id, otherRoundTripMs);
     if (uplinkMbits !== undefined) shareUplink(cluster, leader, uplinkMbits);
-    for (let writer = 0; load !== undefined && writer < load.writers; writer += 1)
+    for (let writer = 0; load !== undefined && writer < load.writers; writer += 1) {
       keepWriting(`writer${writer}`, load.valueBytes).catch(() => {});
+    }
     await pause(1_500);
     const { elections } = cluster;
     node.start();

@@ -18,12 +18,13 @@ function linkPrograms(folder: string): void {
   const linked = new Set<string>();
   for (const source of (process.env['PATH'] ?? '')
     .split(delimiter)
-    .filter((each) => existsSync(each)))
+    .filter((each) => existsSync(each))) {
     for (const name of readdirSync(source)) {
       if (LINUX_PROGRAMS.test(name) || linked.has(name)) continue;
       symlinkSync(resolve(source, name), join(folder, name));
       linked.add(name);
     }
+  }
 }
 
 const [program = '', ...args] = process.argv.slice(2);

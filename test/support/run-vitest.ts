@@ -11,8 +11,9 @@ import { onTestFinished } from 'vitest';
 export function runVitest(files: Record<string, string>): string[] {
   const root = mkdtempSync(join(tmpdir(), 'raftkv-vitest-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
-  for (const [name, source] of Object.entries(files))
+  for (const [name, source] of Object.entries(files)) {
     writeFileSync(join(root, `${name}.test.js`), source);
+  }
   const test = {
     globals: true,
     setupFiles: [join(import.meta.dirname, 'no-leaks.ts')],

@@ -192,8 +192,9 @@ class Scenario {
       this.#flow(
         ({ type, from, to }) => type.startsWith('vote') && isPresent(from) && isPresent(to),
       );
-      for (const message of cluster.wire.filter(({ type }) => type.startsWith('vote')))
+      for (const message of cluster.wire.filter(({ type }) => type.startsWith('vote'))) {
         cluster.drop(message);
+      }
     }
     const { role, term: reached } = cluster.status(candidate);
     this.#output.push(
@@ -206,10 +207,11 @@ class Scenario {
   #propose(id: NodeId, data: string[]): void {
     for (const each of data) {
       const result = this.#in.propose(id, each);
-      if (!result.ok)
+      if (!result.ok) {
         this.#output.push(
           `${id} refuses ${each}: ${result.reason}, leader ${result.leader ?? 'unknown'}`,
         );
+      }
     }
   }
 
@@ -227,8 +229,9 @@ class Scenario {
       let message = this.#in.wire.find(may);
       message !== undefined;
       message = this.#in.wire.find(may)
-    )
+    ) {
       this.#hand(message, true);
+    }
   }
 
   /** Messages and disks alike, until nothing moves. */
@@ -287,8 +290,9 @@ class Scenario {
 
   #persist(id: NodeId, count: string): void {
     const { unsynced } = this.#in.node(id);
-    for (let left = count === 'all' ? unsynced.length : Number(count); left > 0; left -= 1)
+    for (let left = count === 'all' ? unsynced.length : Number(count); left > 0; left -= 1) {
       this.#in.persist(id);
+    }
   }
 
   #show(what: string): void {

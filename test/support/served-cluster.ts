@@ -82,8 +82,9 @@ export class ServedCluster {
   async keepWriting(forMs: number, pauseMs = 20): Promise<number> {
     const { queue } = this.cluster;
     let revision = 0;
-    for (const until = queue.now + forMs; queue.now < until; await this.sleep(pauseMs))
+    for (const until = queue.now + forMs; queue.now < until; await this.sleep(pauseMs)) {
       ({ revision } = await this.kv.put(BUSY_KEY, ''));
+    }
     return revision;
   }
 }

@@ -28,8 +28,9 @@ export async function runUntil(
   isDone: () => boolean,
   limitMs: number,
 ): Promise<void> {
-  if (!(await queue.advance(queue.now + limitMs, isDone)))
+  if (!(await queue.advance(queue.now + limitMs, isDone))) {
     expect.fail(`not within ${limitMs} virtual ms: ${what}`);
+  }
 }
 
 /** Starts the nodes, and lets virtual time pass until `test` has ended. */

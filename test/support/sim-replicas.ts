@@ -44,8 +44,9 @@ export class SimReplicas {
       syncMs: this.#syncMs,
       valuesRepeat: true,
       note: (_, what) => {
-        if (typeof what !== 'string')
+        if (typeof what !== 'string') {
           this.delivered.set(what.type, (this.delivered.get(what.type) ?? 0) + 1);
+        }
       },
       onEvent: (id, event) => this.events.push({ id, event }),
       ...options,

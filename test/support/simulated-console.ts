@@ -121,8 +121,9 @@ export class SimulatedConsole {
     const { driver, now } = this.env;
     const status = driver.reportedStatus(id);
     // The console's clock is virtual time, and not the node's wall clock.
-    if (status !== null)
+    if (status !== null) {
       this.#statuses.updateNode(id, { status: { ...status, wallTime: now }, seenAt: now });
+    }
   }
 
   #draw(): void {

@@ -125,8 +125,9 @@ export class TracedCluster {
     listener: Listener,
   ): Promise<readonly TraceRecord[]> {
     if (this.#options.isForbidden) throw new RpcError('FORBIDDEN');
-    if (this.subscribeDelayMs > 0)
+    if (this.subscribeDelayMs > 0) {
       await new Promise<void>((resolve) => this.clock.after(this.subscribeDelayMs, resolve));
+    }
     const node = this.#nodes.get(id) ?? this.#connect(id, listener);
     this.detailed[isDetailed ? 'add' : 'delete'](id);
     return node.publisher.subscribe(node.channel, isDetailed, 0);

@@ -52,10 +52,13 @@ function canPass({ env }: LocalConsole): (from: string, to: string) => boolean {
 
 /** All trouble is injected, so the only remedy is to heal it. */
 export function* checkAdvice({ session: { state } }: LocalConsole): Generator<string> {
-  for (const { kind, remedy } of problemsOf(state))
-    for (const step of remedy)
-      if (step.type !== 'command' || !['heal', 'why'].includes(step.name))
+  for (const { kind, remedy } of problemsOf(state)) {
+    for (const step of remedy) {
+      if (step.type !== 'command' || !['heal', 'why'].includes(step.name)) {
         yield `${kind} advises: ${formatRemedy([step], remedyTarget(state))}`;
+      }
+    }
+  }
 }
 
 export function* checkOverview(cluster: LocalConsole, isAllInjected = true): Generator<string> {
@@ -67,10 +70,12 @@ export function* checkOverview(cluster: LocalConsole, isAllInjected = true): Gen
   const withRole =
     state.status.nodes.length -
     (roles.match(/down|paused|starting|no answer|unknown/g)?.length ?? 0);
-  if (!header.includes('WRITES STOPPED') && Number(/(\d)\/\d up/.exec(header)?.[1]) !== withRole)
+  if (!header.includes('WRITES STOPPED') && Number(/(\d)\/\d up/.exec(header)?.[1]) !== withRole) {
     yield 'the header does not count the nodes whose cards have a role';
-  if (cluster.starts.size > 0 && /no answer|unknown/.test(roles))
+  }
+  if (cluster.starts.size > 0 && /no answer|unknown/.test(roles)) {
     yield 'a node that starts is shown as silent';
+  }
   const passes = canPass(cluster);
   const leaders = state.status.nodes.filter(({ status }) => status?.role === 'leader');
   const most = Math.max(
@@ -81,17 +86,23 @@ export function* checkOverview(cluster: LocalConsole, isAllInjected = true): Gen
           .length,
     ),
   );
-  for (const [, count] of lines.join().matchAll(/reaches [●○ ]*(\d)\/5/g))
-    if (Number(count) > most && !cluster.hasHiddenPause)
+  for (const [, count] of lines.join().matchAll(/reaches [●○ ]*(\d)\/5/g)) {
+    if (Number(count) > most && !cluster.hasHiddenPause) {
       yield 'a leader reaches more nodes than it has working links';
-  if (cluster.starts.size >= 3 && !header.includes('WRITES STOPPED'))
+    }
+  }
+  if (cluster.starts.size >= 3 && !header.includes('WRITES STOPPED')) {
     yield 'most nodes are starting, but writes are not stopped';
-  if (header.includes('WRITES STOPPED') && /Writes (work|survive)/.test(statusLine))
+  }
+  if (header.includes('WRITES STOPPED') && /Writes (work|survive)/.test(statusLine)) {
     yield 'writes both work and are stopped';
-  if (statusLine.includes('Check the disk'))
+  }
+  if (statusLine.includes('Check the disk')) {
     yield 'the status line blames the disk for an injected error';
-  if (isAllInjected && lines.some((line) => line.includes('─ PROBLEMS')))
+  }
+  if (isAllInjected && lines.some((line) => line.includes('─ PROBLEMS'))) {
     yield 'the panel of unexplained problems opens';
+  }
 }
 
 /** The least delay that is injected into a round trip. */
@@ -113,8 +124,9 @@ function* checkLinksOf(cluster: LocalConsole, id: NodeId, page: string): Generat
   const onlyDuplicates = state.status.faults.every(
     ({ action }) => action.type === 'link' && action.duplicate > 0,
   );
-  if (onlyDuplicates && /is (slow|lossy)/.test(view))
+  if (onlyDuplicates && /is (slow|lossy)/.test(view)) {
     yield 'a link that only duplicates is called slow or lossy';
+  }
   for (const [x, { id: peer }] of state.status.nodes.entries()) {
     if (peer === id) continue;
     const row =
@@ -122,12 +134,14 @@ function* checkLinksOf(cluster: LocalConsole, id: NodeId, page: string): Generat
         .exec(page)?.[1]
         ?.replace(/the other direction[^,]*/, '') ?? '';
     const cell = cells[x] ?? '';
-    if (/n\d +(connected|works|has a fault)/.test(row) !== passes(id, peer))
+    if (/n\d +(connected|works|has a fault)/.test(row) !== passes(id, peer)) {
       yield "a node's page is wrong about whether a link works";
+    }
     if (/\d|≈|•/.test(cell) !== passes(id, peer)) yield 'Links is wrong about whether a link works';
     for (const [, ms] of `${cell} ${row}`.matchAll(/(\d+)ms/g)) {
-      if (Number(ms) < injectedDelayMs(state, [id, peer]))
+      if (Number(ms) < injectedDelayMs(state, [id, peer])) {
         yield 'a round trip is shorter than the injected delay';
+      }
       if (!passes(peer, id)) yield 'a link without a way back has a round trip';
     }
   }
@@ -141,16 +155,19 @@ function* checkNode(cluster: LocalConsole, id: NodeId, problems: string): Genera
   const blocked = new RegExp(`The disk of ${id} (hangs or is very slow|is full)`).exec(
     problems,
   )?.[0];
-  if (blocked !== undefined && !page.includes(blocked))
+  if (blocked !== undefined && !page.includes(blocked)) {
     yield "a node's page omits its blocked disk";
+  }
   if (
     blocked !== undefined &&
     /(It lacks|not yet on disk).*(searching|acknowledgement|is slow)/.test(why)
-  )
+  ) {
     yield 'why does not blame a lag on the blocked disk';
+  }
   if (/Next: (?!(fault )?heal)/.test(why)) yield 'why advises more than healing';
-  if (/pre-vote\b/.test(page) && / votes from/.test(page))
+  if (/pre-vote\b/.test(page) && / votes from/.test(page)) {
     yield "a node's page calls pre-votes votes";
+  }
 }
 
 /**
@@ -173,13 +190,16 @@ export function* checkSettledViews(cluster: LocalConsole): Generator<string> {
     problems.includes('1 fault injected') &&
     /\(fault \d+:/.test(problems) &&
     status.faults.length === 1
-  )
+  ) {
     yield 'a fault is counted twice among the problems';
-  if (problems.includes('Reads and deletes continue') && commits.at(-1) === env.now)
+  }
+  if (problems.includes('Reads and deletes continue') && commits.at(-1) === env.now) {
     yield 'only reads and deletes are said to continue, but writes do too';
+  }
   if (status.faults.length > 0) return;
   const kinds = (findings: readonly Finding[]): string => findings.map(({ kind }) => kind).join();
   const doctor = kinds(listProblems({ status, events, wall: env.now, now: env.now }));
-  if (doctor !== kinds(problemsOf(state)))
+  if (doctor !== kinds(problemsOf(state))) {
     yield `doctor finds [${doctor}], and the console [${kinds(problemsOf(state))}]`;
+  }
 }

@@ -62,8 +62,9 @@ export class WatchedSimulation {
       if (node === null || raft === undefined) return;
       this.trace.push({ ...raft, node });
       const description = this.#formatter.describe(node, event.time, raft, ids.length);
-      if (description !== null)
+      if (description !== null) {
         this.#report({ ...event, ...description, node, raft, time: this.#clockOf(node) });
+      }
     });
   }
 
@@ -107,13 +108,14 @@ export class WatchedSimulation {
     const warning = { time: this.env.now - leadMs, severity: 'warn', fault: null } as const;
     this.#report({ ...warning, node: null, kind: 'fault', text: `${type} ${node}`, fault });
     if (type === 'kill') this.#formatter.forget(node);
-    if (type !== 'isolate')
+    if (type !== 'isolate') {
       this.#report({
         ...warning,
         node,
         kind: 'process',
         text: type === 'kill' ? 'killed (pid 1)' : 'paused (pid 1)',
       });
+    }
   }
 
   async heal(fault: number | null): Promise<void> {
@@ -122,7 +124,7 @@ export class WatchedSimulation {
       .status()
       .faults.filter(({ id }) => fault === null || id === fault);
     await this.env.run(this.env.driver.act({ type: 'heal', fault }));
-    for (const { id, label } of healed)
+    for (const { id, label } of healed) {
       this.#report({
         time,
         node: null,
@@ -131,6 +133,7 @@ export class WatchedSimulation {
         text: `healed: ${label}`,
         fault: id,
       });
+    }
   }
 
   /** A console polls the processes, so it may notice the return only after `noticeMs`. */

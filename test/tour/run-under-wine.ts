@@ -39,7 +39,7 @@ if (wine === undefined || server === undefined || !canGetNode) {
   process.exit(1);
 }
 if (values.check) process.exit(0);
-if (!existsSync(node))
+if (!existsSync(node)) {
   execFileSync('micromamba', [
     'create',
     '-qy',
@@ -51,6 +51,7 @@ if (!existsSync(node))
     '--no-deps',
     NODE_PACKAGE,
   ]);
+}
 
 const folder = mkdtempSync(join(tmpdir(), 'raftkv-wine-'));
 const env = {

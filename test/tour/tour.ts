@@ -60,10 +60,11 @@ function launch(args: readonly string[], nodeFlags: readonly string[] = []): Pro
     },
   );
   const output = { out: '', err: '' };
-  for (const name of ['out', 'err'] as const)
+  for (const name of ['out', 'err'] as const) {
     child[`std${name}`].setEncoding('utf8').on('data', (text: string) => {
       output[name] += text;
     });
+  }
   const program = {
     child,
     output,
@@ -182,8 +183,9 @@ async function removeBesideConsole(): Promise<void> {
   // A node must be found without this file too.
   rmSync(join(dir, 'n1/pid.json'));
   assert.match(await run('stop'), /stopped n1, n2, n3, n4, n5/);
-  for (const id of ['n1', 'n5'])
+  for (const id of ['n1', 'n5']) {
     assert.match(readFileSync(join(dir, id, 'node.log'), 'utf8'), /"stopping"/);
+  }
   await run('rm', '--yes');
   assert.deepEqual(readdirSync(home), []);
   assert.equal(child.exitCode, null, output.err);

@@ -71,8 +71,9 @@ function refuseUnixPrograms() {
       apply(original, self, args) {
         const [program, , options] = args;
         if (UNIX_PROGRAM.test(program)) throw systemError('ENOENT', `Windows has no ${program}`);
-        if (options?.detached && !options.windowsHide)
+        if (options?.detached && !options.windowsHide) {
           throw new Error(`${program} would open a window`);
+        }
         return original.apply(self, args);
       },
     });
@@ -82,6 +83,7 @@ function refuseUnixPrograms() {
 checkBefore('rename', (from) => refuseFirstRename(from) ?? refuseOpenFolder(from));
 refuseTruncatingWhileAppending();
 refuseUnixPrograms();
-for (const name of ['LANG', 'LC_ALL', 'LC_CTYPE', 'LC_MESSAGES', 'HOME', 'SHELL'])
+for (const name of ['LANG', 'LC_ALL', 'LC_CTYPE', 'LC_MESSAGES', 'HOME', 'SHELL']) {
   delete process.env[name];
+}
 syncBuiltinESMExports();

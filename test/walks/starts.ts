@@ -100,8 +100,9 @@ export function listStarts(): readonly (readonly Start[])[] {
       const world = begin({ kind, size, step: 0 }, 1, false);
       let steps = 0;
       // The election after a leader has left is not part of the change.
-      while (world.leaders.length + world.cluster.wire.length > 0 && advance(world, kind))
+      while (world.leaders.length + world.cluster.wire.length > 0 && advance(world, kind)) {
         steps += 1;
+      }
       return Array.from({ length: steps + 1 }, (_, step) => ({ kind, size, step }));
     }),
   );

@@ -159,8 +159,9 @@ class Walk {
     const world = this.#world;
     return {
       write: () => {
-        for (const leader of world.leaders)
+        for (const leader of world.leaders) {
           world.cluster.propose(leader, `write ${this.#steps.length}`);
+        }
       },
       'remove A, or add a node': (id) => (this.#chance(0.7) ? this.#remove(id) : this.#add()),
     };
@@ -183,8 +184,9 @@ class Walk {
 
   #endFaults(endsAll: boolean): void {
     for (const fault of this.#faults.splice(0)) {
-      if (fault.phases > 1 && !endsAll) this.#faults.push({ ...fault, phases: fault.phases - 1 });
-      else {
+      if (fault.phases > 1 && !endsAll) {
+        this.#faults.push({ ...fault, phases: fault.phases - 1 });
+      } else {
         this.#steps.push(`end ${fault.name}`);
         fault.end();
       }
@@ -198,8 +200,9 @@ class Walk {
     for (const leader of world.leaders) cluster.changeMembers(leader, { type: 'remove', id });
     world.flow();
     for (const leader of world.leaders) {
-      if (!cluster.changeMembers(leader, { type: 'remove', id }).ok)
+      if (!cluster.changeMembers(leader, { type: 'remove', id }).ok) {
         this.#answersHoldUntil = cluster.now + 2 * ELECTION_MS;
+      }
     }
   }
 
@@ -254,8 +257,9 @@ class Walk {
         written = result.ok ? result.at : null;
         if (!isDistant) world.flow();
       }
-      if (leader !== null && written !== null && this.#haveAllApplied(leader, written.index))
+      if (leader !== null && written !== null && this.#haveAllApplied(leader, written.index)) {
         return;
+      }
       assert(cluster.now < end, 'a healed cluster makes progress', () =>
         cluster.up().map(({ id }) => this.#describe(id)),
       );
@@ -284,8 +288,9 @@ class Walk {
             a.lastIndex - b.lastIndex,
         )
         .at(-1);
-      if (newest !== undefined && listMemberIds(newest.configuration).includes(id))
+      if (newest !== undefined && listMemberIds(newest.configuration).includes(id)) {
         cluster.start(id);
+      }
     }
   }
 

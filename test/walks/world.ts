@@ -80,8 +80,9 @@ export class World {
   }
 
   flow(): void {
-    for (let waves = 0; this.wave(); waves += 1)
+    for (let waves = 0; this.wave(); waves += 1) {
       assert(waves < 1_000, 'the exchange of messages ends');
+    }
   }
 
   pass(ms: number): void {
@@ -147,8 +148,9 @@ export class World {
    */
   canLoseDisk(id: NodeId): boolean {
     // A node that starts as the only voter has no one to ask (docs/decisions/0015-identity.md).
-    if ((this.cluster.node(id).configuration ?? this.cluster.configuration).voters.join() === id)
+    if ((this.cluster.node(id).configuration ?? this.cluster.configuration).voters.join() === id) {
       return false;
+    }
     const nodes = [...this.cluster.nodes.values()];
     const isLost = ({ disk }: CoreNode): boolean =>
       disk.hasLostData && (disk.isEmpty || disk.hardState.repairFrom !== null);
@@ -169,8 +171,9 @@ export class World {
   }
 
   #tellEnds(type: 'peer-opened' | 'peer-closed', a: NodeId, b: NodeId): void {
-    for (const { id } of this.running)
+    for (const { id } of this.running) {
       if (id === a || id === b) this.cluster.step(id, { type, peer: id === a ? b : a });
+    }
   }
 
   #canWrite({ id, unsynced }: CoreNode): boolean {

@@ -25,8 +25,9 @@ export function formatByteSize(bytes: number): string {
   if (bytes < 1_024) return `${bytes} B`;
   let size = bytes / 1_024;
   for (const unit of ['KiB', 'MiB', 'GiB']) {
-    if (size < 1_024 || unit === 'GiB')
+    if (size < 1_024 || unit === 'GiB') {
       return `${size < 10 ? size.toFixed(1) : Math.round(size)} ${unit}`;
+    }
     size /= 1_024;
   }
   return `${bytes} B`;

@@ -98,8 +98,9 @@ export function splitByWidthCertainty(
 /** Truncates text to `width` cells, marking the cut with a one-cell `ellipsis`. */
 export function truncateTextToWidth(text: string, width: number, ellipsis: string): string {
   if (width <= 0) return '';
-  if (isSingleWidthText(text))
+  if (isSingleWidthText(text)) {
     return text.length <= width ? text : text.slice(0, width - 1) + ellipsis;
+  }
   return fits(text, width) ? text : textPrefixOfWidth(text, width - 1) + ellipsis;
 }
 
@@ -181,8 +182,9 @@ export function wrapTextByWord(text: string, width: number, ellipsis: string): r
   let line = '';
   for (const word of text.split(' ')) {
     const longer = line === '' ? word : `${line} ${word}`;
-    if (measureTextWidth(longer) <= width) line = longer;
-    else {
+    if (measureTextWidth(longer) <= width) {
+      line = longer;
+    } else {
       if (line !== '') lines.push(line);
       line = truncateTextToWidth(word, width, ellipsis);
     }
@@ -235,8 +237,9 @@ export function wrapMultilingualText(
   let lineWidth = 0;
   for (const unit of text.match(UNIT) ?? []) {
     lineWidth += measureTextWidth(unit);
-    if (lineWidth <= width) line += unit;
-    else {
+    if (lineWidth <= width) {
+      line += unit;
+    } else {
       lines.push(line.trimEnd());
       line = truncateTextToWidth(unit.trimStart(), width, ellipsis);
       lineWidth = measureTextWidth(line);

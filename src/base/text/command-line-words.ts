@@ -55,8 +55,9 @@ function readWords(line: string, escapesBeforeSpace: boolean): readonly CommandL
   let at = skipSpace(line, 0);
   while (at < line.length) {
     const word = readWord(line, at, escapesBeforeSpace);
-    if (words.length === MAX_WORDS)
+    if (words.length === MAX_WORDS) {
       throw new UsageError(`the line has more than ${MAX_WORDS} words`, { next: 'split it' });
+    }
     words.push(word);
     at = skipSpace(line, word.end);
   }
@@ -222,10 +223,13 @@ function matchingBracket(line: string, start: number): number {
     if (inString) {
       if (character === '\\') at += 1;
       else if (character === '"') inString = false;
-    } else if (character === '"') inString = true;
-    else if (character === '{') open.push('}');
-    else if (character === '[') open.push(']');
-    else if (character === '}' || character === ']') {
+    } else if (character === '"') {
+      inString = true;
+    } else if (character === '{') {
+      open.push('}');
+    } else if (character === '[') {
+      open.push(']');
+    } else if (character === '}' || character === ']') {
       if (open.pop() !== character) break;
       if (open.length === 0) return at + 1;
     }

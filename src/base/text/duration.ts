@@ -10,13 +10,15 @@ export const LONGEST_MS = 24 * 3_600_000;
 export function parseDuration(text: string, longestMs: number = LONGEST_MS): number {
   const match = /^(\d+(?:\.\d+)?)(ms|s|m|h)?$/.exec(text);
   const amount = match?.[1];
-  if (amount === undefined)
+  if (amount === undefined) {
     throw new UsageError(`"${text}" is not a duration`, { next: 'write it as 500ms, 10s or 2m' });
+  }
   const ms = Number(amount) * (UNIT_MS[match?.[2] ?? 'ms'] ?? 1);
-  if (ms > longestMs)
+  if (ms > longestMs) {
     throw new UsageError(`"${text}" is too long`, {
       next: `the longest duration is ${formatDuration(longestMs)}`,
     });
+  }
   return Math.round(ms);
 }
 
@@ -35,10 +37,11 @@ export function parseDurationRange(text: string): readonly [number, number] {
   const low = text.slice(0, dots);
   const min = parseDuration(/\d$/.test(low) ? `${low}${unit}` : low);
   const max = parseDuration(high);
-  if (max < min)
+  if (max < min) {
     throw new UsageError(`"${text}" ends before it begins`, {
       next: 'write the smaller duration first: 80ms..120ms',
     });
+  }
   return [min, max];
 }
 

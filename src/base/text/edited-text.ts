@@ -17,8 +17,9 @@ export function detectEncoding(head: Uint8Array): TextEncoding {
   const [first = 1, second = 1, third] = head;
   if (first === 0xff && second === 0xfe) return { encoding: 'utf-16le', markBytes: 2 };
   if (first === 0xfe && second === 0xff) return { encoding: 'utf-16be', markBytes: 2 };
-  if (first === 0xef && second === 0xbb && third === 0xbf)
+  if (first === 0xef && second === 0xbb && third === 0xbf) {
     return { encoding: 'utf-8', markBytes: 3 };
+  }
   if (first !== 0 && second === 0) return { encoding: 'utf-16le', markBytes: 0 };
   return { encoding: first === 0 && second !== 0 ? 'utf-16be' : 'utf-8', markBytes: 0 };
 }

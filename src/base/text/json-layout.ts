@@ -33,8 +33,9 @@ export const canIndentJson = (text: string): boolean =>
   text.length <= MAX_UNITS && /^\s*[[{]/.test(text) && findJsonSyntaxError(text) === null;
 
 function* tokensOf(json: string): Generator<string> {
-  for (const [token] of json.matchAll(TOKEN))
+  for (const [token] of json.matchAll(TOKEN)) {
     yield /^[[{]/.test(token) ? token.replace(/\s/g, '') : token;
+  }
 }
 
 /** Stops once it has more than `maxLines`. */
@@ -46,8 +47,9 @@ export function indentJson(json: string, maxLines = Number.POSITIVE_INFINITY): r
     if (token === '}' || token === ']') lines.push('  '.repeat(Math.min(--depth, MAX_INDENTS)));
     lines[lines.length - 1] += token === ':' ? ': ' : token;
     if (token === '{' || token === '[') depth += 1;
-    if (token === '{' || token === '[' || token === ',')
+    if (token === '{' || token === '[' || token === ',') {
       lines.push('  '.repeat(Math.min(depth, MAX_INDENTS)));
+    }
   }
   return lines;
 }

@@ -87,16 +87,21 @@ function readFields(bytes: Uint8Array): ReadonlyMap<number, Uint8Array> {
     const tag = readVarint();
     const field = Math.floor(tag / 8);
     const wire = tag % 8;
-    if (wire === 0) readVarint();
-    else if (wire === 1) at += 8;
-    else if (wire === 5) at += 4;
-    else if (wire === 2) {
+    if (wire === 0) {
+      readVarint();
+    } else if (wire === 1) {
+      at += 8;
+    } else if (wire === 5) {
+      at += 4;
+    } else if (wire === 2) {
       const length = readVarint();
       // The field may be truncated, because only the beginning of a large Kubernetes object was
       // read. The names are at its beginning.
       if (!fields.has(field)) fields.set(field, bytes.subarray(at, at + length));
       at += length;
-    } else break;
+    } else {
+      break;
+    }
   }
   return fields;
 }

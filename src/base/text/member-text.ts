@@ -10,8 +10,9 @@ const clause = (words: string, ids: readonly string[]): readonly string[] =>
 /** `voters n1 n2; learner n3`, or `joint, adding n3: old n1 n2; new n1 n2 n3`. */
 export function describeMembers({ voters, outgoing, learners }: MemberLists): string {
   const learning = clause(learners.length === 1 ? 'learner' : 'learners', learners);
-  if (outgoing.length === 0)
+  if (outgoing.length === 0) {
     return [...clause(voters.length === 1 ? 'voter' : 'voters', voters), ...learning].join('; ');
+  }
   const changes = [
     'joint',
     ...clause('adding', without(voters, outgoing)),

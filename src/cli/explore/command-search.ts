@@ -100,17 +100,19 @@ export class CommandSearch {
   async replay(faults: readonly Fault[]): Promise<Finding> {
     const run = await this.#run(faults);
     const { missed } = run.schedule;
-    if (missed[0]?.target === ANY_WRITE)
+    if (missed[0]?.target === ANY_WRITE) {
       return unusable(
         `The command made only ${formatCountWithNoun(run.writes.length, 'write')}.`,
         run,
       );
-    if (missed.length > 0)
+    }
+    if (missed.length > 0) {
       return unusable(
         `The command made no request that fits ${formatFaults(missed)}.`,
         run,
         describePlaces(run),
       );
+    }
     if (run.failed !== null) return this.#describeFailure({ faults, run }, run.failed, this.#runs);
     const ending = run.hasGivenUp ? ' The program ended with an allowed error.' : '';
     const requests = faults.length === 0 ? [] : ['', ...formatRequests(run)];
@@ -123,11 +125,12 @@ export class CommandSearch {
   async find(): Promise<Finding> {
     const setting = this.#setting;
     const first = await this.#run([]);
-    if (first.writes.length >= MAX_WRITE_NUMBER)
+    if (first.writes.length >= MAX_WRITE_NUMBER) {
       return unusable(
         `The command makes ${MAX_WRITE_NUMBER} writes or more. Select fewer with --prefix.`,
         first,
       );
+    }
     if (first.failed !== null) {
       const advice =
         first.failed.timedOut && first.failed.step === 'command'
@@ -148,15 +151,17 @@ export class CommandSearch {
       );
     }
     const found = await this.#search.find(first);
-    if (this.#search.singleFaults.total === 0)
+    if (this.#search.singleFaults.total === 0) {
       return unusable('None of the chosen faults fits a request of the command.', first);
+    }
     if (found?.run.failed == null) return this.#describePass(first);
     const foundIn = this.#runs;
-    if (found.run.schedule.hits.length === 0)
+    if (found.run.schedule.hits.length === 0) {
       return unusable(
         `In run ${foundIn}, before any fault, ${describeOutcome(found.run.failed, setting)}. It passed in run 1.`,
         found.run,
       );
+    }
     const { run } = await this.#search.reduce(found);
     return this.#describeFailure(
       { run, faults: run.schedule.hits.map(({ fault }) => fault) },
@@ -270,12 +275,13 @@ export class CommandSearch {
     const isIncomplete =
       lacksWrites || coverage.untried.length > 0 || (limit !== null && maxRuns !== null);
     const notes = limit === null ? [] : [`The search was CUT SHORT by ${limit}.`];
-    if (missed.length > 0)
+    if (missed.length > 0) {
       notes.push(
         `The command is not deterministic: it did not make write ${missed.join(', ')} again.`,
       );
-    else if (limit === null && isIncomplete)
+    } else if (limit === null && isIncomplete) {
       notes.push('The command is not deterministic: it did not make some requests again.');
+    }
     return {
       verdict: isIncomplete ? 'incomplete' : 'passed',
       lines: this.#describeCoverage(notes),

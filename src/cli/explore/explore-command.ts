@@ -80,22 +80,26 @@ function parseKinds({ faults, restart }: Invocation['flags']): CommandSearchOpti
 }
 
 function parseReplay({ only, replay, restart }: Invocation['flags']): readonly Fault[] | null {
-  if (replay === null)
+  if (replay === null) {
     return only === null ? null : [{ kind: 'lose-reply', target: ANY_WRITE, number: only }];
-  if (only !== null)
+  }
+  if (only !== null) {
     throw new UsageError('--only and --replay both choose the run', { next: 'give one of them' });
+  }
   const faults = parseFaults(replay, 'command');
-  if (faults === null)
+  if (faults === null) {
     throw new UsageError('--replay takes the text that a failure prints', {
       next: "for example: --replay 'lose-request at put:jobs/#2'",
     });
+  }
   if (!restart) refuseCrashes(faults.map(({ kind }) => kind));
   return faults;
 }
 
 function refuseCrashes(kinds: readonly FaultKind[]): void {
-  if (kinds.includes('crash') || kinds.includes('crash-before'))
+  if (kinds.includes('crash') || kinds.includes('crash-before')) {
     throw new UsageError('a crash needs --restart', {
       next: 'add it if the program may be killed and started again',
     });
+  }
 }

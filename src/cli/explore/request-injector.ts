@@ -148,17 +148,26 @@ export class RequestInjector {
       call.isExecuted = true;
       this.#calls.delete(name);
       if (held.request.isWrite && call.record !== null) this.writes.push(call.record);
-    } else this.#calls.set(name, call);
+    } else {
+      this.#calls.set(name, call);
+    }
     if (held.stage === 'late') return this.#deliverLate(call, held);
     const due = call.isLate ? [] : this.#findDue(call, held);
     let verdict = await this.#waitForOtherFaults(call, held);
-    for (const fault of due)
-      if (verdict === 'pass' && !this.schedule.isDisarmed)
+    for (const fault of due) {
+      if (verdict === 'pass' && !this.schedule.isDisarmed) {
         verdict = await this.#strike(fault, call, held);
+      }
+    }
     await node.release(held, verdict);
     // The check must not race with a write that a fault has held until the end of the run.
-    if (this.#stopping.signal.aborted && held.request.isWrite && ['pass', 'late'].includes(verdict))
+    if (
+      this.#stopping.signal.aborted &&
+      held.request.isWrite &&
+      ['pass', 'late'].includes(verdict)
+    ) {
       await untilExecuted(call);
+    }
   }
 
   #begin(node: HoldingNode, { client, connection: id, request }: HeldCall): Call {
@@ -251,8 +260,9 @@ export class RequestInjector {
     const ms = fault.ms ?? holdMsPast(this.#leases.longestMs);
     const ownMs = this.#leases.longestMsOf(number);
     const isPastLeases = ms > (ownMs || this.#leases.longestMs);
-    if (!isPastLeases)
+    if (!isPastLeases) {
       this.schedule.shortfalls.push({ reason: ownMs === 0 ? NO_OWN_LEASE : LEASE_TOO_LONG });
+    }
     return { ms, text: `${formatDuration(ms)}${isPastLeases ? ', past its leases' : ''}` };
   }
 
@@ -264,15 +274,18 @@ export class RequestInjector {
     const isRenewal = request.method === 'lease-renew';
     if (WATCH_METHODS.includes(request.method)) await this.#watchGap;
     // A late write does the most harm between a newer write and the next read.
-    for (const { deliver, earlierWrites } of this.#late)
+    for (const { deliver, earlierWrites } of this.#late) {
       if (!request.isWrite && !isRenewal && this.writes.length > earlierWrites) await deliver();
+    }
     // A client of the HTTP gateway renews its leases on other connections.
-    for (const [blocked, verdict] of this.#blocked)
+    for (const [blocked, verdict] of this.#blocked) {
       if (
         blocked === connection ||
         (isRenewal && request.leases.some((lease) => blocked.leases.has(lease)))
-      )
+      ) {
         return verdict;
+      }
+    }
     return 'pass';
   }
 
@@ -372,13 +385,14 @@ export class RequestInjector {
       // The reply leaves before the cut begins.
       await node.release(held, 'pass');
       this.#track(node.applyUntil({ ...scope, effect: 'cut' }, ended));
-    } else
+    } else {
       this.#track(
         node.applyUntil(
           { ...scope, effect: 'delay', delayMs: [UNTIL_HEALED_MS, UNTIL_HEALED_MS] },
           ended,
         ),
       );
+    }
     await ended;
     this.#blocked.delete(connection);
     return verdict;

@@ -54,10 +54,11 @@ export function createEtcdTestClient(
   // etcd keeps no list of clients, so a name has no effect.
   const { defaultDeadlineMs = ETCD_DEADLINE_MS, clientName: _, ...others } = options;
   const [foreign] = Object.entries(others).find(([, value]) => value !== undefined) ?? [];
-  if (foreign !== undefined)
+  if (foreign !== undefined) {
     throw invalidInput(
       `'${foreign}' is an option of this store's protocol. On etcd, client() takes only defaultDeadlineMs and clientName`,
     );
+  }
   const client: SharedClient = new EtcdTestClient(
     listLocalMembers(file),
     checkDuration('defaultDeadlineMs', defaultDeadlineMs),

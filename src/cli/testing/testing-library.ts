@@ -210,8 +210,9 @@ export async function startCluster(options: TestClusterOptions = {}): Promise<Te
 async function loadEtcdEngine(options: TestClusterOptions): Promise<LocalClusterEngine> {
   for (const [name, reason] of Object.entries(NOT_ON_ETCD)) {
     const value = options[name as keyof typeof NOT_ON_ETCD];
-    if (value !== undefined && value !== false)
+    if (value !== undefined && value !== false) {
       throw invalidInput(`${name} does not work with engine 'etcd': ${reason}`);
+    }
   }
   const { assertEtcdInstalled, LOCAL_ETCD_CLUSTER_ENGINE } = await import(
     '../../ops/etcd/local-etcd.ts'
@@ -293,8 +294,9 @@ class RunningCluster implements TestCluster {
     const { fault: id, notes } = Object(output.json);
     if (notes === undefined) return output;
     const action = (await readActiveFaults(this.dir)).find((fault) => fault.id === id)?.action;
-    if (action !== undefined && isClientFaultAction(action) && action.client !== null)
+    if (action !== undefined && isClientFaultAction(action) && action.client !== null) {
       this.#unseenClients.add(action.client);
+    }
     return output;
   }
 
@@ -310,10 +312,11 @@ class RunningCluster implements TestCluster {
    */
   async #warnOfUnseenClients(): Promise<void> {
     await this.#forgetSeenClients();
-    for (const name of this.#unseenClients)
+    for (const name of this.#unseenClients) {
       process.emitWarning(`A fault was aimed at the client ${name}, which never connected.`, {
         code: 'RAFTKV_UNKNOWN_CLIENT',
       });
+    }
   }
 
   async run(line: string): Promise<CommandOutput> {
@@ -335,8 +338,9 @@ class RunningCluster implements TestCluster {
     const healedAt = performance.now();
     await this.#driver.refresh(REFRESH_MS);
     // A node whose disk failed has exited by itself.
-    for (const { id, state } of this.#driver.status().nodes)
+    for (const { id, state } of this.#driver.status().nodes) {
       if (state === 'down') await this.fault(`restart ${id}`);
+    }
     await untilCaughtUp(this.#driver, this.#engine, healedAt);
   }
 
@@ -370,8 +374,9 @@ class RunningCluster implements TestCluster {
       name: NAME,
       ...(this.#engine && { engine: this.#engine }),
     });
-    if (problems.length > 0)
+    if (problems.length > 0) {
       throw new ClusterError(problems.map(({ node, reason }) => `${node}: ${reason}`).join('\n'));
+    }
     await untilCaughtUp(this.#driver, this.#engine);
   }
 
@@ -416,8 +421,9 @@ function untilCaughtUp(
     const obstacle = findNodeBehind(driver.status(), Math.max(1, index));
     // A member of etcd that has installed a snapshot reports its old applied index until it applies
     // another entry.
-    if (engine !== null && obstacle !== null && findNodeBehind(driver.status(), 0) === null)
+    if (engine !== null && obstacle !== null && findNodeBehind(driver.status(), 0) === null) {
       await driver.kv.transaction(EMPTY_WRITE, { deadlineMs: READ_MS }).catch(() => null);
+    }
     if (obstacle !== null || healedAt === null) return obstacle;
     return findUnheardNode(driver.status(), performance.now() - healedAt);
   });

@@ -65,8 +65,9 @@ export async function putClaim(
       !(error instanceof RpcError) ||
       error.kind !== 'TOO_LARGE' ||
       Buffer.byteLength(key) <= LIMITS.keyBytes
-    )
+    ) {
       throw error;
+    }
     throw new RpcError('TOO_LARGE', {
       detail: `the name of a lock or election is limited to ${LIMITS.lockNameBytes} bytes`,
     });
@@ -76,10 +77,11 @@ export async function putClaim(
   const stored = results.at(-1)?.kvs?.[0];
   if (stored?.lease === lease.id) return stored;
   // Another lease would fare no better, and each attempt writes.
-  if (succeeded)
+  if (succeeded) {
     throw new Error(
       `The store has written the claim ${key}, but does not show its lease, which locks need.`,
     );
+  }
   return null;
 }
 

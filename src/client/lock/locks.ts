@@ -207,16 +207,19 @@ export class Locks {
         if (result !== 'again') return result;
       }
     } catch (error) {
-      if (stop.signal.reason !== timeout)
+      if (stop.signal.reason !== timeout) {
         throw stop.signal.aborted
           ? stop.signal.reason
           : asDefinite(error, `'${name}' was not granted in time.`);
-      if (!hasDeadline)
+      }
+      if (!hasDeadline) {
         throw new RpcError('NO_QUORUM', {
           detail: `'${name}' was not granted within ${defaultMs} ms.`,
         });
-      if (wait.isQueued)
+      }
+      if (wait.isQueued) {
         throw new ClaimTimeoutError(`'${name}' was not free within ${deadlineMs} ms`);
+      }
       throw new UnansweredClaimError(
         `'${name}' was not granted within ${deadlineMs} ms: the cluster did not answer in time`,
       );
@@ -267,8 +270,9 @@ export class Locks {
     const { clock } = this.#kv.runtime;
     const revoked = this.#revokeQuietly(lease, `lease ${lease.id} was revoked`);
     await new ClientDeadline(Number.POSITIVE_INFINITY, signal, clock).within(revoked);
-    if (signal.aborted && joinsQueue)
+    if (signal.aborted && joinsQueue) {
       await new ClientDeadline(WITHDRAW_WAIT_MS, null, clock).within(revoked);
+    }
   }
 
   /** If this fails, the lease expires later. */

@@ -125,8 +125,9 @@ export class NameElection {
       next !== null;
       next = await this.#next(last, options)
     ) {
-      if (next.leader?.token !== last.leader?.token || next.leader?.value !== last.leader?.value)
+      if (next.leader?.token !== last.leader?.token || next.leader?.value !== last.leader?.value) {
         yield next.leader;
+      }
       last = next;
     }
   }
@@ -168,8 +169,9 @@ export class NameElection {
   async #untilChange({ key, revision }: LeaderRead, options: WatchOptions): Promise<boolean> {
     const keys = key === null ? { prefix: `${this.name}/` } : { key };
     for await (const { kv } of this.#kv.watch({ ...keys, fromRevision: revision + 1 }, options)) {
-      if (key !== null || (kv?.lease !== undefined && claimedName(kv.key) === this.name))
+      if (key !== null || (kv?.lease !== undefined && claimedName(kv.key) === this.name)) {
         return true;
+      }
     }
     return false;
   }

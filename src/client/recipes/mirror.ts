@@ -177,12 +177,14 @@ export class Mirror implements Iterable<KeyValue> {
     const changes: PutOrDeleteEvent[] = [];
     for (const [key, kv] of this.#keys) {
       const previous = before.get(key) ?? null;
-      if (previous?.modRevision !== kv.modRevision)
+      if (previous?.modRevision !== kv.modRevision) {
         changes.push({ type: 'put', key, revision: kv.modRevision, kv, previous });
+      }
     }
     for (const [key, previous] of before) {
-      if (!this.#keys.has(key))
+      if (!this.#keys.has(key)) {
         changes.push({ type: 'delete', key, revision: this.#revision, kv: null, previous });
+      }
     }
     this.#report(changes.sort((one, other) => one.revision - other.revision));
   }
@@ -226,8 +228,9 @@ async function* batchesOf(
       let batch = await watch.nextBatch(after);
       batch !== null;
       batch = await watch.nextBatch(batch.completeRevision)
-    )
+    ) {
       yield batch;
+    }
   } else {
     for await (const event of watch) yield { events: [event], completeRevision: event.revision };
   }

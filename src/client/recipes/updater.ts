@@ -80,8 +80,9 @@ export class Updater {
         isWaiting = (await deadline.within(Promise.resolve(earlier))) === TIMED_OUT;
         // As for other writes, a long queue that moves does not use up the default deadline.
         if (options.deadlineMs == null) deadline.countFrom(this.#advancedAt);
-        if (deadline.remainingMs === 0)
+        if (deadline.remainingMs === 0) {
           throw timeoutError(deadline, `It waited for earlier updates of '${key}'.`);
+        }
       }
       const updated = await this.#run(request, deadline, options);
       if (this.#tails.get(key) !== tail) this.#advancedAt = clock.now();
@@ -108,10 +109,12 @@ export class Updater {
     for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)) {
       const { kv, revision } = await this.#kv.get(key, { ...rest(), consistency: 'linearizable' });
       const next = await deadline.within(Promise.resolve(change(kv?.value ?? null, kv)));
-      if (next === TIMED_OUT)
+      if (next === TIMED_OUT) {
         throw timeoutError(deadline, `The function that updates '${key}' had not returned.`);
-      if (next === undefined || (next === null && kv === null))
+      }
+      if (next === undefined || (next === null && kv === null)) {
         return { value: kv?.value ?? null, changed: false, revision };
+      }
       const value = next === null ? null : convertKvValueToText(next);
       const step: TransactionStep =
         next === null
@@ -126,8 +129,9 @@ export class Updater {
       );
       if (updated !== null) return updated;
       await deadline.sleep(jitter(this.#kv.runtime, pauseMs));
-      if (deadline.remainingMs === 0)
+      if (deadline.remainingMs === 0) {
         throw timeoutError(deadline, `Other writes to '${key}' kept coming first.`);
+      }
     }
   }
 
@@ -145,8 +149,9 @@ export class Updater {
       return succeeded ? { value, changed: true, revision } : null;
     } catch (error) {
       if (hasReason(error, SUPERSEDED)) return null;
-      if (error instanceof RpcError && error.retry !== undefined)
+      if (error instanceof RpcError && error.retry !== undefined) {
         setRetry(error, this.#continuation(error.retry, value, startAgain));
+      }
       throw error;
     }
   }
@@ -172,8 +177,9 @@ export class Updater {
         if (error instanceof RpcError && error.retry !== undefined) setRetry(error, retry);
         if (!hasReason(error, SUPERSEDED)) throw error;
       }
-      if (second !== null)
+      if (second !== null) {
         return second.catch((error: RpcError) => error.retry?.(rest()) ?? Promise.reject(error));
+      }
       second = startAgain(rest());
       return second;
     };

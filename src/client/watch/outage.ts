@@ -22,8 +22,9 @@ export function warnOfOutage(
     options.onTrouble !== undefined ||
     options.maxOutageMs !== undefined ||
     !isWarningDue(client, outageMs)
-  )
+  ) {
     return;
+  }
   client.runtime.warn(
     `raftkv-tui: no node has served a watch for ${Math.round(outageMs / 1_000)} s: ${cause.message}`,
     {
@@ -56,8 +57,9 @@ function isWarningDue(client: Pick<KvClient, 'runtime'>, outageMs: number): bool
   if (
     outageMs < WARN_AFTER_MS ||
     now - (warnedAt.get(client) ?? Number.NEGATIVE_INFINITY) < WARN_EVERY_MS
-  )
+  ) {
     return false;
+  }
   warnedAt.set(client, now);
   return true;
 }

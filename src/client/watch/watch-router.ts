@@ -85,13 +85,15 @@ export class WatchRouter {
   }
 
   leave(node: NodeEndpoint, reason: string): void {
-    for (const lane of [...this.#lanes.values()])
+    for (const lane of [...this.#lanes.values()]) {
       if (lane.node === node) this.#endAll(lane, reason);
+    }
   }
 
   #watchesOn(node: NodeEndpoint): NodeWatches {
-    for (const lane of this.#lanes.values())
+    for (const lane of this.#lanes.values()) {
       if (lane.node === node && lane.listeners.size < WATCHES_PER_CONNECTION) return lane;
+    }
     const lane: NodeWatches = {
       node,
       endpoint: this.#lanes.has(node) ? { ...node } : node,
@@ -141,8 +143,9 @@ export class WatchRouter {
 function unwatch(clock: Clock, connection: NodeConnection | null, watch: number): void {
   connection?.request('kv.unwatch', { watch }, ACCEPT_MS).catch((error: unknown) => {
     // The watch would keep its place on the connection.
-    if (error instanceof RpcError && error.kind === 'OVERLOADED')
+    if (error instanceof RpcError && error.kind === 'OVERLOADED') {
       clock.inBackground(ACCEPT_MS, () => unwatch(clock, connection, watch));
+    }
   });
 }
 

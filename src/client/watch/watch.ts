@@ -112,8 +112,9 @@ export class Watch implements AsyncIterableIterator<PutOrDeleteEvent> {
    */
   async nextBatch(after: number): Promise<WatchBatch | null> {
     const buffer = this.#buffer;
-    while (buffer.isEmpty && buffer.next <= after + 1 && !this.#end.signal.aborted)
+    while (buffer.isEmpty && buffer.next <= after + 1 && !this.#end.signal.aborted) {
       await this.#changed.promise;
+    }
     if (this.#isCancelled) return null;
     if (buffer.isEmpty && this.#end.signal.aborted) return this.throw(this.#end.signal.reason);
     const events = buffer.takeAll();
@@ -169,8 +170,9 @@ export class Watch implements AsyncIterableIterator<PutOrDeleteEvent> {
     let turn = first === undefined ? 0 : endpoints().indexOf(first);
     while (!signal.aborted) {
       const node = endpoints()[turn % endpoints().length];
-      if (node === undefined)
+      if (node === undefined) {
         throw new RpcError('NO_QUORUM', { detail: 'the client knows no node' });
+      }
       const error = await this.#receiveFrom(node);
       if (error === null) {
         while (!this.#buffer.isEmpty && !signal.aborted) await this.#changed.promise;
@@ -180,8 +182,9 @@ export class Watch implements AsyncIterableIterator<PutOrDeleteEvent> {
       this.#lastError = error;
       await this.#checkRefusal(node, this.#hasStarted ? refuseIfGone(error) : error);
       this.#checkTime(error);
-      if (!signal.aborted)
+      if (!signal.aborted) {
         this.#notify(() => this.#options.onTrouble?.(error, this.#buffer.next - 1));
+      }
       turn += 1;
       const pauseMs = Math.min(
         FIRST_PAUSE_MS + (this.#clock.now() - this.#servedAt) / 2,
@@ -225,8 +228,9 @@ export class Watch implements AsyncIterableIterator<PutOrDeleteEvent> {
       this.#acceptMs,
     );
     const error = await promise.finally(onAbort(this.#end.signal, cancel));
-    if (error?.kind === 'UNKNOWN_OUTCOME')
+    if (error?.kind === 'UNKNOWN_OUTCOME') {
       this.#acceptMs = Math.min(1.5 * this.#acceptMs, LONGEST_ACCEPT_MS);
+    }
     const isStillOut = isResumed && isLeaderless && this.#buffer.next === params.fromRevision;
     if (isAccepted && !isStillOut) this.#servedAt = this.#clock.now();
     return error;
@@ -250,20 +254,23 @@ export class Watch implements AsyncIterableIterator<PutOrDeleteEvent> {
     const { next } = this.#buffer;
     // A new watch learns immediately that the nodes are full. One that has started waits for room.
     const mayPass = isTransient(error) && (this.#hasStarted || !isClientLimit(error));
-    if (this.#refusal?.next !== next)
+    if (this.#refusal?.next !== next) {
       this.#refusal = mayPass ? null : { error, next, tried: new Set() };
+    }
     if (this.#refusal === null) return;
     // A refused watch is more informative than a refused connection to another node.
     const isOwnLimit = isClientLimit(error) && this.#host.pool.current(node) !== null;
-    if (isOwnLimit && isClientLimit(this.#refusal.error))
+    if (isOwnLimit && isClientLimit(this.#refusal.error)) {
       this.#refusal = { ...this.#refusal, error };
+    }
     const { error: refusal, tried } = this.#refusal;
     tried.add(node);
     if (
       this.#host.endpoints().every((each) => tried.has(each)) &&
       !(await this.#skipUnchanged(refusal))
-    )
+    ) {
       throw refusal;
+    }
   }
 
   /**
@@ -278,8 +285,9 @@ export class Watch implements AsyncIterableIterator<PutOrDeleteEvent> {
       !found?.kv ||
       found.kv.modRevision >= this.#buffer.next ||
       found.revision < this.#buffer.next
-    )
+    ) {
       return false;
+    }
     this.#buffer.next = found.revision + 1;
     return true;
   }

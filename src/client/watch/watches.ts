@@ -95,8 +95,9 @@ export class Watches {
         [...this.router.nodes].map(async (node) => [node, await this.#revisionOf(node)] as const),
       );
       for (const [node, revision] of applied) {
-        if (behind.get(node) === revision)
+        if (behind.get(node) === revision) {
           this.router.leave(node, 'it is lagging behind the cluster');
+        }
       }
       behind = new Map(applied.filter(([, revision]) => revision < committed));
     }

@@ -127,14 +127,16 @@ export class ExactlyOnceWriter {
         this.#context.caller.isClosed &&
         error instanceof RpcError &&
         error.outcome === 'definite'
-      )
+      ) {
         return failInNextTurn(this.#context.runtime.clock, forCaller(error));
+      }
       if (isBackground) throw forCaller(error);
       if (error instanceof RpcError && error.outcome === 'unknown') {
         // The program had moved on from a write whose outcome the client had found out by itself
         // before this call.
-        for (const other of this.#unreported)
+        for (const other of this.#unreported) {
           if (!other.isInDoubt && other.resolvedAt <= calledAt) this.#unreported.delete(other);
+        }
         this.#unreported.add(write);
       }
       throw forCaller(error, (retrying) => this.#retry(write, retrying));
@@ -157,8 +159,9 @@ export class ExactlyOnceWriter {
     const write = [...this.#unreported].at(-1);
     if (write === undefined) return null;
     const { method, params } = write.request;
-    if (takesNewest)
+    if (takesNewest) {
       for (const other of this.#unreported) if (other !== write) this.#unreported.delete(other);
+    }
     if (this.#unreported.size > 1) {
       const count = this.#unreported.size;
       throw new ClusterError(
@@ -176,8 +179,9 @@ export class ExactlyOnceWriter {
       return describeRetry(method, (params as { readonly key: string }).key, result);
     } catch (error) {
       // Callers repeat this method until it throws SESSION_EXPIRED.
-      if (isLastingRefusal(error))
+      if (isLastingRefusal(error)) {
         throw new RpcError('SESSION_EXPIRED', error.data, { cause: error.cause });
+      }
       throw hasReason(error, SUPERSEDED) ? new RpcError('SESSION_EXPIRED', error.data) : error;
     }
   }

@@ -46,10 +46,12 @@ function ofTransaction({ compare, success, failure }: RpcMethodParams<'kv.txn'>)
   }
   for (const step of [...success, ...failure]) {
     const changes = step.type !== 'range';
-    if (step.type === 'put' && step.lease !== undefined)
+    if (step.type === 'put' && step.lease !== undefined) {
       points.push({ key: step.lease, changes: false });
-    if (step.key !== undefined) points.push({ key: step.key, changes });
-    else if (step.type !== 'put') {
+    }
+    if (step.key !== undefined) {
+      points.push({ key: step.key, changes });
+    } else if (step.type !== 'put') {
       const { start = '', end = null, prefix = null } = step;
       spans.push({ ...toKeyBounds({ start, end, prefix }), changes });
     }

@@ -198,8 +198,9 @@ export class SessionWrite {
   #succeed(result: unknown): unknown {
     this.#resolution = { result };
     this.#freeNumber();
-    if (this.#place.dependents.size > 0)
+    if (this.#place.dependents.size > 0) {
       this.#context.advancedAt = this.#context.runtime.clock.now();
+    }
     this.#context.order.finish(this.#place);
     return result;
   }
@@ -275,8 +276,9 @@ export class SessionWrite {
       this.request.onNumbered?.(request);
       const { turn, leave } = window.enter(estimateJsonUnits(params));
       try {
-        if (turn !== null && (await time.deadline.within(turn)) === TIMED_OUT)
+        if (turn !== null && (await time.deadline.within(turn)) === TIMED_OUT) {
           throw this.#neverSent(time.deadline);
+        }
         // A write that waits for room in the store, or for another write, must not hold up the
         // write that it needs.
         return parseRpcResult(method, await this.#call(method, params, time, { onFull: leave }));
@@ -389,15 +391,17 @@ export class SessionWrite {
   }
 
   #neverSent(deadline: ClientDeadline, cause = ''): RpcError {
-    if (deadline.cancelled)
+    if (deadline.cancelled) {
       return toAbortError(
         new RpcError('NO_QUORUM', { detail: 'The call was cancelled before the write was sent.' }),
       );
-    if (this.#context.caller.isClosed)
+    }
+    if (this.#context.caller.isClosed) {
       return new RpcError('NO_QUORUM', {
         detail: 'The client was closed before the write was sent.',
         reason: CLIENT_CLOSED,
       });
+    }
     const why = [
       'Time ran out before the write was sent.',
       cause,

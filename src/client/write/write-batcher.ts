@@ -65,15 +65,17 @@ export class WriteBatcher {
     ) {
       return new Promise((resolve, fail) => {
         const reject = (error: unknown): void => {
-          if (isCongestion(error))
+          if (isCongestion(error)) {
             this.#congestedUntil = this.#clock.now() + LIMITS.requestDeadlineMs;
+          }
           fail(error);
         };
         this.#add({ method, params: params as WriteParams, timeoutMs, resolve, reject });
       });
     }
-    if (method === 'kv.batch' && (this.#maxWrites === 1 || this.#clock.now() < this.#batchesFrom))
+    if (method === 'kv.batch' && (this.#maxWrites === 1 || this.#clock.now() < this.#batchesFrom)) {
       return Promise.reject(new RpcError('METHOD_NOT_FOUND'));
+    }
     if (!READ_METHODS.includes(method)) this.#flush();
     return this.#send(method, params, timeoutMs);
   }
@@ -126,9 +128,11 @@ export class WriteBatcher {
     this.#send('kv.batch', batch, deadlineMs)
       .then((result) => settleEach(writes, result))
       .catch((error: unknown) => {
-        if (error instanceof RpcError && error.kind === 'METHOD_NOT_FOUND')
+        if (error instanceof RpcError && error.kind === 'METHOD_NOT_FOUND') {
           this.#sendAgainAlone(writes, sentAt);
-        else for (const { reject } of writes) reject(error);
+        } else {
+          for (const { reject } of writes) reject(error);
+        }
       });
   }
 
@@ -137,12 +141,13 @@ export class WriteBatcher {
     this.#batchesFrom = now + NO_BATCH_MS;
     for (const write of writes) {
       const deadlineMs = Math.ceil(sentAt + write.timeoutMs - now);
-      if (deadlineMs > 0)
+      if (deadlineMs > 0) {
         this.#sendAlone({ ...write, params: { ...write.params, deadlineMs } }, deadlineMs);
-      else
+      } else {
         write.reject(
           new RpcError('NO_QUORUM', { detail: 'Time ran out before the write was sent.' }),
         );
+      }
     }
   }
 }
@@ -161,8 +166,9 @@ function toBatchItem({
 
 function settleEach(writes: readonly WaitingWrite[], result: unknown): void {
   const { responses } = parseRpcResult('kv.batch', result);
-  if (responses.length !== writes.length)
+  if (responses.length !== writes.length) {
     throw new RpcError('INTERNAL', { detail: 'A batch was not answered write by write.' });
+  }
   for (const [at, { resolve, reject }] of writes.entries()) {
     const error = responses[at]?.error;
     if (error === undefined) resolve(responses[at]?.result);

@@ -113,8 +113,9 @@ export class WriteOrder {
     const sequences: number[] = [];
     for (const { cancel, inFlight, state } of blockers) {
       if (state === 'unknown') cancel?.();
-      if (inFlight !== null && inFlight.session === (session ?? inFlight.session))
+      if (inFlight !== null && inFlight.session === (session ?? inFlight.session)) {
         sequences.push(inFlight.sequence);
+      }
     }
     return mayPipeline &&
       sequences.length === blockers.size &&
@@ -191,10 +192,11 @@ export class WriteOrder {
     place.inFlight = null;
     place.cancel = null;
     this.#leaveBlockers(place);
-    if (place.isOvertaken || [...place.dependents].some(({ state }) => state !== 'dropped'))
+    if (place.isOvertaken || [...place.dependents].some(({ state }) => state !== 'dropped')) {
       this.#supersede(place);
-    else if (place.footprint.points.length + place.footprint.spans.length > 0)
+    } else if (place.footprint.points.length + place.footprint.spans.length > 0) {
       this.#cancelled.add(place);
+    }
     const [oldest] = this.#cancelled;
     if (oldest !== undefined && this.#cancelled.size > MAX_CANCELLED) this.#supersede(oldest);
   }
@@ -215,9 +217,11 @@ export class WriteOrder {
       const users = this.#points.get(key);
       if (users !== undefined) addUsers(users, changes);
     }
-    for (const span of spans)
-      for (const [key, users] of this.#points)
+    for (const span of spans) {
+      for (const [key, users] of this.#points) {
         if (contains(span, key)) addUsers(users, span.changes);
+      }
+    }
     for (const [other, place] of this.#spans) {
       const isInWay = (part: Point | Span): boolean => conflicts(part, other);
       if (points.some(isInWay) || spans.some(isInWay)) found.add(place);

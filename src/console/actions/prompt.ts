@@ -130,8 +130,9 @@ export function continueCommandList(state: State, message: Message): State {
   const result = state.transcript.find(({ id }) => id === running)?.result;
   const isInterrupted = message.type === 'key' && keyName(message.key) === 'ctrl-c';
   if (result === null && !isInterrupted) return state;
-  if (result == null || stopsCommandList(result.exit))
+  if (result == null || stopsCommandList(result.exit)) {
     return notify(commandList.reset(state), describeSkipped(waiting.length), 'warn');
+  }
   return runFirst(commandList.reset(state), waiting, where);
 }
 
@@ -143,10 +144,12 @@ export function updatePrompt(state: State, { prompt, set }: PromptField, message
   if (
     (message.type !== 'previewed' && message.type !== 'completed') ||
     message.line !== prompt.line.text
-  )
+  ) {
     return state;
-  if (message.type === 'previewed')
+  }
+  if (message.type === 'previewed') {
     return set({ ...prompt, preview: message.text === '' ? null : message });
+  }
   const {
     line,
     completion: { from, to, candidates },

@@ -49,8 +49,9 @@ async function mayHoldOtherData(kv: KvClient): Promise<boolean> {
  */
 function startTraffic(state: State): State {
   // The command itself asks on a cluster that confirms all changes, and refuses during a lesson.
-  if (state.capabilities.has('confirmed-changes') || state.lesson !== null)
+  if (state.capabilities.has('confirmed-changes') || state.lesson !== null) {
     return runLine(state, START, 'key', { isHarmless: true });
+  }
   return startTask(state, {
     name: 'traffic',
     changes: 'when-done',
@@ -74,14 +75,16 @@ function startTraffic(state: State): State {
 
 function changeRate(state: State, isFaster: boolean): State {
   const { isRunning, rate } = state.traffic;
-  if (!isRunning)
+  if (!isRunning) {
     return notify(
       state,
       `No traffic is running. Press ${keyFor(state.keymap, 'traffic')} to start it.`,
     );
+  }
   const next = isFaster ? RATES.find((each) => each > rate) : RATES.findLast((each) => each < rate);
-  if (next === undefined)
+  if (next === undefined) {
     return notify(state, `${rate} writes/s is the ${isFaster ? 'highest' : 'lowest'} rate.`);
+  }
   return runLine({ ...state, traffic: { ...state.traffic, rate: next } }, `traffic ${next}`, 'key');
 }
 

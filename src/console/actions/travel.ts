@@ -49,11 +49,12 @@ function freeze(state: State): State {
 }
 
 function play(state: State): State {
-  if (state.debug !== null)
+  if (state.debug !== null) {
     return notify(
       state,
       `In virtual time, ${keyFor(state.keymap, 'freeze')} runs the cluster, and ${keyFor(state.keymap, 'event-on')} steps through it.`,
     );
+  }
   if (!canPlayElections(state)) return notify(state, NO_VOTES);
   return playback.get(state).isPlaying
     ? playback.reset(state)

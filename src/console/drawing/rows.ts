@@ -65,8 +65,9 @@ export const EMPTY_ROW: Row = [];
  * control characters.
  */
 export function span(text: string, style: Style = 'plain', strong = false): Span {
-  if (isSingleWidthText(text))
+  if (isSingleWidthText(text)) {
     return { text, cells: text.length, style, strong, selected: false, inverse: false };
+  }
   const harmless = escapeForTerminal(text);
   return {
     text: harmless,

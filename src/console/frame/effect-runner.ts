@@ -85,8 +85,9 @@ export class EffectRunner {
     isTrafficRunning: () => this.traffic.isRunning,
     setTraffic: async (setting) => {
       if (setting === 'off') return this.traffic.stop();
-      if (this.#deps.state().lesson !== null)
+      if (this.#deps.state().lesson !== null) {
         throw new UsageError('a lesson needs a quiet cluster', { next: 'Q leaves the lesson' });
+      }
       return this.traffic.start(setting === 'on' ? undefined : setting);
     },
     openLesson: (name) => this.#stopTrafficFor(name).then(() => this.#deps.openLesson(name)),
@@ -271,12 +272,14 @@ export class EffectRunner {
     this.#unshownMoves = [];
 
     const lastSuccess = moves.findLast(({ hasMoved }) => hasMoved);
-    if (lastSuccess !== undefined)
+    if (lastSuccess !== undefined) {
       dispatch({ type: 'moment', move: lastSuccess.move, moment: navigator.restore(), begins });
+    }
 
     const last = moves.at(-1);
-    if (last?.hasMoved === false)
+    if (last?.hasMoved === false) {
       dispatch({ type: 'moment', move: last.move, moment: null, begins });
+    }
   }
 
   async #save(file: string | null): Promise<void> {
@@ -449,7 +452,9 @@ export class EffectRunner {
     if (prepared?.ok === true && prepared.command.consequence !== null) {
       const { level, text } = prepared.command.consequence;
       notice(withTargets(line, prepared.command.action, text), level > 0 ? 'warn' : 'info');
-    } else notice(hint, 'info');
+    } else {
+      notice(hint, 'info');
+    }
   }
 }
 

@@ -146,7 +146,9 @@ export function startFeed(
     if (isDrawn) {
       drawnAt = now;
       store.dispatch(message);
-    } else store.take(message);
+    } else {
+      store.take(message);
+    }
     // New data also set the time that the console shows, so the timer that redraws ages and
     // countdowns starts again.
     clock.rewind();
@@ -157,10 +159,13 @@ export function startFeed(
     next.by(flushedAt + intervalMs());
   };
   const scheduleIdle = (): void => {
-    if (isActive()) next.by(flushedAt + intervalMs());
-    else if (isUnderSteadyLoad(store.state))
+    if (isActive()) {
+      next.by(flushedAt + intervalMs());
+    } else if (isUnderSteadyLoad(store.state)) {
       next.by(Math.max(flushedAt + STEADY_MS, timers.now() + STATUS_SPREAD_MS));
-    else next.by(flushedAt + runningInterval(intervalMs()));
+    } else {
+      next.by(flushedAt + runningInterval(intervalMs()));
+    }
   };
   const observe = (): void => {
     const motion = classifyStatusChange(flushed, driver.status());

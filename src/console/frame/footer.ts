@@ -26,8 +26,9 @@ export function renderFooter(state: State, width: number, glyphs: Glyphs): Row {
       note.severity === 'info' ? 'dim' : NOTICE_STYLES[note.severity],
     );
   }
-  if (view.onKey !== undefined)
+  if (view.onKey !== undefined) {
     return renderHints(view.hints?.(state, []) ?? [], [], width, glyphs);
+  }
   const pinned = activeBindings(state).filter(({ isPinned }) => isPinned);
   const chinese = registry.get(state).docks.find((dock) => dock.isChinese?.(state));
   if (chinese !== undefined) {
@@ -73,12 +74,14 @@ function withReplayHint(state: State, hints: readonly Hint[]): readonly Hint[] {
     state.moment !== null ||
     state.debug !== null ||
     state.lesson !== null
-  )
+  ) {
     return hints;
+  }
   const led = state.metrics.phases.filter(({ term }) => term > 0);
   const elected = led.find(({ term }) => term === led.at(-1)?.term);
-  if (elected === undefined || elected === led[0] || state.wall - elected.at > REPLAY_HINT_MS)
+  if (elected === undefined || elected === led[0] || state.wall - elected.at > REPLAY_HINT_MS) {
     return hints;
+  }
   const key = findPlayKey(state);
   const hint: Hint =
     key === null ? [keysFor(state, 'election-back'), 'last election'] : [key, 'play election'];
@@ -92,10 +95,12 @@ function withReplayHint(state: State, hints: readonly Hint[]): readonly Hint[] {
 function leadingHints(state: State): readonly Hint[] {
   const all = registry.get(state).docks.flatMap((dock) => dock.hints(state));
   if (state.moment !== null) return [...all, ...travelHints(state)];
-  if (state.debug !== null && viewOf(state).isStart?.(state) !== true)
+  if (state.debug !== null && viewOf(state).isStart?.(state) !== true) {
     all.push(...debugHints(state.keymap));
-  if (!state.writable && !state.replay && state.torture === null)
+  }
+  if (!state.writable && !state.replay && state.torture === null) {
     all.push([keysFor(state, 'write'), 'allow changes']);
+  }
   return all;
 }
 

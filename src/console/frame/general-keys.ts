@@ -21,8 +21,9 @@ export function setTheme(state: State, theme: ThemeName): State {
 }
 
 export function setWritable(state: State, on: boolean): State {
-  if (state.replay || state.torture !== null)
+  if (state.replay || state.torture !== null) {
     return notify(state, readOnlyReason(state) ?? '', 'warn');
+  }
   const text = on
     ? `Changes are allowed. Press ${keyFor(state.keymap, 'write')} for read-only.`
     : `Read-only. Press ${keyFor(state.keymap, 'write')} to allow changes.`;
@@ -30,8 +31,9 @@ export function setWritable(state: State, on: boolean): State {
 }
 
 function toggleWritable(state: State): State {
-  if (state.replay || state.torture !== null)
+  if (state.replay || state.torture !== null) {
     return notify(state, readOnlyReason(state) ?? '', 'warn');
+  }
   if (state.pinned !== null) return notify(state, state.pinned, 'warn');
   return emit(setWritable(state, !state.writable), { type: 'open-gate', on: !state.writable });
 }
@@ -60,13 +62,15 @@ function goBack(state: State): State {
  * second press to quit.
  */
 export function interrupt(state: State): State {
-  if (state.overlay !== null)
+  if (state.overlay !== null) {
     return overlayOf(state)?.cancel?.(state, state.overlay) ?? closed(state);
+  }
   const cleared = viewOf(state).onKey?.(state, { type: 'key', name: 'ctrl-c' }) ?? null;
   if (cleared !== null) return cleared;
   const running = state.transcript.filter(canStop).map(({ line }) => line.trim().split(/\s+/)[0]);
-  if (running.length > 0)
+  if (running.length > 0) {
     return emit(notify(state, `${running.join(', ')} stopped`, 'warn'), { type: 'cancel' });
+  }
   if (state.quitArmedUntil !== null) return emit(state, { type: 'quit', detach: false });
   const nodes = formatCountWithNoun(state.status.nodes.length, 'node');
   const stops = state.ownsNodes

@@ -74,8 +74,9 @@ export function renderHeader(state: State, width: number, glyphs: Glyphs): Row {
   let line: Row = [name];
   for (const part of isTight
     ? parts.map((each) => withText(each, each.text.replace(`${RATE_NOUN}/s`, '/s')))
-    : parts)
+    : parts) {
     if (rowWidth([...line, part, ...right]) + 4 <= width) line = [...line, span('  '), part];
+  }
   return spread(line, right, width, glyphs.ellipsis);
 }
 
@@ -152,8 +153,9 @@ function renderLiveness({ status, now, moment, replay, writable }: State): Row {
   if (moment !== null) return [span(replay ? 'REPLAY ' : 'PAST ', 'warn')];
   const only: Row = writable ? [] : [span('read-only  ', 'warn')];
   const newest = Math.max(...status.nodes.map(({ seenAt }) => seenAt ?? Number.NEGATIVE_INFINITY));
-  if (status.nodes.some(({ unknown }) => unknown !== undefined) && !status.nodes.some(isServing))
+  if (status.nodes.some(({ unknown }) => unknown !== undefined) && !status.nodes.some(isServing)) {
     return [...only, span('NO CONTACT ', 'bad')];
+  }
   if (status.nodes.every((node) => node.state !== 'up')) return [...only, span('ALL DOWN ', 'bad')];
   if (newest === Number.NEGATIVE_INFINITY) return [...only, span('CONNECTING ', 'warn')];
   const age = now - newest;

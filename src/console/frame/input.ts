@@ -76,12 +76,13 @@ export function takeClick(before: State, x: number, y: number): State {
   const target = findClickTarget(renderFrame(state, UTF8_GLYPHS).rows[y] ?? [], x);
   if (target === null || overlayOf(state)?.kind === 'prompt') return state;
   if (target.type === 'view') return perform(closed(state), `view-${target.view}`);
-  if (state.overlay === null)
+  if (state.overlay === null) {
     return intercepted(
       state,
       'click',
       (next) => viewOf(next).click?.(next, target) ?? select(next, target),
     );
+  }
   if (target.type !== 'item') return closed(state);
   return overlayOf(state)?.list?.(state, state.overlay).select(target.index, false) ?? state;
 }
@@ -89,7 +90,8 @@ export function takeClick(before: State, x: number, y: number): State {
 function select(state: State, target: Exclude<ClickTarget, { type: 'view' }>): State {
   if (target.type === 'node') return { ...state, nodeCursor: target.node };
   if (target.type === 'key') return show(state, 'key', target);
-  if (target.type === 'event')
+  if (target.type === 'event') {
     return show({ ...state, filters: { ...state.filters, events: '' } }, 'event', target);
+  }
   return viewOf(state).list?.(state).select(target.index, false) ?? state;
 }

@@ -108,11 +108,13 @@ function markLastRepeatAsHeld(waiting: readonly Stroke[]): readonly Stroke[] {
 
 /** `notBefore` covers case 1, and the two conditions are cases 2 and 3. */
 function findDueTime(state: State, { arrivedAt, followsChange, notBefore, gapMs }: Stroke): number {
-  if (followsChange && isChangeUnfinished(state))
+  if (followsChange && isChangeUnfinished(state)) {
     return Math.max(notBefore, arrivedAt + MAX_WAIT_MS);
+  }
   const { lateStart } = strokes.get(state);
-  if (lateStart !== null && isBusy(state))
+  if (lateStart !== null && isBusy(state)) {
     return Math.max(notBefore, lateStart + Math.min(gapMs, MAX_WAIT_MS));
+  }
   return notBefore;
 }
 

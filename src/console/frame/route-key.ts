@@ -20,10 +20,12 @@ export function routeKey(state: State, key: LineEditorInputEvent): State | null 
 function passKey(state: State, key: LineEditorInputEvent): State | null {
   const name = keyName(key);
   if (name === 'ctrl-c') return interrupt(state);
-  if (name === 'f1')
+  if (name === 'f1') {
     return overlayOf(state)?.kind === 'prompt' ? state : perform(closed(state), 'help');
-  if (name === 'wheel-up' || name === 'wheel-down')
+  }
+  if (name === 'wheel-up' || name === 'wheel-down') {
     return onWheel(state, name === 'wheel-up' ? -1 : 1);
+  }
   if (state.overlay !== null) {
     const next = overlayKey(state, state.overlay, key);
     return next === state && overlayOf(state)?.kind === 'page' && !isMoveKey(state, key)
@@ -48,8 +50,9 @@ export function overlayKey(state: State, own: OverlayState, key: LineEditorInput
     // The key that opens a page also closes it.
     return next.overlay?.type === own.type ? closed(state) : next;
   }
-  if (binding?.action === 'copy')
+  if (binding?.action === 'copy') {
     return copy(state, overlay?.copy?.(state, own) ?? viewOf(state).copy?.(state));
+  }
   return overlay?.onKey(state, own, key) ?? state;
 }
 
@@ -59,13 +62,14 @@ function onWheel(state: State, direction: 1 | -1): State {
     list && moveBy(list, direction * (isLong ? WHEEL_ROWS : 1));
   const overlay = overlayOf(state);
   const view = viewOf(state);
-  if (state.overlay !== null)
+  if (state.overlay !== null) {
     return (
       scroll(
         overlay?.list?.(state, state.overlay),
         overlay?.kind === 'page' || overlay?.isFull === true,
       ) ?? state
     );
+  }
   return intercepted(
     state,
     'wheel',

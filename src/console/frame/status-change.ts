@@ -17,10 +17,12 @@ export function classifyStatusChange(before: ClusterStatus | null, after: Cluste
     before.leader !== after.leader ||
     before.term !== after.term ||
     before.faults !== after.faults
-  )
+  ) {
     return 'state';
-  if (before.nodes.length !== after.nodes.length || before.isReplaced !== after.isReplaced)
+  }
+  if (before.nodes.length !== after.nodes.length || before.isReplaced !== after.isReplaced) {
     return 'state';
+  }
   if (before.endedFaults !== after.endedFaults) return 'state';
   let motion: Motion = 'none';
   for (const [i, node] of after.nodes.entries()) {
@@ -37,13 +39,16 @@ function nodeMotion(before: ObservedNode | undefined, after: ObservedNode): Moti
     before.id !== after.id ||
     before.state !== after.state ||
     before.pid !== after.pid
-  )
+  ) {
     return 'state';
+  }
   if (before.unknown !== after.unknown || before.exitReason !== after.exitReason) return 'state';
-  if (before.silence !== after.silence || before.alarms?.length !== after.alarms?.length)
+  if (before.silence !== after.silence || before.alarms?.length !== after.alarms?.length) {
     return 'state';
-  if (before.status === null || after.status === null)
+  }
+  if (before.status === null || after.status === null) {
     return before.status === after.status ? 'none' : 'state';
+  }
   return statusMotion(before.status, after.status);
 }
 

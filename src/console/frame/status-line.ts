@@ -44,8 +44,9 @@ const BAND_CELLS = 45;
 export function renderStatusLine(state: State, width: number, glyphs: Glyphs, wall: number): Row {
   const own = state.overlay && overlayOf(state)?.statusLine?.(state, state.overlay, width, glyphs);
   const needsInput = isInField(state) || isAtQuestion(state) || overlayOf(state)?.kind === 'menu';
-  if (word.get(state).held.length > 0 && !(own && needsInput))
+  if (word.get(state).held.length > 0 && !(own && needsInput)) {
     return waitingRow(state, width, glyphs);
+  }
   return own || truncateRow(noticeRow(state, width, glyphs, wall), width, glyphs.ellipsis);
 }
 
@@ -83,23 +84,26 @@ function noticeRow(state: State, width: number, glyphs: Glyphs, wall: number): R
   const shown = viewOf(state).shows?.(state);
   if (flash !== null) return withAlarm(flash.text, NOTICE_STYLES[flash.severity]);
   if (moment !== null) return textRow(` ${momentText(state, moment, wall)}`, 'warn');
-  if (torture !== null && shown !== 'torture')
+  if (torture !== null && shown !== 'torture') {
     return [span(' '), ...renderTortureLine(torture, width, glyphs, keyFor(state.keymap, 'quit'))];
+  }
   // In an exercise and in a lesson on logs the faults are intended, so the row explains the logs
   // instead.
-  if (state.debug?.goal != null || (state.lesson !== null && shown === 'logs'))
+  if (state.debug?.goal != null || (state.lesson !== null && shown === 'logs')) {
     return [
       span(' '),
       solid(' committed ', 'dim'),
       dim(`  [not yet, as far as the node knows]  [${glyphs.broken} will be replaced]`),
     ];
+  }
   return healthRow(state, health, width, glyphs);
 }
 
 function chooseHealth(state: State, isStopped: boolean): HealthSummary {
   // A lesson says itself what to do next.
-  if (state.lesson !== null)
+  if (state.lesson !== null) {
     return summarizeHealth(state.status, findingsOf(state), undefined, shownOutage(state) !== null);
+  }
   return (isStopped ? describeWayOut(state) : null) ?? healthOf(state, findingsOf(state));
 }
 

@@ -94,10 +94,11 @@ export function takeBackWord(state: State): State {
   next = abandoned.set(next, {
     effects: [...abandoned.get(state).effects, ...started].slice(-MAX_ABANDONED),
   });
-  if (started.some(({ type }) => type === 'travel'))
+  if (started.some(({ type }) => type === 'travel')) {
     next = emit(returnToLive(next), { type: 'present' });
-  else if (moment !== null && next.moment === null)
+  } else if (moment !== null && next.moment === null) {
     next = showMoment(next, { type: 'moment', move: 'here', moment });
+  }
   // The notice of a running action would never end if its result has arrived meanwhile.
   return {
     ...next,
@@ -109,8 +110,9 @@ export function takeBackWord(state: State): State {
 
 function takeBackPress(state: State, { before, after }: Press): State {
   let next = state;
-  for (const name of SCREEN_FIELDS)
+  for (const name of SCREEN_FIELDS) {
     if (before[name] !== after[name]) next = { ...next, [name]: before[name] };
+  }
   if (state.lesson === after.lesson) next = { ...next, lesson: before.lesson };
   for (const own of after.slots.keys() as Iterable<Slot<Readonly<Record<string, unknown>>>>) {
     const old = own.get(before);
@@ -119,11 +121,12 @@ function takeBackPress(state: State, { before, after }: Press): State {
       ([name, value]) => value !== pressed[name] && name !== 'effects',
     );
     // A move in a paged list may have loaded other rows, so the list returns as a whole.
-    if (changed.length > 0)
+    if (changed.length > 0) {
       next = own.set(
         next,
         isLoadable(old) ? { ...old, loading: null } : Object.fromEntries(changed),
       );
+    }
   }
   return next;
 }

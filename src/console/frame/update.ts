@@ -30,8 +30,9 @@ export function update(before: State, message: Message): Step {
   const timed =
     'now' in message ? expireNotice({ ...before, now: message.now, wall: message.wall }) : before;
   let state = takeResult(timed, message, apply);
-  for (const pane of registry.get(state).all)
+  for (const pane of registry.get(state).all) {
     state = pane.update?.(state, message, before) ?? state;
+  }
   const isNew =
     DATA_MESSAGES.includes(message.type) ||
     state.view !== before.view ||
@@ -115,8 +116,9 @@ function takeData(before: State, message: Message & { type: 'data' }): State {
         ? before.events
         : { items, dropped: before.events.dropped + dropped },
   };
-  if (live !== null)
+  if (live !== null) {
     return { ...state, live: { status, events: present, checks: checks ?? live.checks } };
+  }
   const isMember = (id: string): boolean => status.nodes.some((node) => node.id === id);
   const settles = now - state.settledAt >= RTT_REFRESH_MS;
   const next = {

@@ -34,8 +34,9 @@ const CONTROL_NAMES: Readonly<Record<number, string>> = {
  */
 export function parseKeyPresses(input: string, key: KeyFlags): readonly LineEditorInputEvent[] {
   // These keys have no function with Alt, so the terminal has joined them with an Esc before them.
-  if (key.meta && (key.return || key.tab || key.upArrow || key.downArrow))
+  if (key.meta && (key.return || key.tab || key.upArrow || key.downArrow)) {
     return [namedKey('escape'), ...parseKeyPresses(input, { ...key, meta: false })];
+  }
   if (key.return) return [namedKey('enter')];
   if (key.tab) return [namedKey(key.shift ? 'shift-tab' : 'tab')];
   for (const [flag, name] of FLAGS) {

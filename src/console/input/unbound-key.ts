@@ -24,7 +24,8 @@ export function explainUnboundKey(key: LineEditorInputEvent, helpKey: string): s
   const script = /^[\x20-\x7e]$/.test(key.text)
     ? undefined
     : FOREIGN_SCRIPTS.find(([pattern]) => pattern.test(key.text));
-  if (script === undefined)
+  if (script === undefined) {
     return `${key.text === ' ' ? 'Space' : key.text} does nothing here. ${help}`;
+  }
   return `${key.text} is ${script[1]}, but shortcuts use Latin letters: switch the keyboard layout. ${help}`;
 }

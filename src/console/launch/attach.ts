@@ -13,11 +13,12 @@ export async function runAttachCommand(
 ): Promise<number> {
   const { io, args, flags } = invocation;
   const target = targetOf(invocation, args);
-  if (flags.diagnose)
+  if (flags.diagnose) {
     return (await import('../../ops/manage/diagnose.ts')).runConnectionDiagnosis(
       invocation,
       target,
     );
+  }
   // Loads the console's modules while the cluster answers: both take about the same time.
   void preloadConsole(invocation);
   const driver = await io.open(target, { watch: true, isReadOnly: !flags.write });

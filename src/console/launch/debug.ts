@@ -17,10 +17,11 @@ export async function runDebugCommand(
   what = invocation.args[0] ?? '5',
 ): Promise<number> {
   const open = openerOf(what);
-  if (!hasInteractiveTerminal(invocation) || invocation.globals.json)
+  if (!hasInteractiveTerminal(invocation) || invocation.globals.json) {
     throw new UsageError('debug needs a terminal, and has no JSON output', {
       next: 'raftkv-tui scenario FILE plays a saved run',
     });
+  }
   void preloadConsole(invocation);
   const session = new DebugSession(await open());
   const driver = new DebugDriver(session);

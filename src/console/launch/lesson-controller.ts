@@ -70,13 +70,14 @@ export class ConsoleLessonController implements LessonController {
   }
 
   #player(): ConsoleScenarioPlayer {
-    if (this.#scenarios === null)
+    if (this.#scenarios === null) {
       throw new UsageError(
         'scenarios are not available in a cluster that was started for a lesson',
         {
           next: 'raftkv-tui scenario ls',
         },
       );
+    }
     return this.#scenarios;
   }
 
@@ -85,15 +86,18 @@ export class ConsoleLessonController implements LessonController {
     const lesson = (await import('../../lab/lesson/lessons.ts')).findLesson(name);
     assertSuitable(this.#driver, 'lesson', onOwnCluster(lesson.name));
     // A running lesson may have added a node, which leaves with it.
-    if (this.#class === null) this.#assertSize(lesson);
-    else if (lesson.anySize !== true)
+    if (this.#class === null) {
+      this.#assertSize(lesson);
+    } else if (lesson.anySize !== true) {
       assertClusterSize(this.#class.voters, lesson.nodes, 'the lesson', onOwnCluster(lesson.name));
+    }
     return `may inject faults into ${this.#driver.status().name}, write and delete keys that begin with lesson:, and add and remove a member (raftkv-tui learn ${lesson.name} uses a cluster of its own)`;
   };
 
   #assertSize({ name, nodes, anySize }: Lesson): void {
-    if (anySize !== true)
+    if (anySize !== true) {
       assertVoterCount(this.#driver.status(), nodes, 'the lesson', onOwnCluster(name));
+    }
   }
 
   readonly playScenario = async (name: string | null): Promise<string> => {
@@ -130,10 +134,11 @@ export class ConsoleLessonController implements LessonController {
     const { LessonProgressStore } = await import('../../lab/commands/lesson-progress-store.ts');
     const progress = new LessonProgressStore(this.#invocation.io.env);
     const language = resolveLessonLanguage(this.#invocation);
-    if (name === 'ls')
+    if (name === 'ls') {
       return (await import('../../lab/commands/lesson-list.ts'))
         .formatLessonList(progress, language)
         .join('\n');
+    }
     const lesson = findLesson(name);
     await this.leave();
     await this.#scenarios?.stop();

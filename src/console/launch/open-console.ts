@@ -69,8 +69,9 @@ export async function preloadConsole(invocation: CliCommandInvocation): Promise<
   // Disables the compiled validators of zod: they pay off only after about a hundred values, and
   // frequent messages are checked by hand.
   z.config({ jitless: true });
-  if (hasInteractiveTerminal(invocation) && !invocation.globals.json && !isSpoken(invocation))
+  if (hasInteractiveTerminal(invocation) && !invocation.globals.json && !isSpoken(invocation)) {
     await importConsoleModule().catch(() => {});
+  }
 }
 
 /**
@@ -167,8 +168,9 @@ async function closeDriver(
     driver.ownsNodes?.() !== true ||
     driver.saveLastCopies === undefined ||
     driver.detach === undefined
-  )
+  ) {
     return driver.close();
+  }
 
   try {
     const copies = await driver.saveLastCopies(null);
@@ -178,8 +180,9 @@ async function closeDriver(
         mayAsk: hasQuit && !globals.yes,
         stop: () => driver.close(),
       })
-    )
+    ) {
       return;
+    }
     driver.detach();
     io.err.write('The nodes keep running.\n');
   } finally {

@@ -24,8 +24,9 @@ export function assertPlayable(
   assertSuitable(driver, what, next);
   const { nodes, faults } = driver.status();
   if (faults.length > 0) throw new UsageError('a fault is active', { next: 'run heal first' });
-  if (nodes.some(({ state }) => state !== 'up'))
+  if (nodes.some(({ state }) => state !== 'up')) {
     throw new UsageError('some nodes are not running', { next: 'run restart all' });
+  }
 }
 
 export async function environmentOf(

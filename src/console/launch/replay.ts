@@ -34,8 +34,9 @@ export async function runReplayRecordingCommand(
   });
   const events = recording.events().map(({ event }) => event);
   if (!hasInteractiveTerminal(invocation) || globals.json) {
-    for (const event of events)
+    for (const event of events) {
       await writeWithBackpressure(io.out, `${formatEventLine(event, flags.plain)}\n`);
+    }
     return 0;
   }
   const end = recording.span?.to ?? 0;
@@ -47,8 +48,9 @@ async function loadRecording(file: string, onStatus: OnStatus): Promise<ClusterR
   try {
     return await loadClusterRecording(file, onStatus);
   } catch (error) {
-    if (!(error instanceof InvalidRecordingError) && !(error instanceof Error && 'code' in error))
+    if (!(error instanceof InvalidRecordingError) && !(error instanceof Error && 'code' in error)) {
       throw error;
+    }
     throw new UsageError(`${file} cannot be replayed: ${error.message}`, {
       next: 'record save in the console writes such a file',
     });

@@ -47,8 +47,9 @@ export async function runScenarioInConsole(
     await runFullScreenConsole(invocation, driver, { narration: narrator.narration });
     leaving.abort();
     const result = await playing.catch((error: unknown): ScenarioResult => {
-      if (error instanceof Error && error.name === 'AbortError')
+      if (error instanceof Error && error.name === 'AbortError') {
         return { outputs: [], failure: null };
+      }
       throw error;
     });
     if (result.failure !== null) io.err.write(`${result.failure.message}\n`);

@@ -87,10 +87,11 @@ export class ConsoleScenarioPlayer {
   #check(name: string, { shape }: ScenarioScript): void {
     const next = onOwnCluster(name);
     assertVoterCount(this.#driver.status(), shape.nodes, 'the scenario', next);
-    if (shape.snapshotEntries !== null)
+    if (shape.snapshotEntries !== null) {
       throw new UsageError('the scenario needs a cluster that takes snapshots after few entries', {
         next,
       });
+    }
     assertPlayable(this.#driver, 'scenario', next);
   }
 

@@ -86,10 +86,11 @@ async function playAll(
   const read = args.map((name) => readScenarioScript(name, flags.nodes));
   const builtIn =
     update && isExecutable() ? read.find((_, at) => !isScenarioPath(args[at] ?? '')) : undefined;
-  if (builtIn !== undefined)
+  if (builtIn !== undefined) {
     throw new UsageError('--update cannot change a scenario inside the executable', {
       next: `run raftkv-tui unpack, and name its copy ${builtIn.script.file}`,
     });
+  }
   const runs: ScenarioRun[] = [];
   for (const { script, text } of read) {
     const startedAt = performance.now();
@@ -100,8 +101,9 @@ async function playAll(
     });
     const one = { script, result, tookMs: performance.now() - startedAt };
     runs.push(one);
-    if (update && result.failure === null)
+    if (update && result.failure === null) {
       writeFileSync(script.file, replaceExpectedOutputs(script, text, result.outputs));
+    }
     if (!globals.json) await printLinesOrJson(io, globals, summaryLines(one), null);
   }
   if (globals.json) await printLinesOrJson(io, globals, [], { scenarios: runs.map(runJson) });
@@ -146,19 +148,21 @@ function createCallbacks(
     onSentence: async (sentence) => {
       signal.throwIfAborted();
       const { statement, text } = sentence;
-      if (prints)
+      if (prints) {
         await printLinesOrJson(
           io,
           globals,
           [statement.type === 'say' ? statement.text : `> ${text}`],
           null,
         );
+      }
       if (statement.type === 'say') await pace(statement.text, statement.asks, signal);
     },
     onParagraph: (lines) => pace(lines.join(' '), false, signal),
     onOutput: async (lines) => {
-      if (prints)
+      if (prints) {
         await printLinesOrJson(io, globals, [...lines.map((line) => `    ${line}`)], null);
+      }
     },
   };
 }

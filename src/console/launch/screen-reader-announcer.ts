@@ -124,8 +124,9 @@ export class ScreenReaderAnnouncer {
     if (
       this.#timer !== null ||
       (this.#pending.length === 0 && this.#diagnosis() === this.#lastSpoken)
-    )
+    ) {
       return;
+    }
     this.#timer = setTimeout(() => {
       this.#timer = null;
       this.#announce();
@@ -162,8 +163,9 @@ export class ScreenReaderAnnouncer {
     const { leader, term } = context.status;
     // The screen has these facts in its first line and on its cards.
     if (first === undefined || severity === 'info') return texts[0];
-    if (!isOutage(first))
+    if (!isOutage(first)) {
       return leader === null ? texts[0] : `${leader} leads term ${term}. ${texts[0]}`;
+    }
     const causes = listCauses(first, findings).map(({ text }) => text);
     return [describeFinding(first), ...causes, nextStepOf(context, first)].join(' ');
   }

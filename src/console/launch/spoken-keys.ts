@@ -49,8 +49,9 @@ export function announceStaleKeys(driver: ClusterDriver, say: (text: string) => 
       source.stale.length === 0 ||
       isSameSource(source, read) ||
       announced.size >= MAX_ANNOUNCED
-    )
+    ) {
       return 0;
+    }
     const comparison = await compareKeys(
       driver.kv,
       { ...source, isPast: false, known: null },

@@ -59,8 +59,9 @@ export function createPredictionAnnouncer(
       const isOpen =
         canOutcomeChange(prediction, wall()) &&
         evaluatePrediction(prediction, { events, phases }, wall()).verdict === 'open';
-      if (prediction.reported !== null || !isOpen)
+      if (prediction.reported !== null || !isOpen) {
         periods.set(prediction.fault.id, { ...period, to: wall() });
+      }
     }
   };
   const observe = (): void => {
@@ -78,8 +79,9 @@ export function createPredictionAnnouncer(
       !predictions.list.some(
         (prediction) => prediction.reported === null && canOutcomeChange(prediction, wall()),
       )
-    )
+    ) {
       return;
+    }
     timer = setTimeout(() => {
       timer = null;
       observe();

@@ -43,10 +43,11 @@ export async function runStartClusterCommand(
   invocation: CliCommandInvocation<'start'>,
 ): Promise<number> {
   const { io, globals, flags } = invocation;
-  if (flags.traffic && flags.detach)
+  if (flags.traffic && flags.detach) {
     throw new UsageError('--traffic needs the console, and --detach opens none', {
       next: 'for load without a console: raftkv-tui bench',
     });
+  }
   if (flags.traffic) assertClusterNotReadOnly(io.env, globals.cluster);
   const wanted = { ...startOptions(invocation), ...(await engineOption(invocation)) };
   const line = new StatusLine(io.err, globals.quiet);
@@ -82,10 +83,12 @@ export async function runStartClusterCommand(
   if (started.wasEmptied) io.err.write(`warning: ${EMPTIED} ${EMPTIED_ADVICE}\n`);
   const isOlderThanSaved = await warnIfOlderThanSaved(invocation, started);
   if (detach) return printSummary(invocation, started);
-  for (const problem of started.problems)
+  for (const problem of started.problems) {
     io.err.write(`${escapeForTerminal(`${problem.node} ${problem.reason}`)}\n`);
-  if (started.hold?.ownsNodes !== true)
+  }
+  if (started.hold?.ownsNodes !== true) {
     io.err.write('The nodes were already running and will keep running.\n');
+  }
   // On a busy machine this takes seconds.
   if (line.isLive) line.show(`${started.leader} leads term ${started.term}; opening the console`);
   const driver = await prepareConsole(invocation, started).finally(() => line.end());
@@ -152,10 +155,11 @@ async function engineOption({
       : await readClusterConfig(resolveClusterDir(clusterSelectionFromOptions(globals)));
   if (wanted !== 'etcd' && found?.engine !== 'etcd') return {};
   const foreign = NON_ETCD_OPTIONS.find((name) => flags[name] !== null && flags[name] !== false);
-  if (foreign !== undefined)
+  if (foreign !== undefined) {
     throw new UsageError(`etcd has no such option: ${foreign}`, {
       next: 'start --engine etcd --help',
     });
+  }
   const { assertEtcdInstalled, LOCAL_ETCD_CLUSTER_ENGINE } = await import(
     '../../ops/etcd/local-etcd.ts'
   );

@@ -64,8 +64,9 @@ export async function runTortureInConsole(
     };
     left = await runFullScreenConsole(invocation, shown, { torture: reporter.show });
   } finally {
-    if (!isOver)
+    if (!isOver) {
       invocation.io.err.write('ending the run: healing all faults and checking the results\n');
+    }
     leaving.abort();
     await running.catch(() => null);
   }

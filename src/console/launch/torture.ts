@@ -58,26 +58,30 @@ export async function runTortureTestCommand(
   invocation: CliCommandInvocation<'torture'>,
 ): Promise<number> {
   const { io, globals, flags } = invocation;
-  if (flags.operator && flags.etcdApi)
+  if (flags.operator && flags.etcdApi) {
     throw new UsageError('the operator mode does not use --etcd-api');
-  if (flags.engine === 'etcd' && (flags.operator || flags.etcdApi))
+  }
+  if (flags.engine === 'etcd' && (flags.operator || flags.etcdApi)) {
     throw new UsageError(
       `${flags.operator ? '--operator' : '--etcd-api'} tests this store, not etcd`,
       {
         next: 'leave it out, or leave out --engine etcd',
       },
     );
+  }
   if (flags.operator) return runOperatorCommand(invocation);
-  if (flags.steps !== null || flags.procedures !== null)
+  if (flags.steps !== null || flags.procedures !== null) {
     throw new UsageError('--steps and --procedures belong to the operator mode', {
       next: 'add --operator',
     });
+  }
   const settings = parseSettings(flags);
   const inConsole = flags.console;
-  if (inConsole && !hasInteractiveTerminal(invocation))
+  if (inConsole && !hasInteractiveTerminal(invocation)) {
     throw new UsageError('--console needs a terminal for input and output', {
       next: 'run it without --console: progress is printed in lines',
     });
+  }
   const interrupt = installInterruptHandler();
   const line = new StatusLine(io.err, globals.quiet);
   try {

@@ -62,8 +62,9 @@ export function describeWayOut(state: State): HealthSummary | null {
     outage === undefined ||
     outage.remedy.length === 0 ||
     !(isOutage(outage) || outage.kind === 'alarm')
-  )
+  ) {
     return null;
+  }
   const next = nextStepOf(state, outage);
   const causes = listCauses(outage, problemsOf(state));
   const lines = [

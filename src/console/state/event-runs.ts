@@ -144,9 +144,10 @@ interface Ballot {
 
 function ballotOf({ node, raft }: ClusterEvent): Ballot | null {
   if (node === null || raft === undefined) return null;
-  if (raft.type === 'election' && raft.preVote)
+  if (raft.type === 'election' && raft.preVote) {
     return { node, term: raft.term, asks: true, grantedBy: null, refusedBy: null };
-  if (raft.type === 'vote-received' && raft.preVote)
+  }
+  if (raft.type === 'vote-received' && raft.preVote) {
     return {
       node,
       term: raft.term,
@@ -154,6 +155,7 @@ function ballotOf({ node, raft }: ClusterEvent): Ballot | null {
       grantedBy: raft.granted ? raft.from : null,
       refusedBy: raft.granted ? null : raft.from,
     };
+  }
   return null;
 }
 

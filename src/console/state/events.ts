@@ -60,8 +60,9 @@ export function visibleEvents(state: Pick<State, 'events' | 'filters'>): readonl
 export function addOwnEvent(state: State, fields: Omit<ClusterEvent, 'seq' | 'node'>): State {
   const event: ClusterEvent = { seq: -state.nextId, node: null, ...fields };
   const next = emit({ ...state, nextId: state.nextId + 1 }, { type: 'record', event });
-  if (state.live !== null)
+  if (state.live !== null) {
     return { ...next, live: { ...state.live, events: [...state.live.events, event] } };
+  }
   return {
     ...next,
     events: {

@@ -47,8 +47,9 @@ export class JourneyRecorder {
   /** `report` is called only while this command is the newest one that writes. */
   follow(report: FollowedCommand['report']): ObservedCommand & { readonly end: () => void } {
     const { kv, kvAt, tapMessages } = this.#driver;
-    if (tapMessages === undefined)
+    if (tapMessages === undefined) {
       return { driver: this.#driver, onResult: () => {}, end: () => {} };
+    }
     const trace = new WriteTrace(this.#driver, this.#timers, report);
     const command: FollowedCommand = { trace, report, writeCount: 0, acknowledged: null };
     return {
@@ -137,7 +138,9 @@ export class JourneyRecorder {
     if (wasMeantToWrite && command.writeCount === 0) {
       this.#replaceNewest(command);
       this.#giveUp(command, exit === 0 || exit === 3 ? 'no-entry' : 'refused');
-    } else this.#end(command);
+    } else {
+      this.#end(command);
+    }
   }
 
   #end({ trace, acknowledged }: FollowedCommand): void {

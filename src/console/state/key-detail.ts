@@ -64,8 +64,9 @@ export function findDetail(state: State, key: string): KeyDetail | null {
  * moment never are.
  */
 function isOld({ at, loadedAt, history, answers }: KeyDetail, state: State): boolean {
-  if (at !== null || loadedAt === null || state.now - loadedAt < reloadMs(state))
+  if (at !== null || loadedAt === null || state.now - loadedAt < reloadMs(state)) {
     return loadedAt === null;
+  }
   const seen = history?.revision ?? 0;
   return (
     isStoreNewer(state, seen) ||
@@ -153,13 +154,14 @@ export function compareReplicas({ history, answers }: KeyDetail): readonly Repli
     const { kv, revision } = answer;
     const has = kv === null ? 'not there' : `rev ${kv.modRevision}  v${kv.version}`;
     if (isSame(kv, newest.kv)) return { node, verdict: 'same', text: has, other: null };
-    if (revision < newest.changedAt)
+    if (revision < newest.changedAt) {
       return {
         node,
         verdict: 'behind',
         text: `${has}  has applied up to rev ${revision}`,
         other: kv,
       };
+    }
     const ahead = revision > newest.seenAt;
     return { node, verdict: ahead ? 'ahead' : 'differs', text: has, other: kv };
   });

@@ -57,15 +57,17 @@ export function clientAt(
 ): KvClient {
   const known = revisionsAt(moment);
   const time = formatPastTime(moment.wall, state.wall, false);
-  if (known === null)
+  if (known === null) {
     return pastClient(
       `At ${time} no node had reported its keys yet. Go to a later time, or return to live.`,
     );
+  }
   if (!state.replay) return atRevision(kv, known.revision);
-  if (known.revision === 0)
+  if (known.revision === 0) {
     return pastClient(
       `A recording has no keys and values. At ${time} nothing had been written yet.`,
     );
+  }
   return pastClient(
     `A recording has no keys and values. At ${time} the newest revision was ${known.revision}. A running cluster may still have it: raftkv-tui get KEY --rev ${known.revision}`,
   );
@@ -86,8 +88,9 @@ export function markAsPast(
     spec?.group !== 'keys and values' ||
     spec.effect !== 'reads' ||
     isFailedCommandResult(result)
-  )
+  ) {
     return result;
+  }
   const known = revisionsAt(moment);
   if (known === null) return result;
   const at = `at ${formatPastTime(moment.wall, wall, false)}, revision ${known.revision}`;

@@ -68,13 +68,15 @@ async function readLeases(
   const { kv } = driver;
   const limit = driver.status().polling === undefined ? MOST_LEASES : MOST_POLLED_LEASES;
   try {
-    if (!kv.hasTransactions)
+    if (!kv.hasTransactions) {
       return { overview: null, problem: isDetailed ? 'This cluster has no leases.' : null };
-    if (!isDetailed)
+    }
+    if (!isDetailed) {
       return {
         overview: { ...(await kv.listLeases({ ...options, limit })), names: null },
         problem: null,
       };
+    }
     const list = await fetchClusterLeases(kv, limit, options);
     const names = await readHeldLocksAndElections(kv, list, options);
     return { overview: { ...list, names }, problem: null };

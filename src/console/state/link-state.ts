@@ -95,8 +95,9 @@ export function linkStateOf(
   to: ObservedNode,
 ): LinkState {
   if (from.id === to.id) return 'self';
-  if ([from, to].some(({ state, unknown }) => state !== 'up' && unknown === undefined))
+  if ([from, to].some(({ state, unknown }) => state !== 'up' && unknown === undefined)) {
     return 'down';
+  }
   if (from.unknown !== undefined) return 'unknown';
   // Nodes of release 0.4.0 still hear a peer through an injected cut while it commits.
   if (hasInjectedCut(status, from.id, to.id)) return 'cut';

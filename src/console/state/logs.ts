@@ -203,8 +203,9 @@ function loadHistory(state: State): State {
     newest === undefined ||
     newest <= Math.max(1, term) ||
     loading !== null
-  )
+  ) {
     return state;
+  }
   if (led.tail.first <= led.compactedIndex + 1) return state;
   return load(state, history, {
     name: 'terms',
@@ -235,8 +236,9 @@ function conflictRanges(cluster: ClusterStatus): readonly LogRange[] {
       node === leader ||
       followsLeader(node, leader) ||
       status.lastTerm >= led.term
-    )
+    ) {
       return [];
+    }
     const range = { first: Math.max(1, status.commitIndex - PROBE.before), count: PROBE.count };
     const lacks = ({ tail }: MemberStatus): boolean => tail.first > status.commitIndex + 1;
     return [

@@ -19,8 +19,9 @@ export function memoize<Name extends keyof State, More extends readonly unknown[
       old !== null &&
       names.every((name) => state[name] === old.state[name]) &&
       more.every((each, i) => each === old.more[i])
-    )
+    ) {
       return old.drawn;
+    }
     const drawn = draw(state, ...more);
     known = { state, more, drawn };
     return drawn;

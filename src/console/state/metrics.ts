@@ -132,12 +132,13 @@ export function addMetricsSample(
     ...(etcdCalls.size > 0 && { etcdCalls }),
   };
   if (open === null || second < open.second) return { ...metrics, phases, open: next };
-  if (second === open.second)
+  if (second === open.second) {
     return {
       ...metrics,
       phases,
       open: { ...open, waiting: open.waiting + waiting, looks: open.looks + 1 },
     };
+  }
   const seconds = second - open.second;
   // A node that has restarted counts from 0 again.
   const calls = [...etcdCalls].reduce(
@@ -237,8 +238,9 @@ function estimateCommitMs(
 ): number | null {
   const total = (field: 'waiting' | 'commitsPerSecond'): number =>
     seconds.reduce((sum, each) => sum + (each[field] ?? 0), 0);
-  if (seconds.length < STEADY_LOAD.seconds || total('commitsPerSecond') < STEADY_LOAD.commits)
+  if (seconds.length < STEADY_LOAD.seconds || total('commitsPerSecond') < STEADY_LOAD.commits) {
     return null;
+  }
 
   const voters = listVoters(cluster);
   const syncs = cluster.nodes.flatMap(({ id, state, status }) =>

@@ -45,11 +45,12 @@ function findGroups(status: ClusterStatus): readonly NodeGroup[] {
     !isStarting(node) || status.faults.length > 0;
   const settled = status.nodes.filter((node) => running.has(node.id) && mayJoinGroups(node));
   let groups: NodeId[][] = [];
-  for (const { id } of settled)
+  for (const { id } of settled) {
     groups = [
       ...groups.filter((group) => !touches(group, id)),
       [id, ...groups.filter((group) => touches(group, id)).flat()],
     ];
+  }
   groups.sort((a, b) => b.length - a.length);
   // A node that does not run reports no cuts, and those of a starting one do not count, so they
   // must not join two groups.

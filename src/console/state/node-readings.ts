@@ -53,8 +53,9 @@ export function readNodes(cluster: ClusterStatus, now: number): ReadonlyMap<stri
 }
 
 function readSync({ diskWaitMs, sync: { count, p99Ms, recentMaxMs } }: MemberStatus): Reading {
-  if (diskWaitMs !== undefined && diskWaitMs >= (recentMaxMs ?? 0))
+  if (diskWaitMs !== undefined && diskWaitMs >= (recentMaxMs ?? 0)) {
     return { value: diskWaitMs, note: 'waits' };
+  }
   if (recentMaxMs === undefined) return count === 0 ? NOT_REPORTED : { value: p99Ms, note: 'p99' };
   return recentMaxMs === null ? { value: null, note: 'no syncs' } : { value: recentMaxMs };
 }

@@ -54,13 +54,15 @@ function findReason(cluster: ClusterStatus): string | null {
     outage?.kind === 'quorum' ||
     outage?.kind === 'no-commit' ||
     (outage?.kind === 'no-leader' && !isUnsure)
-  )
+  ) {
     return outage.clause ?? null;
+  }
   const leader = findLeaderNode(cluster);
   if (leader?.status == null) return null;
   // The nodes notice a cut only after some seconds.
-  if (cluster.faults.length > 0 && !isUnsure && isCutOff(cluster, leader.id))
+  if (cluster.faults.length > 0 && !isUnsure && isCutOff(cluster, leader.id)) {
     return `${leader.id} leads, but is cut off from the majority`;
+  }
   if (leader.status.fullDisk !== undefined) return `the disk of the leader ${leader.id} is full`;
   if (leader.status.shortage?.refusesWrites) return 'the store is full, and accepts only deletes';
   if (awaitsFirstCommit(cluster)) return `the new leader ${leader.id} has not committed yet`;

@@ -173,8 +173,9 @@ function growthTimes(
  */
 function interferes(event: ClusterEvent, { fault }: Prediction): boolean {
   if (isRaftEventOfType(event, 'transfer')) return true;
-  if (event.kind === 'process')
+  if (event.kind === 'process') {
     return event.node !== null && !isEffectOf(fault, event.node, event.action);
+  }
   return (
     event.kind === 'command' &&
     event.fault === null &&
@@ -193,8 +194,9 @@ function findOtherLoss(events: readonly ClusterEvent[], { fault, forecast }: Pre
       loss === null ||
       loss.leader === event.node ||
       fault.nodes.some((id) => id === loss.leader || id === event.node)
-    )
+    ) {
       continue;
+    }
     return Math.max(fault.since, event.time - loss.silenceMs);
   }
   return Number.POSITIVE_INFINITY;
@@ -219,19 +221,28 @@ function contradictions(seen: Observation): readonly Deviation[] {
   const [first] = elected;
   const lasted = end - fault.since;
   const deviations: Deviation[] = [];
-  if (forecast.election === false && first !== undefined)
+  if (forecast.election === false && first !== undefined) {
     deviations.push({ text: `${first.node} was elected` });
-  if (forecast.election === true) {
-    if (first === undefined && lasted > forecast.withinMs + GRACE_MS)
-      deviations.push({ text: 'no leader within the predicted time', isLate: true });
-    if (first !== undefined && first.at - fault.since > forecast.withinMs)
-      deviations.push({ text: 'the election took longer', isLate: true });
   }
-  if (forecast.writes === 'pause' && first !== undefined && !forecast.winners.includes(first.node))
+  if (forecast.election === true) {
+    if (first === undefined && lasted > forecast.withinMs + GRACE_MS) {
+      deviations.push({ text: 'no leader within the predicted time', isLate: true });
+    }
+    if (first !== undefined && first.at - fault.since > forecast.withinMs) {
+      deviations.push({ text: 'the election took longer', isLate: true });
+    }
+  }
+  if (
+    forecast.writes === 'pause' &&
+    first !== undefined &&
+    !forecast.winners.includes(first.node)
+  ) {
     deviations.push({ text: `${first.node} was not expected to win` });
+  }
   const stops = forecast.writes === 'stop' || forecast.writes === 'stay stopped';
-  if (stops && !seen.endsStopped && seen.grown.some((at) => at > fault.since + GRACE_MS))
+  if (stops && !seen.endsStopped && seen.grown.some((at) => at > fault.since + GRACE_MS)) {
     deviations.push({ text: 'writes continued' });
+  }
   if (!stops && isLongOutage(seen)) deviations.push({ text: 'writes stopped' });
   return deviations;
 }
@@ -280,8 +291,9 @@ function observedText(seen: Observation): string {
 function electedText({ prediction, elected, end }: Observation): string {
   const { since } = prediction.fault;
   const [first, ...others] = elected;
-  if (first === undefined)
+  if (first === undefined) {
     return end - since < SETTLED_MS && prediction.forecast.election !== false ? '' : 'no election';
+  }
   const more = others.length === 0 ? '' : `, then ${others.length} more`;
   return `${first.node} leads term ${first.term} after ${formatRoundedTime(first.at - since)}${more}`;
 }
@@ -297,8 +309,9 @@ function commitsText(seen: Observation): string {
     if (outages.length > 1) return `writes paused ${outages.length} times, last for ${length}`;
     return `writes ${seen.endsStopped ? 'stopped' : 'paused'}${length === null ? '' : ` for ${length}`}`;
   }
-  if (prediction.forecast.writes === 'stop' || prediction.forecast.writes === 'stay stopped')
+  if (prediction.forecast.writes === 'stop' || prediction.forecast.writes === 'stay stopped') {
     return after.length > 0 ? 'commits continued' : 'no commits';
+  }
   if (!grown.some((at) => at > since)) {
     if (end - since < SETTLED_MS) return '';
     return steady ? 'no more commits' : 'no writes meanwhile';

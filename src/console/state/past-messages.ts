@@ -12,8 +12,9 @@ import type { Moment } from './recording-navigator.ts';
 
 function keyOfEvent({ node, raft }: ClusterEvent): readonly string[] {
   if (raft?.type === 'election') return [`${raft.preVote ? 'pre-' : ''}vote ${raft.term} ${node}`];
-  if (raft?.type === 'vote-received')
+  if (raft?.type === 'vote-received') {
     return [`${raft.preVote ? 'pre-' : ''}vote-reply ${raft.term} ${raft.from} ${node}`];
+  }
   if (raft?.type !== 'role') return [];
   return [
     raft.leader === null ? `role ${raft.term} ${node} ${raft.reason}` : `led ${raft.term} ${node}`,
@@ -28,23 +29,26 @@ function keysOfRow(row: TraceRow): {
   if (row.type === 'note') return { begun: [], ended: [] };
   if (row.type === 'role') {
     const { node, role, term, reason } = row;
-    if (role.endsWith('candidate'))
+    if (role.endsWith('candidate')) {
       return {
         begun: [role === 'candidate' ? `vote ${term} ${node}` : `pre-vote ${term + 1} ${node}`],
         ended: [],
       };
+    }
     const isLed = role === 'leader' || namesNewLeader(parseElectionReason(reason).kind);
     return { begun: [isLed ? `led ${term} ${node}` : `role ${term} ${node} ${reason}`], ended: [] };
   }
   const { kind, from, to, fields } = row.message;
   const { term } = fields;
-  if (kind.endsWith('vote'))
+  if (kind.endsWith('vote')) {
     return { begun: [`${kind} ${term} ${from}`], ended: [`${kind}-reply ${term} ${to} ${from}`] };
-  if (kind.endsWith('vote-reply'))
+  }
+  if (kind.endsWith('vote-reply')) {
     return {
       begun: [`${kind} ${term} ${from} ${to}`, `${kind.replace('-reply', '')} ${term} ${to}`],
       ended: [],
     };
+  }
   return { begun: [`led ${term} ${from}`], ended: [`led ${term} ${to}`] };
 }
 
@@ -64,8 +68,9 @@ export function listRowsAt(
       row.type === 'message' &&
       row.message.kind === 'append-reply' &&
       row.message.fields['term'] === uncommitted
-    )
+    ) {
       return [];
+    }
     // Pre-votes and appends repeat within a term, so only their time tells them apart.
     const isUnique =
       row.type === 'message'
@@ -77,8 +82,9 @@ export function listRowsAt(
       (row.time <= wall || ended.every((key) => past.has(key)))
         ? [row]
         : rowsAt([row], wall + 1);
-    if (shown?.type !== 'message' || !ended.some(isLater))
+    if (shown?.type !== 'message' || !ended.some(isLater)) {
       return shown === undefined ? [] : [shown];
+    }
     return shown.sent === null ? [] : [{ ...shown, end: null }];
   });
 }

@@ -169,9 +169,9 @@ export function listOutages(phases: readonly Phase[]): readonly Outage[] {
   const outages: Outage[] = [];
   for (const [i, { at, reason, start }] of phases.entries()) {
     const open = outages.at(-1)?.to === null ? outages.pop() : undefined;
-    if (open !== undefined)
+    if (open !== undefined) {
       outages.push(reason === null ? { ...open, to: at } : { ...open, reason });
-    else if (reason !== null)
+    } else if (reason !== null) {
       outages.push({
         from: i === 0 ? null : at,
         to: null,
@@ -179,6 +179,7 @@ export function listOutages(phases: readonly Phase[]): readonly Outage[] {
         cause: start?.cause ?? null,
         isExact: start?.isExact ?? false,
       });
+    }
   }
   return outages;
 }

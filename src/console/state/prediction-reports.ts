@@ -38,8 +38,9 @@ export function unreportedOutcomes(
         (verdict !== 'kept' && verdict !== 'broken') ||
         verdict === prediction.reported ||
         prediction.reported === 'broken'
-      )
+      ) {
         return [];
+      }
       // During the outage of a later fault, a report that writes continued would read as news.
       if (!outcome.isStopped && findOpenOutage(history.phases) !== null) return [];
       return [{ prediction, outcome, verdict }];

@@ -202,12 +202,13 @@ async function replayChanges(
  */
 function beginReplay(known: KnownKeys | null, oldest: number, newest: number): ReplayStart {
   const canContinue = known !== null && known.revision <= newest && known.revision + 1 >= oldest;
-  if (!canContinue)
+  if (!canContinue) {
     return {
       replay: { values: new Map(), sampleBelow: oldest - 1 },
       fromRevision: oldest,
       isCurrent: false,
     };
+  }
   const { rows, revision, deleted = [], sampleBelow = 0 } = known;
   const values = byKey(rows);
   for (const key of deleted) values.set(key, null);

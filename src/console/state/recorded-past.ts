@@ -91,8 +91,9 @@ export class RecordedPast {
         ? this.#frameBefore(own)
         : (own?.frame ?? this.#frameAt(point.time));
     const later = this.events.slice(count, count + NEAR_EVENTS).filter(changesNodes);
-    for (const each of later)
+    for (const each of later) {
       if (each.frame <= frame + NEAR_FRAMES) frame = Math.min(frame, this.#frameBefore(each));
+    }
     const near = [own ?? [], later].flat().filter((each) => each.frame <= frame + NEAR_FRAMES);
     const isAhead = (at: number): boolean =>
       this.#recording.timeOf(at) !== null &&
@@ -164,8 +165,9 @@ export class RecordedPast {
       leader?.status == null ||
       victory === undefined ||
       leader.status.lastTerm === leader.status.term
-    )
+    ) {
       return cluster;
+    }
     for (let frame = victory.frame; frame < victory.frame + NEAR_FRAMES; frame += 1) {
       const later = this.recordedAt(frame).nodes.find(({ id }) => id === leader.id)?.status;
       if (later?.lastTerm !== leader.status.term) continue;

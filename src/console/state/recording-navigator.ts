@@ -111,8 +111,9 @@ export class RecordingNavigator {
 
   get #past(): RecordedPast {
     const events = this.#recording.events();
-    if (this.#known?.events !== events)
+    if (this.#known?.events !== events) {
       this.#known = { events, past: new RecordedPast(this.#recording) };
+    }
     return this.#known.past;
   }
 
@@ -174,8 +175,9 @@ export class RecordingNavigator {
       const first = past.find(election.events[0] ?? null);
       const last = past.find(findResult(election));
       // The steps need a status, which takes long to read.
-      if (first === undefined || last === undefined || !(isWanted(first) || isWanted(last)))
+      if (first === undefined || last === undefined || !(isWanted(first) || isWanted(last))) {
         continue;
+      }
       const since = isFirstElection(election, past.start)
         ? Number.NEGATIVE_INFINITY
         : (this.begins ?? 0);
@@ -187,8 +189,9 @@ export class RecordingNavigator {
           ? []
           : [{ time: found.time, event: found.event, step }];
       });
-      if (isWanted(stops[0] ?? last))
+      if (isWanted(stops[0] ?? last)) {
         return stops.length === 0 ? last : stopAt(this.#withCommit(stops, steps), 0);
+      }
     }
     return null;
   }
@@ -211,8 +214,9 @@ export class RecordingNavigator {
       if (
         findLeaderNode(status)?.status?.term === victory.event.raft.term &&
         !awaitsFirstCommit(status)
-      )
+      ) {
         return [...stops.map((stop) => ({ ...stop, lastFrame })), { ...point, step }];
+      }
     }
     return stops;
   }

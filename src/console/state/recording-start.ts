@@ -29,8 +29,9 @@ export function isFirstElection(
   { former, events, victory }: Election,
   start: RecordingStart,
 ): boolean {
-  if (former !== null || victory === null || events[0] === undefined || termAt(events[0]) !== 0)
+  if (former !== null || victory === null || events[0] === undefined || termAt(events[0]) !== 0) {
     return false;
+  }
   const { nodes, faults } = start.status;
   const haveRunSince = nodes.every(({ status }) => {
     if (status?.term !== victory.raft.term) return false;

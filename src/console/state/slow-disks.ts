@@ -30,8 +30,9 @@ export function findSlowDisks({
     const readings = listSyncReadings(recent, id, findLastDiskHeal(status, id));
     const slow = readings.filter(isSlow);
     const latest = readings.at(-1);
-    if (slow.length > SPIKE_SECONDS && latest === slow.at(-1))
+    if (slow.length > SPIKE_SECONDS && latest === slow.at(-1)) {
       slowDisks.set(id, latest?.syncMs.value ?? 0);
+    }
   }
   return slowDisks;
 }

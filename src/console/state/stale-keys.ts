@@ -77,8 +77,9 @@ function isFarBehind(
   source: ObservedNode,
 ): boolean {
   const applied = node.status?.appliedIndex ?? 0;
-  if (node.seenAt === null || applied >= (source.status?.appliedIndex ?? 0) || isStarting(node))
+  if (node.seenAt === null || applied >= (source.status?.appliedIndex ?? 0) || isStarting(node)) {
     return false;
+  }
   // The times in a recorded status are those of the wall clock.
   const reportedAt = moment === null ? wall - (now - node.seenAt) : node.seenAt;
   const earlier = metrics.samples.findLast(
@@ -105,8 +106,9 @@ export async function readNodeKeys(
   const earlier = known.find((each) => each.problem === null && isSameNode(node, each.node));
   if (earlier?.isComplete) return earlier;
   const all = earlier === undefined ? await readSmallStore(kv, node) : null;
-  if (all !== null)
+  if (all !== null) {
     return { ...empty, values: new Map(all.map((each) => [each.key, each])), isComplete: true };
+  }
   const answers = keys.map(async (key) => {
     const value = earlier?.values.get(key);
     return [

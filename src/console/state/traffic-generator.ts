@@ -154,8 +154,9 @@ class Run {
     for (; this.#due >= 1; this.#due -= 1) {
       this.#writes += 1;
       this.#track(this.#write(`#${this.#writes}`));
-      if (this.#writes % WRITES_PER_READ === 0)
+      if (this.#writes % WRITES_PER_READ === 0) {
         this.#track(this.#kv.get(this.#key(randomInt(KEY_COUNT)), { deadlineMs: DEADLINE_MS }));
+      }
     }
     if (this.ticks % TICKS_PER_RENEWAL === 0) this.#track(this.#renew());
   }
@@ -165,11 +166,13 @@ class Run {
     const options = { deadlineMs: DEADLINE_MS };
     const lease = await this.#lease;
     try {
-      if (lease != null) await this.#kv.revokeLease(lease, options);
-      else if (this.#lease !== null)
+      if (lease != null) {
+        await this.#kv.revokeLease(lease, options);
+      } else if (this.#lease !== null) {
         await Promise.all(
           Array.from({ length: KEY_COUNT }, (_, i) => this.#kv.delete(this.#key(i), options)),
         );
+      }
       return 'Its keys are deleted.';
     } catch {
       return lease != null
@@ -208,8 +211,9 @@ class Run {
         if (
           error instanceof RpcError &&
           (error.kind === 'UPGRADE_NEEDED' || error.kind === 'METHOD_NOT_FOUND')
-        )
+        ) {
           return undefined;
+        }
         throw error;
       }
     };

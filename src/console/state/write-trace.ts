@@ -66,10 +66,13 @@ export class WriteTrace {
 
   acknowledge(write: WriteIdentity): void {
     const leader = this.#leader;
-    if (leader === null) this.#giveUp('no-leader');
-    else if (this.#failure === 'no-admin-token' || this.#failure === 'old-release')
+    if (leader === null) {
+      this.#giveUp('no-leader');
+    } else if (this.#failure === 'no-admin-token' || this.#failure === 'old-release') {
       this.#giveUp(this.#failure);
-    else this.#timers.after(READ_DELAY_MS, () => void this.#locate(write, leader));
+    } else {
+      this.#timers.after(READ_DELAY_MS, () => void this.#locate(write, leader));
+    }
   }
 
   /** Nothing is reported after this. */
@@ -111,8 +114,9 @@ export class WriteTrace {
     if (this.#entry === null || this.#isCancelled) return;
     const found = findJourney(this.#records, this.#entry);
     if (!isJourney(found)) {
-      if (this.#stops.length === 0 || this.#hasPassed(this.#entry))
+      if (this.#stops.length === 0 || this.#hasPassed(this.#entry)) {
         this.#giveUp(this.#failure ?? found);
+      }
       return;
     }
     const isWhole = found.legs.every(

@@ -110,8 +110,9 @@ export class ConsoleInput extends PassThrough {
     this.#terminal.setRawMode(raw);
     if (raw === this.#listens) return this;
     this.#listens = raw;
-    if (raw) this.#terminal.on('data', this.#take).resume();
-    else {
+    if (raw) {
+      this.#terminal.on('data', this.#take).resume();
+    } else {
       this.#terminal.off('data', this.#take).pause();
       clearTimeout(this.#timer);
       this.#held = '';
@@ -162,7 +163,9 @@ export class ConsoleInput extends PassThrough {
       } else if (input.length - at <= MAX_HELD && BEGINNING.test(input.slice(at))) {
         this.#held = input.slice(at);
         return;
-      } else at += 2;
+      } else {
+        at += 2;
+      }
     }
   }
 
@@ -189,21 +192,29 @@ export class ConsoleInput extends PassThrough {
 
   #takeMouse([button, column = 0, row = 0]: readonly number[]): void {
     // A byte above 127 is not UTF-8, so the position of such a click is lost.
-    if (button === 0 && row > 0 && Math.max(column, row) < 0xff00)
+    if (button === 0 && row > 0 && Math.max(column, row) < 0xff00) {
       this.#reports.onClick?.(column - 1, row - 1);
-    else if (button === 64 || button === 65) this.#reports.onWheel(button === 64 ? 'up' : 'down');
+    } else if (button === 64 || button === 65) {
+      this.#reports.onWheel(button === 64 ? 'up' : 'down');
+    }
   }
 
   #forward(piece: string): void {
     const sgr = MOUSE.exec(piece);
     const old = OLD_MOUSE.exec(piece);
-    if (sgr?.[4] === 'M') this.#takeMouse(sgr.slice(1, 4).map(Number));
-    else if (old !== null)
+    if (sgr?.[4] === 'M') {
+      this.#takeMouse(sgr.slice(1, 4).map(Number));
+    } else if (old !== null) {
       this.#takeMouse([...(old[1] ?? '')].map((byte) => byte.charCodeAt(0) - 32));
-    else if (sgr !== null) return;
-    else if (F1_KEYS.includes(piece)) this.#reports.onHelp?.();
-    else if (/^\x1b\]\d/u.test(piece)) this.#reports.onReply(piece.slice(1));
-    else this.write(piece === '\x1b' ? ESCAPE_KEY : piece);
+    } else if (sgr !== null) {
+      return;
+    } else if (F1_KEYS.includes(piece)) {
+      this.#reports.onHelp?.();
+    } else if (/^\x1b\]\d/u.test(piece)) {
+      this.#reports.onReply(piece.slice(1));
+    } else {
+      this.write(piece === '\x1b' ? ESCAPE_KEY : piece);
+    }
   }
 }
 

@@ -59,8 +59,9 @@ export class ConsoleOutput extends Writable {
     const text = placeUncertainText(String(chunk));
     // Ink writes an empty chunk to learn when all earlier output is written. Other chunks are
     // reported as written at once, because an exiting process cannot wait.
-    if (text === '') this.#terminal.write(text, () => done());
-    else {
+    if (text === '') {
+      this.#terminal.write(text, () => done());
+    } else {
       this.#terminal.write(withModes(text, this.#capturesMouse));
       done();
     }
@@ -87,10 +88,13 @@ export function placeUncertainText(output: string): string {
   return output.replace(
     PIECES,
     (piece, parameters: string | undefined, final: string | undefined) => {
-      if (piece === '\r' || piece === '\n') column = 0;
-      else if (final !== undefined) column = columnAfter(column, parameters ?? '', final);
-      else if (isSingleWidthText(piece)) column += piece.length;
-      else if (piece !== '\x1b') {
+      if (piece === '\r' || piece === '\n') {
+        column = 0;
+      } else if (final !== undefined) {
+        column = columnAfter(column, parameters ?? '', final);
+      } else if (isSingleWidthText(piece)) {
+        column += piece.length;
+      } else if (piece !== '\x1b') {
         const placed = placeText(piece, column);
         column += stringWidth(piece);
         return placed;

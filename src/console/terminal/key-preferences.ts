@@ -77,8 +77,9 @@ export const REBINDABLE_ACTIONS: readonly string[] = DEFAULT_KEYMAP.map(
 export function parseKeys(text: string): readonly string[] {
   if (text === 'none') return [];
   const keys = text === ',' ? [','] : text.split(',').map((part) => parseKey(part.trim()));
-  if (keys.length > MAX_KEYS)
+  if (keys.length > MAX_KEYS) {
     throw new KeyBindingError(`at most ${MAX_KEYS} keys for one action`, 'leave some out');
+  }
   return [...new Set(keys)];
 }
 
@@ -89,8 +90,9 @@ function parseKey(text: string): string {
   if (name !== null) return checkKey(name, text);
   if (text === letter && text !== '' && !/[\p{C}\p{Z}\p{M}]/u.test(text)) return text;
   if (/^(?:ctrl|alt)-\S$/.test(lower)) return checkKey(lower, text);
-  if (/^(?:ctrl-|alt-|shift-)*f\d+$/.test(lower))
+  if (/^(?:ctrl-|alt-|shift-)*f\d+$/.test(lower)) {
     throw new KeyBindingError(`"${text}" cannot be used: terminals disagree on what it sends`, HOW);
+  }
   throw new KeyBindingError(`there is no key "${text}"`, HOW);
 }
 
@@ -99,24 +101,28 @@ const HOW =
 
 function checkKey(name: string, text: string): string {
   const same = SAME[name];
-  if (same !== undefined)
+  if (same !== undefined) {
     throw new KeyBindingError(`"${text}" cannot be used: terminals send it as ${same}`, HOW);
+  }
   const reserved = RESERVED[name];
-  if (reserved !== undefined)
+  if (reserved !== undefined) {
     throw new KeyBindingError(`"${text}" cannot be used: ${reserved}`, HOW);
+  }
   return name;
 }
 
 /** Throws KeyBindingError if another action has one of the keys in the same view. */
 function rebind(keymap: Keymap, action: string, keys: readonly string[]): Keymap {
   const wanted = keymap.find((binding) => binding.action === action);
-  if (wanted === undefined)
+  if (wanted === undefined) {
     throw new KeyBindingError(`there is no action "${action}"`, 'config keys lists them');
-  if (FIXED_ACTIONS.includes(wanted.action))
+  }
+  if (FIXED_ACTIONS.includes(wanted.action)) {
     throw new KeyBindingError(
       `the keys of "${action}" cannot be changed`,
       'config keys lists those that can change',
     );
+  }
   for (const key of keys) {
     const other = keymap.find(
       (binding) => binding !== wanted && binding.keys.includes(key) && overlaps(binding, wanted),

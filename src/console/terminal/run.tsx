@@ -196,9 +196,11 @@ class Session {
   #start(capturesMouse: boolean): void {
     this.#listen();
     // Before the first frame, which must know of virtual time.
-    for (const { feed } of this.#replay ? [] : PANES.all)
-      if (feed !== undefined)
+    for (const { feed } of this.#replay ? [] : PANES.all) {
+      if (feed !== undefined) {
         this.#cleanups.push(feed(this.#driver, this.#store, this.#timers, this.#recording));
+      }
+    }
     const stdin = new ConsoleInput(this.#stdin, {
       onClick: this.#takeClick,
       onWheel: (direction) => this.#takeKeys([{ type: 'key', name: `wheel-${direction}` }]),
@@ -250,9 +252,11 @@ class Session {
     );
     if (this.#replay) this.#reportRecordingStart();
     if (this.#replay) this.#store.take({ type: 'trace', trace: this.#recording.messages });
-    if (this.#replay)
+    if (this.#replay) {
       this.#store.dispatch({ type: 'moment', move: 'end', moment: this.#navigator.go('end') });
-    else this.#feed();
+    } else {
+      this.#feed();
+    }
   }
 
   #reportRecordingStart(): void {
@@ -295,10 +299,11 @@ class Session {
   }
 
   async #openLesson(name: string | null): Promise<string> {
-    if (this.#lessons === null)
+    if (this.#lessons === null) {
       throw new UsageError('lessons are not available in this console', {
         next: 'raftkv-tui learn starts a lesson on its own cluster',
       });
+    }
     if (name !== null) return this.#lessons.open(name);
     await this.#lessons.leave();
     return 'lesson ended';
@@ -312,8 +317,9 @@ class Session {
   }
 
   async #saveRecording(file: string | null): Promise<string> {
-    if (this.#driver.debugger !== undefined)
+    if (this.#driver.debugger !== undefined) {
       throw new UsageError('virtual time is not recorded', { next: 'save-run writes a scenario' });
+    }
     const { name } = this.#store.state.status;
     const wall = this.#timers.wall();
     const stamp = new Date(wall).toISOString().slice(0, 19).replaceAll(':', '-');

@@ -137,8 +137,9 @@ export function placeLabels(labels: readonly Label[], width: number): Row {
   const placed: Label[] = [];
   for (const { text, x: wanted } of labels) {
     const x = clamp(wanted, 0, width - text.cells);
-    if (placed.every((other) => x > other.x + other.text.cells || other.x > x + text.cells))
+    if (placed.every((other) => x > other.x + other.text.cells || other.x > x + text.cells)) {
       placed.push({ x, text });
+    }
   }
   placed.sort((a, b) => a.x - b.x);
   return placed.flatMap(({ x, text }, i) => [

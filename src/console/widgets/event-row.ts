@@ -57,8 +57,9 @@ export function renderEvent(
   // Without its reason, a command that failed would differ from one that succeeded only in its
   // colour.
   const mark = event.kind === 'command' && event.severity === 'error' ? 'error: ' : '';
-  if (!showsAll)
+  if (!showsAll) {
     lines = wraps ? wrap(text, room, glyphs) : [mark + shorten(text, room - mark.length)];
+  }
   const steps = dim(
     isWide && event.steps !== undefined ? `  ${glyphs.next} ${event.steps.length} steps` : '',
   );

@@ -65,8 +65,9 @@ export function renderFindingsPanel(
       ),
     ];
     const remedyLines = Math.min(PANEL_LINES, height - 1 - next.length);
-    if (remedyLines > 0)
+    if (remedyLines > 0) {
       next.push(...wrapRows(`   ${glyphs.arrow} `, remedy, 'key', width, glyphs, remedyLines));
+    }
     if (rows.length > 0 && rows.length + next.length >= height) break;
     rows.push(...next);
     shown += 1;
@@ -147,12 +148,13 @@ function wrapRows(
   const textWidth = width - lead.length - 1;
   const wrapped = wrapTextByWord(sanitizeUntrustedText(text, MAX_TEXT_CELLS), textWidth, ellipsis);
   const lines = wrapped.slice(0, maxRows);
-  if (wrapped.length > maxRows)
+  if (wrapped.length > maxRows) {
     lines[maxRows - 1] = truncateTextToWidth(
       wrapped.slice(maxRows - 1).join(' '),
       textWidth,
       ellipsis,
     );
+  }
   return lines.map((line, i) => [
     span(' '),
     span(i === 0 ? lead : ' '.repeat(lead.length), style),

@@ -58,10 +58,11 @@ export function renderReplicas(
     detail?.loadedAt == null ? [dim('loading')] : [],
   );
   if (rows.length === 0) return roomy ? [title] : [];
-  if (!roomy)
+  if (!roomy) {
     return [
       rows.flatMap((each) => [dim(` ${each.node} `), span(shortText(each), VERDICT[each.verdict])]),
     ];
+  }
   const columns: Columns<ReplicaComparison> = [
     column('', 100, ({ node }) => ` ${node}`, { style: 'bold' }),
     column('', 90, ({ verdict }) => textRow(WORDS[verdict], VERDICT[verdict])),

@@ -142,14 +142,16 @@ function drawContent(
   if (state.replay) return [title(), textRow(' Keys are not recorded.', 'dim')];
   if (state.moment !== null && recent.revision !== source?.revision) return [title()];
   if (keys.length === 0) {
-    if (problem !== null)
+    if (problem !== null) {
       return [title(), textRow(` ${sanitizeUntrustedText(problem, width)}`, 'warn')];
+    }
     if (
       state.traffic.isRunning ||
       count === undefined ||
       (count !== 0 && (loadedAt === null || count !== null))
-    )
+    ) {
       return [title()];
+    }
     return steps.length === 0
       ? [title(), textRow(' The store is empty.', 'dim')]
       : [title('empty; try this'), ...steps];
@@ -178,8 +180,9 @@ function describeOrder({ lesson }: State, { keys, isSample, hasDifferences }: Ke
 }
 
 function drawName(state: State, key: string, room: number, { mark, ellipsis }: Glyphs): Row {
-  if (isTrafficKey(key))
+  if (isTrafficKey(key)) {
     return [dim(` ${key.length < room ? key : key.replace(TRAFFIC_FOLDER, `${ellipsis}/`)}`)];
+  }
   const name = sanitizeUntrustedText(
     state.lesson === null ? key : key.slice(LESSON_KEY_PREFIX.length),
     room + 1,

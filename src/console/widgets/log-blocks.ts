@@ -133,8 +133,9 @@ function drawBlock(scene: LogScene, block: Block): Span {
     ? shorten(marked[0] ?? '', room, glyphs)
     : firstFitting([...marked, mark], room);
   const text = centre(label, room, glyphs);
-  if (block.state === 'committed' || block.state === 'compacted')
+  if (block.state === 'committed' || block.state === 'compacted') {
     return solid(` ${text} `, termStyle(block.term));
+  }
   return span(`[${text}]`, mark === '' ? termStyle(block.term) : 'bad');
 }
 
@@ -177,17 +178,19 @@ function stretchLabels(
   const count = last - first + 1;
   const entries = formatCountWithNoun(count, 'entry', 'entries');
   if (type === 'tip' && state !== 'doomed') return [entries, String(count)];
-  if (term === 0)
+  if (term === 0) {
     return state === 'committed' ? ['earlier entries', 'earlier'] : [entries, String(count)];
+  }
   const counted = [`term ${term} ${glyphs.dot} ${entries}`, `T${term} ${glyphs.dot} ${entries}`];
   // Under load the counts of healthy nodes differ only by the ages of their statuses.
-  if (state === 'committed')
+  if (state === 'committed') {
     return [
       ...(normalLag > 0 ? [] : counted.slice(0, 1)),
       `term ${term}`,
       `T${term}`,
       String(term),
     ];
+  }
   return [...counted, `T${term}`, String(term)];
 }
 
@@ -219,8 +222,9 @@ function drawRuler(
     ({ first, last, type, width: cells }, i): (Label & { readonly rank: number })[] => {
       const start = x;
       x += cells;
-      if (first === cursor)
+      if (first === cursor) {
         return [{ x: start, text: span(`${shapesOf(glyphs).down}${first}`, 'key'), rank: 0 }];
+      }
       if (type === 'tip') return [];
       if (type === 'set-up') return [{ x: start + 1, text: dim(String(last)), rank: 1 }];
       const head = {

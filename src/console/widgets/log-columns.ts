@@ -93,13 +93,14 @@ export function planLogColumns(
       .sort((a, b) => a - b);
     return all.map((at, i): LogColumn => {
       const to = (all[i + 1] ?? end + 1) - 1;
-      if (singles.includes(at))
+      if (singles.includes(at)) {
         return {
           first: at,
           last: to,
           type: 'entry',
           width: Math.min(cap, Math.max(WIDTHS.entry, plan.wanted(at))),
         };
+      }
       // A few entries must not look like a large part of a long log.
       const isSmall = to - at < (end > 100 ? 9 : 2);
       return {
@@ -182,13 +183,14 @@ function planShortLog(
   const disputed = Array.from({ length: end }, (_, i) => i + 1).filter((index) =>
     isDisputed(logs, index),
   );
-  for (let cap = WIDTHS.longestEntry; cap >= WIDTHS.entry; cap -= 1)
+  for (let cap = WIDTHS.longestEntry; cap >= WIDTHS.entry; cap -= 1) {
     for (let count = end; count >= Math.min(1, end); count -= 1) {
       const columns = withEntries(count, cap, disputed).map((column) =>
         column.type === 'stretch' ? { ...column, width: WIDTHS.entry } : column,
       );
       if (sumOf(columns) <= width) return fitColumns(columns, width, end);
     }
+  }
   return null;
 }
 
@@ -211,8 +213,14 @@ function foldEarlierTerms(
   for (let to = from + 1; oldest !== undefined && sumOf(folded) > width; to += 1) {
     const joined = columns[to];
     const next = columns[to + 1];
-    if (joined === undefined || next === undefined || !isAgreed(joined) || next.type !== 'stretch')
+    if (
+      joined === undefined ||
+      next === undefined ||
+      !isAgreed(joined) ||
+      next.type !== 'stretch'
+    ) {
       break;
+    }
     const earlier: LogColumn = {
       first: oldest.first,
       last: joined.last,
@@ -304,9 +312,11 @@ function fitColumns(
     column.type === 'stretch' ? { ...column, width: WIDTHS.stretch } : column;
   const columns = sumOf(wanted) <= width ? [...wanted] : wanted.map(narrow);
   while (columns.length > 1 && sumOf(columns) > width) {
-    if (columns.findLastIndex(({ first }) => first <= focus) * 2 >= columns.length - 1)
+    if (columns.findLastIndex(({ first }) => first <= focus) * 2 >= columns.length - 1) {
       columns.shift();
-    else columns.pop();
+    } else {
+      columns.pop();
+    }
   }
   const weightOf = ({ type, first, last }: LogColumn): number =>
     type === 'stretch' ? 6 ** String(last - first + 1).length : 0;

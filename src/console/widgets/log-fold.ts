@@ -33,8 +33,9 @@ export function findLogFold(state: State): LogFold | null {
     own == null ||
     cluster.nodes.length < 2 ||
     visibleNodes(state).length < cluster.nodes.length
-  )
+  ) {
     return null;
+  }
   if (cluster.nodes.some(({ status }) => status?.lastTerm !== own.lastTerm)) return null;
   const normalLag = normalLagOf(state);
   const passingLag = Math.max(
@@ -43,8 +44,9 @@ export function findLogFold(state: State): LogFold | null {
   );
   // Entries that a slow disk has not stored yet do not count.
   if (cluster.nodes.some((each) => countLaggingEntries(each, cluster) > passingLag)) return null;
-  if (cluster.nodes.every(({ status }) => status?.lastIndex === own.lastIndex))
+  if (cluster.nodes.every(({ status }) => status?.lastIndex === own.lastIndex)) {
     return { node, isEqual: normalLag === 0 };
+  }
   const keepsUp = (other: ObservedNode): boolean =>
     isReporting(other) &&
     followsLeader(other, node) &&

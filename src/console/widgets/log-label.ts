@@ -30,10 +30,12 @@ function labelCommand(command: LoggedCommand): string {
   const { type, text, key = '', value = '', valueBytes, isCut, firstWrite } = command;
   // The log does not record whether a condition held, so such a write keeps the name of its
   // command.
-  if (firstWrite !== undefined)
+  if (firstWrite !== undefined) {
     return `txn ${labelCommand(listLoggedCommands({ text: firstWrite }).listed[0]).replace(/^delete /, 'del ')}`;
-  if (type === 'cas' && /^[^=\s]+$/.test(key))
+  }
+  if (type === 'cas' && /^[^=\s]+$/.test(key)) {
     return `cas ${labelCommand({ ...command, type: 'put' })}`;
+  }
   if (type === 'open-session') return 'session';
   if (type !== 'put' || /[=\s]/.test(key)) return text;
   const name = isTrafficKey(key) ? key.replace(TRAFFIC_FOLDER, '') : key;

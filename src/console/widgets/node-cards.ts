@@ -87,8 +87,9 @@ export function drawNodes(scene: NodesScene, width: number, height: number): rea
     .map((group) => ({ ...group, nodes: group.nodes.filter((node) => shown.includes(node)) }))
     .filter(({ nodes }) => nodes.length > 0);
   const cardWidth = fitCards(status, shown.length, groups.length, width);
-  if (cardWidth === null || height < CARD.shortHeight || shown.length === 0)
+  if (cardWidth === null || height < CARD.shortHeight || shown.length === 0) {
     return drawTable(scene, groups, width, height);
+  }
   const cardHeight = height > CARD.height ? CARD.height : CARD.shortHeight;
   const spare = width - cardWidth * shown.length - WALL_CELLS * (groups.length - 1);
   const gap = spare >= shown.length + groups.length - 2 ? 1 : 0;
@@ -129,8 +130,9 @@ export function measureNodes(
 ): { readonly least: number; readonly most: number } {
   const groups = groupNodes(status).length;
   const rows = status.nodes.length + groups + 1;
-  if (fitCards(status, status.nodes.length, groups, width) === null)
+  if (fitCards(status, status.nodes.length, groups, width) === null) {
     return { least: rows, most: rows };
+  }
   return { least: CARD.shortHeight + Number(groups > 1), most: CARD.height + 1 };
 }
 
@@ -166,13 +168,15 @@ function captionOf(status: ClusterStatus, { nodes, hasQuorum }: NodeGroup): Phra
         findNewestLinkFault(status, from.id, to.id) === null && !isCut(status, from.id, to.id),
     ),
   );
-  if (hasQuorum && (!isConnected || (leads && whyWritesStop(status) !== null)))
+  if (hasQuorum && (!isConnected || (leads && whyWritesStop(status) !== null))) {
     return { texts: ['majority'], style: 'warn' };
-  if (hasQuorum && leads)
+  }
+  if (hasQuorum && leads) {
     return {
       texts: ['majority: serves reads and writes', 'majority: serves', 'majority'],
       style: 'good',
     };
+  }
   if (hasQuorum) return { texts: ['majority: elects a leader', 'majority'], style: 'warn' };
   const { running, voters } = observeConnectivity(status);
   const members = nodes.filter(({ id }) => voters.includes(id));
@@ -284,8 +288,9 @@ const stepMarkOf = ({ steps, glyphs }: NodesScene, { id }: ObservedNode): Row =>
 /** During the steps of an election, a node's vote in it comes before its problems. */
 function noteOf(scene: NodesScene, node: ObservedNode): Phrase | null {
   const { id, status } = node;
-  if (scene.steps === undefined || node.state !== 'up' || status === null)
+  if (scene.steps === undefined || node.state !== 'up' || status === null) {
     return problemOf(scene, node);
+  }
   if (countVotes(node) !== null) return votesOf(scene, node);
   const isOfElection = scene.steps.some(
     ({ event }) => event !== null && isCandidacy(event) && event.raft.term === status.term,
@@ -308,8 +313,9 @@ function contactOf(scene: NodesScene, node: ObservedNode, width: number): Row {
     status === null ||
     node.unknown !== undefined ||
     node.silence !== undefined
-  )
+  ) {
     return [];
+  }
   if (status.role === 'leader') {
     const { running, voters } = observeConnectivity(cluster);
     // A node in a later term rejects this leader's messages.
@@ -366,14 +372,16 @@ function problemOf(scene: NodesScene, node: ObservedNode): Phrase | null {
   const { status, now, lateMs = Number.POSITIVE_INFINITY } = scene;
   const lag = countLaggingEntries(node, status);
   // The log panel has the lag of a stopped node, unless the cluster reports no entries.
-  if (node.state !== 'up')
+  if (node.state !== 'up') {
     return lag > 0 && !doesClusterReportLogEntries(status) ? describeLag(lag) : null;
+  }
 
   const age = now - (node.seenAt ?? now);
   if (age > lateMs) return warn(`status is ${formatAge(age)} old`, 'old status', 'late');
   if (node.status?.fullDisk !== undefined) return { texts: ['disk full', 'full'], style: 'bad' };
-  if (node.alarms?.length)
+  if (node.alarms?.length) {
     return { texts: [`alarm ${node.alarms.join(' ')}`, 'alarm'], style: 'bad' };
+  }
 
   const group = groupNodes(status).find(({ nodes }) => nodes.includes(node))?.nodes ?? [];
   return cutsOf(scene, node, group) ?? votesOf(scene, node) ?? minorProblemOf(scene, node, group);
@@ -417,11 +425,13 @@ function minorProblemOf(
   if (fault !== undefined) return warn(fault.label, `${faultWord(fault)} fault`, faultWord(fault));
 
   const syncMs = slowDisks?.get(node.id);
-  if (syncMs !== undefined)
+  if (syncMs !== undefined) {
     return warn(`slow disk ${formatCompactTime(syncMs)}`, 'slow disk', 'slow');
+  }
 
-  if (node.status === null || isOutdated(node) || group.every(({ id }) => id !== status.leader))
+  if (node.status === null || isOutdated(node) || group.every(({ id }) => id !== status.leader)) {
     return null;
+  }
   if (lacksSnapshot(node, status)) return warn('needs the snapshot', 'no data');
   const lag = countLaggingEntries(node, status);
   return lag > Math.max(CLOSE_ENTRIES, normalLag) ? describeLag(lag) : null;
@@ -467,10 +477,11 @@ function drawTable(
       node.id === cursor ? highlight(line, width - 2, '') : line,
     ];
   });
-  if (rows.length === 0)
+  if (rows.length === 0) {
     rows.push(
       textRow(status.nodes.length === 0 ? '' : ' No node matches. Esc clears the filter.', 'dim'),
     );
+  }
   const room = Math.min(rows.length, height - 2);
   const top = clamp(
     rows.findIndex(([first]) => first?.selected) - Math.floor(room / 2),

@@ -31,14 +31,17 @@ export function nodeState(
   if (node.state === 'paused') return state('paused', 'paused', 'warn');
   if (status === null) return state('starting', 'unknown', 'dim');
   const reason = whyNotServing(status);
-  if (reason !== null)
+  if (reason !== null) {
     return hasWithdrawn(status) ? state(reason, 'down', 'bad') : state(reason, 'follower', 'warn');
-  if (status.role === 'leader')
+  }
+  if (status.role === 'leader') {
     return node.id === leader
       ? state('leader', 'leader', 'leader')
       : state('old leader', 'leader', 'warn');
-  if (status.role === 'follower' || status.role === 'learner')
+  }
+  if (status.role === 'follower' || status.role === 'learner') {
     return state(status.role, status.role, 'plain');
+  }
   return state(status.role === 'candidate' ? 'candidate' : 'pre-vote', 'candidate', 'warn');
 }
 
@@ -59,8 +62,9 @@ export function countVotes({
     status === null ||
     !status.role.endsWith('candidate') ||
     status.votes === null
-  )
+  ) {
     return null;
+  }
   return [
     new Set([...status.votes.granted, id]).size,
     majority(status.configuration.voters.length),

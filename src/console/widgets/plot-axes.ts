@@ -107,8 +107,9 @@ export const drawMarksLegend = (glyphs: Glyphs): Row => [
 ];
 
 function markOf(event: ClusterEvent, glyphs: Glyphs): Span | null {
-  if (event.kind === 'fault' || (event.kind === 'command' && event.fault !== null))
+  if (event.kind === 'fault' || (event.kind === 'command' && event.fault !== null)) {
     return event.severity === 'warn' || event.kind === 'command' ? FAULT_MARK : HEAL_MARK;
+  }
   return isRaftEventOfType(event, 'role') && event.raft.role === 'leader'
     ? span(glyphs.leader, 'leader')
     : null;

@@ -125,9 +125,11 @@ export function pointOf(plot: Plot, sample: MetricsSample): PlotPoint | null {
     return value === null ? null : { value };
   }
   let worst: PlotPoint | null = null;
-  for (const [node, { [plot.figure]: reading }] of sample.nodes)
-    if (reading.value !== null && reading.value > (worst?.value ?? -1))
+  for (const [node, { [plot.figure]: reading }] of sample.nodes) {
+    if (reading.value !== null && reading.value > (worst?.value ?? -1)) {
       worst = { ...reading, node };
+    }
+  }
   return worst;
 }
 

@@ -170,8 +170,9 @@ function titleOf(
 ): string {
   const text = formatPoint(plot, point);
   if (point.node === undefined || point.value === 0) return `${plot.title} ${text}`;
-  if (!status.nodes.some((node) => node.id === point.node && isCurrent(node, status, now)))
+  if (!status.nodes.some((node) => node.id === point.node && isCurrent(node, status, now))) {
     return plot.title;
+  }
   const room = Math.max(3, width - `${plot.title}  ${text}`.length - 4);
   const names = status.nodes.map(({ id }) => id);
   return `${plot.title} ${shortenName(point.node, names, room, glyphs.ellipsis)} ${text}`;

@@ -61,10 +61,11 @@ export function renderCandidates(
   glyphs: Glyphs,
 ): readonly Row[] {
   if (maxRows === 0) return [];
-  if (candidates.length === 0)
+  if (candidates.length === 0) {
     return listCommands(line.text, maxRows).map((text, i) => [
       span(` ${sanitizeUntrustedText(text, width)}`, i === 0 ? 'warn' : 'plain'),
     ]);
+  }
   const described = candidates.some(({ summary }) => summary !== '');
   if (described) {
     const longest = Math.min(

@@ -67,11 +67,12 @@ export function drawTimeline(
     const from = start + x * COLUMN_MS;
     if (cursor !== null && from > cursor) return { from, phases: [] };
     // Columns share their list until a phase begins, which saves most of the work.
-    if (touching.length !== 1 || recent.some(({ at }) => at >= from && at < from + COLUMN_MS))
+    if (touching.length !== 1 || recent.some(({ at }) => at >= from && at < from + COLUMN_MS)) {
       touching = recent.filter(
         ({ at }, i) =>
           at < from + COLUMN_MS && (recent[i + 1]?.at ?? Number.POSITIVE_INFINITY) > from,
       );
+    }
     return { from, phases: touching };
   });
   const x = cursor === null ? null : Math.floor((cursor - start) / COLUMN_MS);
@@ -133,8 +134,9 @@ function drawWrites(
     if (x === cursor) return [y === 0 ? shapesOf(glyphs).down : glyphs.vertical, 'key'];
     const failure = outcomes.get(column.from);
     if (failure === 'unknown') return [y > 0 ? ' ' : shapesOf(glyphs).unsure, 'warn'];
-    if (failure === 'refused' || isStopped(column))
+    if (failure === 'refused' || isStopped(column)) {
       return [y > 0 ? ' ' : shapesOf(glyphs).gap, 'bad'];
+    }
     const count = column.phases.length === 0 ? 0 : rateOf(column);
     if (count === 0) return [y > 0 || isMissed(column) ? ' ' : glyphs.dot, 'dim'];
     return [drawBarCell(count / peak, y, height, glyphs), 'good'];
@@ -155,13 +157,14 @@ function drawLeaders(columns: readonly Column[], glyphs: Glyphs): Row {
   const names = [...new Set(runs.flatMap(({ items: [phase] }) => phase?.leader ?? []))];
   return runs.flatMap(({ items: [phase], items: { length } }, i): readonly Span[] => {
     if (phase === undefined) return [blanks(length)];
-    if (phase.leader === null)
+    if (phase.leader === null) {
       return [
         span(
           firstFitting([' none', 'none'], length).padEnd(length),
           phase.reason === null ? 'dim' : 'bad',
         ),
       ];
+    }
     const name = shortenName(phase.leader, names, 20, glyphs.ellipsis);
     // A blank parts two leaders also without colours.
     const cells = length > 1 && runs[i + 1]?.items[0]?.leader ? length - 1 : length;
@@ -201,8 +204,9 @@ function drawFaults(columns: readonly Column[], glyphs: Glyphs): Row {
         ...names.map((each) => [x + 1, each] as const),
         ...names.map((each) => [x - each.length - 2, each] as const),
       ].find(([at, each]) => isFree(at, at + each.length + 2)) ?? [];
-    if (from !== undefined && name !== undefined)
+    if (from !== undefined && name !== undefined) {
       line = `${line.slice(0, from)} ${name} ${line.slice(from + name.length + 2)}`;
+    }
   }
   return [span(line, 'warn')];
 }
@@ -221,8 +225,14 @@ function drawAxis(
   const gaps = listOutages(phases).flatMap((outage): readonly Label[] => {
     const { from: at, to: until } = outage;
     // The header has the length of an outage that continues.
-    if (at === null || until === null || until < start || at >= start + columns.length * COLUMN_MS)
+    if (
+      at === null ||
+      until === null ||
+      until < start ||
+      at >= start + columns.length * COLUMN_MS
+    ) {
       return [];
+    }
     const text = span(`no writes for ${formatOutageLength(outage)}`, 'bad');
     const x = Math.floor(((at + until) / 2 - start) / COLUMN_MS - text.cells / 2);
     return [{ x: Math.min(x, columns.length - text.cells - 5), text }];

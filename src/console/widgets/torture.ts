@@ -54,10 +54,11 @@ export function renderTortureLine(
   }
   if (progress === null) return [span('Torture run is starting.', 'bold')];
   const { epoch, phase, faults, opsPerSecond, violations, leftMs } = progress;
-  if (violations.length > 0)
+  if (violations.length > 0) {
     return [
       span(`${glyphs.broken} Torture: ${sanitizeUntrustedText(violations[0] ?? '', width)}`, 'bad'),
     ];
+  }
   const now = faults.length === 0 ? '' : ` (${faults.join(', ')})`;
   const text = `Torture, epoch ${epoch}: ${phase}${now}, ${formatWithCommas(opsPerSecond)}/s, ${leftText(leftMs)}`;
   return [span(sanitizeUntrustedText(text, width), 'bold')];
@@ -68,8 +69,9 @@ function renderRemark(
   end: TortureRunOutcome | null,
   quit: string,
 ): Row {
-  if (end !== null)
+  if (end !== null) {
     return [span('finished: '), span(quit, 'key'), span(' quits and prints the report')];
+  }
   return progress === null ? [] : [span(leftText(progress.leftMs))];
 }
 

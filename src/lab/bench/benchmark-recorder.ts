@@ -93,8 +93,9 @@ export class BenchmarkRecorder {
    */
   failed(due: number, now: number, error: unknown): void {
     if (now < this.#measureFrom) return;
-    if (now - due > (this.#slowestFailure?.tookMs ?? -1))
+    if (now - due > (this.#slowestFailure?.tookMs ?? -1)) {
       this.#slowestFailure = { tookMs: now - due, message: errorMessageOf(error) };
+    }
     const kind = error instanceof RpcError ? error.kind : 'OTHER';
     this.#errors.set(kind, (this.#errors.get(kind) ?? 0) + 1);
   }

@@ -118,8 +118,9 @@ export async function runBenchmarkLoad(
         await run(kv);
         tally.succeeded(due, performance.now());
       } catch (error) {
-        if (error instanceof RpcError && error.data.reason === 'limited-token')
+        if (error instanceof RpcError && error.data.reason === 'limited-token') {
           refused.abort(error);
+        }
         if (!signal.aborted) tally.failed(due, performance.now(), error);
       }
       watcher.progress?.(performance.now() - startsAt, tally.operations);
@@ -132,8 +133,9 @@ export async function runBenchmarkLoad(
   ]);
   refused.signal.throwIfAborted();
   const now = performance.now();
-  if (!signal.aborted)
+  if (!signal.aborted) {
     for (const { due, times } of pace.leftOver()) tally.wasNeverSent(due, now, times);
+  }
   return tally.result(now);
 }
 

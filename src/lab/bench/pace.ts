@@ -48,8 +48,9 @@ export function createOpenLoopPacer(
     },
     *leftOver() {
       const step = Math.max(1, Math.ceil((total - taken) / MAX_GROUPS));
-      for (let first = taken; first < total; first += step)
+      for (let first = taken; first < total; first += step) {
         yield { due: dueAt(first), times: Math.min(step, total - first) };
+      }
     },
   };
 }

@@ -50,8 +50,9 @@ export async function runBenchmarkCommand(
     drivers.push(first);
     for (let i = 1; i < connections; i += 1) drivers.push(await io.open(globals, { watch: false }));
     const requested = loadSettings(load, connections, first.status().nodes.length);
-    if (baseline !== null && baselineFile !== null)
+    if (baseline !== null && baselineFile !== null) {
       assertSameBenchmarkLoad(requested, baseline, baselineFile);
+    }
     const { measured, usage } = await measure(drivers, first, load, progress);
     progress.end();
     const result = resultOf(requested, measured, usage);
@@ -92,10 +93,11 @@ function checkWritable(file: string): void {
 
 function checkValueSize({ mix, valueBytes }: BenchmarkOptions): void {
   const max = (LIMITS.recordBytes - LIMITS.keyBytes) / 2;
-  if (mix === 'txn' && valueBytes > max)
+  if (mix === 'txn' && valueBytes > max) {
     throw new UsageError('two values of this size do not fit into one transaction', {
       next: `--value-size ${max} at most`,
     });
+  }
 }
 
 async function measure(

@@ -58,13 +58,14 @@ export async function runPlainTextLesson(
       },
     });
     await printer.done;
-    if (globals.json)
+    if (globals.json) {
       await printLinesOrJson(
         io,
         globals,
         [],
         lessonTranscriptJson(lesson, language, exit === 0, [...pages.values()]),
       );
+    }
     return exit;
   } finally {
     answers?.close();

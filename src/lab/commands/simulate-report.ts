@@ -72,8 +72,9 @@ export function simulationVerdict({
   recoveryP99Ms,
   recoveryLimitMs,
 }: SimulationTotals): SimulationVerdict {
-  if (recoveryP99Ms !== null && recoveryLimitMs !== null && recoveryP99Ms > recoveryLimitMs)
+  if (recoveryP99Ms !== null && recoveryLimitMs !== null && recoveryP99Ms > recoveryLimitMs) {
     return 'slow';
+  }
   if (missedWindows !== null && missedWindows.length > 0) return 'missed';
   return historiesGivenUp > 0 ? 'gave-up' : 'kept';
 }

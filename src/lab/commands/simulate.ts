@@ -53,23 +53,25 @@ export async function runSimulationCommand({
   flags,
 }: CliCommandInvocation<'simulate'>): Promise<number> {
   const settings = parseSettings(flags);
-  if (settings.seeds === 1 && !globals.json)
+  if (settings.seeds === 1 && !globals.json) {
     await printLinesOrJson(
       io,
       globals,
       formatSimulationOptions(generateSimOptions(settings.seed, settings.overrides)),
       null,
     );
+  }
   const startedAt = performance.now();
   const { results, interrupted } = await runAll(settings, new ProgressBar(io.err, globals.quiet));
   const elapsedMs = performance.now() - startedAt;
   // Simulations are deterministic, so the last seed is simulated again to record its trace.
-  if (settings.trace !== null && results.length > 0)
+  if (settings.trace !== null && results.length > 0) {
     await writeTrace(
       settings.trace,
       simulationSeedAt(settings.seed, results.length - 1),
       settings.overrides,
     );
+  }
   const failed = results.find(({ failure }) => failure !== null);
   if (failed !== undefined) return reportFailure(failed, settings, { io, globals });
   const totals = sumSimulationResults(results, {
@@ -156,8 +158,9 @@ async function reportFailure(
   settings: Settings,
   { io, globals }: Pick<CliCommandInvocation, 'io' | 'globals'>,
 ): Promise<number> {
-  if (!globals.quiet)
+  if (!globals.quiet) {
     io.err.write('an invariant was violated; searching for the faults that cause it\n');
+  }
   const runOptions: SimRunOptions = { options: failed.options };
   const shrunk = await shrinkFaultSchedule(runOptions, failed);
   const replay = formatReplayCommand(failed.options.seed, settings.overrides);

@@ -30,10 +30,12 @@ function describeNode(
   if (role !== was.role) {
     const row = log.trace.rows.findLast((each) => each.type === 'role' && each.node === id);
     const reason = row?.type === 'role' ? ` (${formatElectionReason(row.reason, id)})` : '';
-    if (role === 'pre-candidate')
+    if (role === 'pre-candidate') {
       return `${id} timed out. It first asks whether it could win term ${term + 1}. This pre-vote is not in the paper; it keeps a node that cannot win from raising the term.`;
-    if (role === 'candidate')
+    }
+    if (role === 'candidate') {
       return `${id} is a candidate in term ${term}. It stores its own vote, then asks for ${majority(status.configuration.voters.length) - 1} more.`;
+    }
     return `${id} became ${role === 'leader' ? 'the' : 'a'} ${role} in term ${term}${reason}.`;
   }
   if (term !== was.term) return `${id} has seen the newer term ${term} and adopts it.`;
@@ -41,8 +43,9 @@ function describeNode(
   const replaced = terms.findIndex(
     (old, i) => (status.tail.terms[first + i - status.tail.first] ?? old) !== old,
   );
-  if (replaced >= 0)
+  if (replaced >= 0) {
     return `${id} deletes its entries from index ${first + replaced} on, because they conflict with the leader's log.`;
+  }
   if (commitIndex === was.commitIndex) return null;
   return role === 'leader'
     ? `${id} commits up to index ${commitIndex}: a majority has stored this entry of its own term.`

@@ -133,8 +133,9 @@ export class DebugDriver implements ClusterDriver {
       ? this.debugger.send(line, new AbortController().signal, () => {})
       : this.debugger.act(line));
     const json = result?.json;
-    if (typeof json !== 'object' || json === null || !('done' in json))
+    if (typeof json !== 'object' || json === null || !('done' in json)) {
       throw new ClusterError(result?.lines.join(' ') ?? line);
+    }
     return {
       text: String(json.done),
       fault: 'fault' in json && typeof json.fault === 'number' ? json.fault : null,

@@ -213,7 +213,8 @@ export class DebugRun {
   }
 
   #emit(event: Omit<ClusterEvent, 'seq' | 'time'> & { readonly node: NodeId | null }): void {
-    if (this.events.push({ ...event, seq: ++this.#seq, time: this.env.now }) > LIMITS.eventRing)
+    if (this.events.push({ ...event, seq: ++this.#seq, time: this.env.now }) > LIMITS.eventRing) {
       this.events.shift();
+    }
   }
 }

@@ -40,19 +40,22 @@ export class Exercise {
       const goal = this.#goals.at(-1);
       if (statement.type === 'expect') goal?.checks.push({ ...statement, line });
       if (statement.type !== 'say') continue;
-      if (statement.role === 'goal')
+      if (statement.role === 'goal') {
         this.#goals.push({ text: statement.text, hints: [], conclusions: [], checks: [] });
-      else (statement.role === 'hint' ? goal?.hints : goal?.conclusions)?.push(statement.text);
+      } else {
+        (statement.role === 'hint' ? goal?.hints : goal?.conclusions)?.push(statement.text);
+      }
     }
   }
 
   /** Tries every condition once, so that a mistake in the file shows before the student begins. */
   async start(run: DebugRun): Promise<void> {
     for (const { checks } of this.#goals) {
-      for (const check of checks)
+      for (const check of checks) {
         await run.holds(check.condition).catch((error: unknown) => {
           throw new UsageError(`${this.file}:${check.line}: ${errorMessageOf(error)}`);
         });
+      }
     }
     await this.update(run);
   }
@@ -80,8 +83,9 @@ export class Exercise {
     for (const { checks } of this.#goals.slice(this.#reachedAt.length)) {
       const failed: Check[] = [];
       // A condition cannot be judged after the student has removed a node that it names.
-      for (const check of checks)
+      for (const check of checks) {
         if (!(await run.holds(check.condition).catch(() => false))) failed.push(check);
+      }
       this.#problem = failed.find(({ otherwise }) => otherwise !== undefined)?.otherwise ?? null;
       if (failed.length > 0) return;
       this.#reachedAt.push(run.step);

@@ -27,8 +27,9 @@ export async function loadScenario({ blocks, file, title }: ScenarioScript): Pro
   );
   let timeline = await Timeline.open(cluster);
   await loadAll(timeline, file, firstGoal < 0 ? sentences : sentences.slice(0, firstGoal));
-  if (firstGoal < 0) await timeline.back(() => false);
-  else {
+  if (firstGoal < 0) {
+    await timeline.back(() => false);
+  } else {
     timeline = await Timeline.open(cluster, timeline.moves);
     timeline.exercise = new Exercise(file, sentences.slice(firstGoal));
     await timeline.exercise.start(timeline.run);
@@ -64,8 +65,9 @@ async function loadAll(
 ): Promise<void> {
   for (const sentence of sentences) {
     await load(timeline, sentence).catch((error: unknown) => {
-      if (timeline.run.violation === null)
+      if (timeline.run.violation === null) {
         throw new UsageError(`${file}:${sentence.line}: ${errorMessageOf(error)}`);
+      }
     });
     if (timeline.run.violation !== null) return;
   }
@@ -86,8 +88,11 @@ async function load(timeline: Timeline, { statement, text }: ScenarioLine): Prom
     case 'pass':
       return timeline.until(() => false, statement.ms);
     case 'wait':
-      if (await timeline.until(() => timeline.run.holds(statement.condition), SCENARIO_TIMEOUT_MS))
+      if (
+        await timeline.until(() => timeline.run.holds(statement.condition), SCENARIO_TIMEOUT_MS)
+      ) {
         return null;
+      }
       throw new UsageError(`${text}: still false after ${SCENARIO_TIMEOUT_MS / 1_000} s`);
     case 'finish':
       return finish(statement.name);

@@ -122,8 +122,9 @@ export class DebugSession implements ClusterDebugger {
   }
 
   request(request: DebuggerRequest): Promise<string> {
-    if (request.type !== 'go' || request.unit !== 'step' || request.count > 0)
+    if (request.type !== 'go' || request.unit !== 'step' || request.count > 0) {
       return this.#serialize(() => this.#execute(request));
+    }
     const waiting = this.#nextBack;
     if (waiting !== null) {
       waiting.request = { ...request, count: waiting.request.count + request.count };
@@ -148,17 +149,20 @@ export class DebugSession implements ClusterDebugger {
   }
 
   async send(line: string, signal: AbortSignal, emit: Pending['emit']): Promise<SentCommandResult> {
-    if (/[\r\n]/.test(line))
+    if (/[\r\n]/.test(line)) {
       throw new UsageError('a scenario has one statement per line', {
         next: 'write a line break as "\\n"',
       });
+    }
     const statement = parseScenarioStatement(line);
-    if (statement.type !== 'command' || specOfCommand(statement) === null)
+    if (statement.type !== 'command' || specOfCommand(statement) === null) {
       throw new UsageError(`${line} cannot be sent here`);
-    if (REAL_TIME_COMMANDS.test(statement.line))
+    }
+    if (REAL_TIME_COMMANDS.test(statement.line)) {
       throw new UsageError('this command renews a lease by the real clock', {
         next: 'use lease grant and put --lease',
       });
+    }
     const { promise, resolve } = Promise.withResolvers<SentCommandResult>();
     const pending = await this.#serialize(async () => {
       const name = requestName(this.timeline);
@@ -209,8 +213,9 @@ export class DebugSession implements ClusterDebugger {
       case 'undo':
         return this.#undo();
       case 'run-or-pause':
-        if (this.#isRunning) this.#pause();
-        else {
+        if (this.#isRunning) {
+          this.#pause();
+        } else {
           this.#leave();
           this.#runAfter(0);
         }
@@ -224,8 +229,9 @@ export class DebugSession implements ClusterDebugger {
         if (flight === undefined) throw new UsageError('That message is no longer in flight.');
         await this.#act(formatFlightStatement(request.verb, flight, flights));
         const { kind, from, to } = flight.message;
-        if (request.verb !== 'deliver')
+        if (request.verb !== 'deliver') {
           this.#summary = `The ${kind} from ${from} to ${to} ${FLIGHT_FATES[request.verb]}.`;
+        }
         return '';
       }
       case 'timeout': {
@@ -298,8 +304,9 @@ export class DebugSession implements ClusterDebugger {
         timeline.run.violation !== null
       );
     }, CHANGE_MS);
-    if (!hasChanged)
+    if (!hasChanged) {
       this.#summary = `No role, term or commit index has changed for ${CHANGE_MS / 1_000} s.`;
+    }
     return '';
   }
 
@@ -314,10 +321,11 @@ export class DebugSession implements ClusterDebugger {
   async #propose(chosen: NodeId | null, write = this.#nextWrite): Promise<string> {
     const { leader, nodes } = this.timeline.run.env.driver.status();
     const node = nodes.find(({ id }) => id === chosen)?.status?.role === 'leader' ? chosen : leader;
-    if (node === null)
+    if (node === null) {
       throw new UsageError(
         'Only a leader accepts a write, and there is none. Hold an election first.',
       );
+    }
     await this.#act(write.includes(' ') ? `propose ${write}` : `propose ${write} to ${node}`);
     return '';
   }
@@ -355,11 +363,13 @@ export class DebugSession implements ClusterDebugger {
     const { timeline } = this;
     const { run } = timeline;
     const goal = run.step + count;
-    if (unit === 'second') await timeline.until(() => this.#closed, 1_000 * count);
-    else if (unit === 'step')
+    if (unit === 'second') {
+      await timeline.until(() => this.#closed, 1_000 * count);
+    } else if (unit === 'step') {
       await timeline.until(() => run.step >= goal || this.#closed, Number.POSITIVE_INFINITY);
-    else if (!(await timeline.until(() => run.step >= goal && run.isNotable, NOTABLE_MS)))
+    } else if (!(await timeline.until(() => run.step >= goal && run.isNotable, NOTABLE_MS))) {
       return `Only heartbeats for ${NOTABLE_MS / 1_000} s.`;
+    }
     return '';
   }
 
@@ -381,8 +391,9 @@ export class DebugSession implements ClusterDebugger {
     const from = env.now;
     this.#pause();
     this.#leave();
-    if (!(await this.timeline.until(() => run.holds(condition), SCENARIO_TIMEOUT_MS)))
+    if (!(await this.timeline.until(() => run.holds(condition), SCENARIO_TIMEOUT_MS))) {
       return `Gave up on "${text}" after ${SCENARIO_TIMEOUT_MS / 1_000} s. To return: back ${run.step - step}`;
+    }
     return run.step === step
       ? `Already true: ${text}.`
       : `After ${formatPreciseTime(env.now - from)}: ${text}.`;
@@ -411,8 +422,9 @@ export class DebugSession implements ClusterDebugger {
   #runAfter(delayMs: number): void {
     clearTimeout(this.#timer);
     this.#isRunning = !this.#closed && this.timeline.run.violation === null;
-    if (this.#isRunning)
+    if (this.#isRunning) {
       this.#timer = setTimeout(() => void this.#serialize(() => this.#tick()), delayMs);
+    }
   }
 
   async #tick(): Promise<void> {
@@ -437,9 +449,9 @@ export class DebugSession implements ClusterDebugger {
   #publish(): void {
     const { moves, run } = this.timeline;
     for (const pending of this.#pending) {
-      if (moves[pending.at] !== pending.move)
+      if (moves[pending.at] !== pending.move) {
         this.#end(pending, noAnswer('Cancelled by another action.'));
-      else if (run.step > pending.at) {
+      } else if (run.step > pending.at) {
         const { emitted, outcome } = run.interpreter.begun(pending.name);
         if (emitted.length > pending.emitted) pending.emit(emitted.slice(pending.emitted));
         pending.emitted = Math.max(pending.emitted, emitted.length);

@@ -48,8 +48,9 @@ function describeCondition({
 }: KeyCondition & { readonly key: string }): string {
   const tests = Object.entries(fields).flatMap(([field, expected]) => {
     if (expected === undefined) return [];
-    if (typeof expected !== 'object' || ArrayBuffer.isView(expected))
+    if (typeof expected !== 'object' || ArrayBuffer.isView(expected)) {
       return `${field} = ${word(expected)}`;
+    }
     return Object.entries(expected).map(
       ([relation, operand]) => `${field} ${RELATIONS[relation] ?? relation} ${word(operand)}`,
     );
@@ -76,10 +77,12 @@ function describeTransaction({
 export function describeCall(method: string, args: readonly unknown[]): string {
   try {
     const [first] = args;
-    if (method === 'transaction')
+    if (method === 'transaction') {
       return `transaction ${describeTransaction(first as TransactionRequest)}`;
-    if (['range', 'watch', 'deleteRange'].includes(method))
+    }
+    if (['range', 'watch', 'deleteRange'].includes(method)) {
       return `${method} ${describeKeys(first)}`;
+    }
     const plain = args.filter(
       (arg) => arg === null || ArrayBuffer.isView(arg) || ['string', 'number'].includes(typeof arg),
     );
@@ -97,13 +100,15 @@ export function describeResult(result: unknown): string {
   if (typeof result !== 'object' || ArrayBuffer.isView(result)) return word(result);
   const fields = Object(result);
   const at = fields.revision === undefined ? '' : `, revision ${fields.revision}`;
-  if ('type' in fields)
+  if ('type' in fields) {
     return `${fields.kv ? `put ${describeKey(fields.kv)}` : `delete ${word(fields.key)}`}${at}`;
+  }
   if ('fence' in fields) return `acquired, token ${fields.token}`;
   if ('kv' in fields) return fields.kv === null ? 'not found' : word(fields.kv.value);
   if ('kvs' in fields) return `${list(fields.kvs.map(describeKey)) || 'no keys'}${at}`;
-  if ('swapped' in fields)
+  if ('swapped' in fields) {
     return fields.swapped ? `swapped${at}` : `not swapped, is ${word(fields.current)}`;
+  }
   if ('succeeded' in fields) return fields.succeeded ? `succeeded${at}` : 'the condition failed';
   if ('deleted' in fields && at !== '') return `deleted ${Number(fields.deleted)}${at}`;
   if ('value' in fields) return `${word(fields.value)}${at}`;

@@ -196,8 +196,9 @@ export class ExploreRun {
       };
       await queue.advance(Number.POSITIVE_INFINITY, isOver, rejections.settle);
       const unfinished = this.#running().filter(({ name }) => name !== TEST);
-      if (this.#schedule.shortfalls.length === 0)
+      if (this.#schedule.shortfalls.length === 0) {
         this.#schedule.shortfalls.push(...this.#injector.findShortfalls(this.#restarting.size > 0));
+      }
       const processes = [...this.#replaced, ...this.#programs.values()];
       const result = {
         ...this.#journal,
@@ -282,8 +283,9 @@ export class ExploreRun {
       );
     const test = this.#createProgram(TEST, { onError, onExit, faults: null, onCrash: () => {} });
     const sleep = async (ms: number): Promise<void> => {
-      if (!Number.isFinite(ms) || ms < 0)
+      if (!Number.isFinite(ms) || ms < 0) {
         throw new TypeError('world.sleep takes a number of milliseconds.');
+      }
       await (currentProgram.getStore() ?? test).timers.wait('timeout', ms, undefined);
     };
     const world: WorldOf<ClusterClient> = {
@@ -295,8 +297,9 @@ export class ExploreRun {
         this.#testWaitMs ??= test.timers.longestFiredMs;
         this.#schedule.isDisarmed = true;
         await sleep(SETTLE_MS);
-        if (injector.quietAt > 0)
+        if (injector.quietAt > 0) {
           await sleep(Math.max(0, injector.quietAt + RECONNECT_MS - this.#cluster.queue.now));
+        }
         this.#record({ program: TEST, text: 'has healed all faults' });
       },
     };
@@ -310,20 +313,24 @@ export class ExploreRun {
     main: (client: ClusterClient) => T | Promise<T>,
     options: SpawnOptions = {},
   ): Promise<T | undefined> {
-    if (typeof name !== 'string' || !PROGRAM_NAME.test(name) || typeof main !== 'function')
+    if (typeof name !== 'string' || !PROGRAM_NAME.test(name) || typeof main !== 'function') {
       throw new TypeError(
         "The call is world.spawn('worker-1', async (client) => …). A name has letters, digits and ._@-",
       );
-    if (this.#programs.has(name) || name === STORE)
+    }
+    if (this.#programs.has(name) || name === STORE) {
       throw new TypeError(`The name '${name}' is taken. Give each program its own.`);
+    }
     const { restart = true, service = false, defaultDeadlineMs, ...unknown } = options;
     const [other] = Object.keys(unknown);
-    if (other !== undefined)
+    if (other !== undefined) {
       throw new TypeError(
         `world.spawn has no option '${other}'. It has service, restart and defaultDeadlineMs.`,
       );
-    if (typeof service !== 'boolean')
+    }
+    if (typeof service !== 'boolean') {
       throw new TypeError('The option service of world.spawn must be true or false.');
+    }
     const { promise, resolve } = Promise.withResolvers<T | undefined>();
     const afterEnd = (isRestarted: boolean): void => {
       if (isRestarted && restart) this.#restart(name, start);
@@ -401,7 +408,7 @@ export class ExploreRun {
 
   #record(row: Partial<Row> & Pick<Row, 'text'>): void {
     const atMs = this.#cluster.queue.now - this.#startedAt;
-    if (!this.#isOver)
+    if (!this.#isOver) {
       this.#journal.rows.push({
         atMs,
         program: STORE,
@@ -411,6 +418,7 @@ export class ExploreRun {
         site: null,
         ...row,
       });
+    }
   }
 
   /** Notes each revision when the first node applies it. */
@@ -432,8 +440,9 @@ export class ExploreRun {
           continue;
         }
         commands.push({ before: rows.length, line: `del ${quoteConsoleShellWord(change.key)}` });
-        if (change.origin.session === null)
+        if (change.origin.session === null) {
           this.#record({ text: `deletes ${quoteWordIfNeeded(change.key)}, whose lease has ended` });
+        }
       }
     }
   }
@@ -460,9 +469,11 @@ export class ExploreRun {
   }
 
   #findMirrorError(): RunFailure | null {
-    for (const { name, unhandledMirrorError: ended } of this.#programs.values())
-      if (ended !== undefined)
+    for (const { name, unhandledMirrorError: ended } of this.#programs.values()) {
+      if (ended !== undefined) {
         return { type: 'error', error: ended.error, program: name, advice: MIRROR_ADVICE };
+      }
+    }
     return null;
   }
 
@@ -510,10 +521,11 @@ function describeRealIo({ name, realIo }: Program): readonly string[] {
 }
 
 function describeWait({ name, waits, timers }: Program): readonly string[] {
-  if (waits.size > 0)
+  if (waits.size > 0) {
     return [...waits]
       .slice(0, 3)
       .map(({ text, site }) => `${name} waits for ${text} at ${sourceLineOf(site)}.`);
+  }
   if (timers.hasPending) return [`${name} waits for a timer.`];
   return [
     `${name} has no call and no timer pending. It waits for a program, or for a promise that nothing settles.`,

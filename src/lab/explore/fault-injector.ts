@@ -158,8 +158,9 @@ export class FaultInjector implements ProgramFaults {
       'use-of-follower': usesFollower,
     };
     const offer = (target: string, number: number, place: string, subject: Subject): void => {
-      for (const fault of this.#due(moments, target, number, place))
+      for (const fault of this.#due(moments, target, number, place)) {
         this.#strikeRequest(fault, program, subject, request);
+      }
     };
     for (const call of decides) offer(program.name, call.number, placeOf(program, call), call);
     // The summary names the calls after `heal`, but not the requests that the client sends for
@@ -177,8 +178,9 @@ export class FaultInjector implements ProgramFaults {
             { ...origin, text: `${method} for ${origin.text}` },
           ];
     // A use without a number, such as `entries`, has no places other than its requests.
-    if (origin === undefined || 'number' in origin || !isOfStore)
+    if (origin === undefined || 'number' in origin || !isOfStore) {
       this.#options.schedule.internalPlaces.add(place);
+    }
     offer(target, number, place, subject);
   }
 
@@ -235,8 +237,11 @@ export class FaultInjector implements ProgramFaults {
       const ms = this.#begin(fault, program, outageLength(program, call, this.#options));
       hit(`sends ${call.text}, but no program reaches the cluster for ${formatDuration(ms)}`);
       for (const each of this.#options.programs()) this.#cut(each, ms);
-    } else if (fault.kind === 'lag') hit(`sends ${call.text}${this.#lag(fault, program, request)}`);
-    else this.#lose(fault, program, call, request);
+    } else if (fault.kind === 'lag') {
+      hit(`sends ${call.text}${this.#lag(fault, program, request)}`);
+    } else {
+      this.#lose(fault, program, call, request);
+    }
   }
 
   /** Returns the end of the sentence that reports it. */
@@ -258,8 +263,13 @@ export class FaultInjector implements ProgramFaults {
    */
   #findLaggingRevision({ method, node, origin, params }: SentRequest): number | null {
     const { consistency, key, revision: pinned } = Object(params);
-    if (!['kv.get', 'kv.range'].includes(method) || consistency !== 'stale' || pinned !== undefined)
+    if (
+      !['kv.get', 'kv.range'].includes(method) ||
+      consistency !== 'stale' ||
+      pinned !== undefined
+    ) {
       return null;
+    }
     const machine = this.#cluster.nodes.get(asNodeId(node))?.replica?.machine;
     if (machine === undefined || origin?.node === this.#cluster.leader()?.id) return null;
     const { start, end } = toKeyBounds(params);
@@ -273,8 +283,9 @@ export class FaultInjector implements ProgramFaults {
       revision -= 1
     ) {
       const changes = [...machine.history.changesOf(revision)];
-      if (changes.some((change) => isRead(change.type === 'put' ? change.kv.key : change.key)))
+      if (changes.some((change) => isRead(change.type === 'put' ? change.kv.key : change.key))) {
         return revision - 1;
+      }
     }
     return null;
   }
@@ -283,10 +294,11 @@ export class FaultInjector implements ProgramFaults {
     const hit = (text: string): void => this.#hit(fault, program, text, call.site);
     const ms = this.#begin(fault, program, lossLength(program, call));
     this.#cut(program, ms, fault.kind === 'lose-reply');
-    if (fault.kind === 'lose-reply')
+    if (fault.kind === 'lose-reply') {
       hit(`sends ${call.text}; it is executed, but the reply is lost`);
-    else if (fault.kind === 'lose-request') hit(`sends ${call.text}, and the request is lost`);
-    else {
+    } else if (fault.kind === 'lose-request') {
+      hit(`sends ${call.text}, and the request is lost`);
+    } else {
       hit(`sends ${call.text}, and the request is held up for ${formatDuration(ms + LATE_MS)}`);
       this.#lateRequests += 1;
       this.#after(ms + LATE_MS, () => void this.#deliverLate(program, call, request));
@@ -331,8 +343,9 @@ export class FaultInjector implements ProgramFaults {
     const neededMs = Math.ceil(length.neededMs());
     if (isAwaited !== true || neededMs <= ms) return [];
     const wantedMs = Math.ceil((isAlone ? length.neededAloneMs?.() : undefined) ?? neededMs);
-    if (wantedMs <= ms)
+    if (wantedMs <= ms) {
       return [{ reason: `${LEASE_SPARED} To try its expiry, set outageMs: ${neededMs}.` }];
+    }
     const canBeLonger =
       length.isFixed !== true && (neededMs <= MAX_FAULT_MS.test || fault.kind === 'outage');
     return [
@@ -368,8 +381,9 @@ export class FaultInjector implements ProgramFaults {
   #killLeader(onKill: (id: string) => void): void {
     const { journal } = this.#options;
     const leader = this.#cluster.leader();
-    if (leader === null || [...this.#cluster.nodes.values()].some(({ state }) => state !== 'up'))
+    if (leader === null || [...this.#cluster.nodes.values()].some(({ state }) => state !== 'up')) {
       return;
+    }
     onKill(leader.id);
     journal.commands.push({ before: journal.rows.length, line: 'kill leader' });
     leader.crash();
@@ -410,8 +424,9 @@ export class FaultInjector implements ProgramFaults {
     const client = this.#outsider.connect();
     const revision = await compactHistory(client, writesFiller);
     client.close();
-    if (revision !== null)
+    if (revision !== null) {
       this.#options.record({ text: `compacts its history up to revision ${revision}` });
+    }
   }
 }
 

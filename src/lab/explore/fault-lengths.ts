@@ -57,8 +57,9 @@ export function holdLength(
 ): FaultLength {
   const ttlsMs = [...program.leaseTtlsMs];
   const longestLeaseMs = Math.max(0, ...ttlsMs);
-  if (outageMs !== undefined)
+  if (outageMs !== undefined) {
     return { usualMs: outageMs, isFixed: true, neededMs: () => longestLeaseMs };
+  }
   const past = (leaseMs: number): number =>
     Math.max(leaseMs + HOLD.pastLeaseMs, longestWaitMs() + PAST_TIMER_MS);
   return {

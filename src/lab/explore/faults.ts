@@ -112,8 +112,9 @@ export function parseFaults(text: string, form: Form): readonly Fault[] | null {
     const kind = kindsOf(form).find((each) => each === name);
     if (kind === undefined || target === undefined) return null;
     const ms = length === undefined ? undefined : parseDuration(length, Number.POSITIVE_INFINITY);
-    if (ms !== undefined && (ms > MAX_FAULT_MS[form] || !KINDS_WITH_LENGTH[form].includes(kind)))
+    if (ms !== undefined && (ms > MAX_FAULT_MS[form] || !KINDS_WITH_LENGTH[form].includes(kind))) {
       return null;
+    }
     faults.push({ kind, target, number: Number(number), ...(ms !== undefined && { ms }) });
   }
   return faults;

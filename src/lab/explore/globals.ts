@@ -135,8 +135,9 @@ export function replaceGlobals(): ReplacedGlobals {
   const divert = (owner: object, virtuals: Readonly<Record<string, Virtual>>): void => {
     for (const [name, virtual] of Object.entries(virtuals)) {
       const original: unknown = Reflect.get(owner, name);
-      if (typeof original === 'function')
+      if (typeof original === 'function') {
         replace(owner, name, diverted(original as Callback, virtual));
+      }
     }
   };
   const restore = (): void => {

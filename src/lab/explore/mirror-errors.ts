@@ -31,7 +31,8 @@ export function onMirrorError(mirror: Mirror, onError: (error: MirrorError) => v
     close: { value: noteClose, configurable: true, writable: true },
   });
   signal.addEventListener('abort', () => {
-    if (!isClosed && !hasReason(signal.reason, CLIENT_CLOSED))
+    if (!isClosed && !hasReason(signal.reason, CLIENT_CLOSED)) {
       onError({ error: signal.reason, isHandled: () => isSignalUsed });
+    }
   });
 }

@@ -40,19 +40,23 @@ const RULES: Readonly<Record<keyof ExploreOptions, Rule>> = {
 
 /** Throws a TypeError. Returns the faults of `replay`, or null if there is none. */
 export function checkOptions(test: unknown, options: ExploreOptions): readonly Fault[] | null {
-  if (typeof test !== 'function' || typeof options !== 'object' || options === null)
+  if (typeof test !== 'function' || typeof options !== 'object' || options === null) {
     throw new TypeError('The call is: await explore(async (world) => { … }, options)');
-  if (currentProgram.getStore() !== undefined)
+  }
+  if (currentProgram.getStore() !== undefined) {
     throw new TypeError('explore cannot be called inside a test that it runs.');
+  }
   const names = Object.keys(RULES);
   for (const [name, value] of Object.entries(options)) {
-    if (!names.includes(name))
+    if (!names.includes(name)) {
       throw new TypeError(
         `explore has no option '${name}': ${didYouMean(name, names) ?? `it has ${names.join(', ')}`}`,
       );
+    }
     const [wanted, holds] = RULES[name as keyof ExploreOptions];
-    if (value !== undefined && !holds(value))
+    if (value !== undefined && !holds(value)) {
       throw new TypeError(`The option ${name} must be ${wanted}.`);
+    }
   }
   return options.replay === undefined ? null : parseFaults(options.replay, 'test');
 }

@@ -55,10 +55,11 @@ export class ProgramTimers {
     delay: unknown,
     args: readonly unknown[],
   ): NodeJS.Timeout {
-    if (typeof callback !== 'function')
+    if (typeof callback !== 'function') {
       throw Object.assign(new TypeError('The callback of a timer must be a function.'), {
         code: 'ERR_INVALID_ARG_TYPE',
       });
+    }
     const isValid = Number(delay) >= 1 && Number(delay) <= LONGEST_DELAY_MS;
     const timeoutMs = isValid ? Math.trunc(Number(delay)) : 1;
     const delayMs = kind === 'immediate' ? 0 : timeoutMs;

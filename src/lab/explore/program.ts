@@ -199,8 +199,9 @@ export class Program implements ProgramContext, CallTracer {
   noteMirror(mirror: Mirror, { site, text }: CallOrigin): void {
     onMirrorError(mirror, (ended) => {
       this.#mirrorErrors.push(ended);
-      if (this.isAlive)
+      if (this.isAlive) {
         this.#host.record({ text: `its ${text} ends with ${describeError(ended.error)}`, site });
+      }
     });
   }
 
@@ -231,8 +232,9 @@ export class Program implements ProgramContext, CallTracer {
     results: readonly string[],
     callback: () => unknown,
   ): Promise<unknown> {
-    for (const result of results)
+    for (const result of results) {
       this.#noteResult({ text, site }, result, () => this.#host.nextNumber());
+    }
     return this.#whenRunning(async () => callback());
   }
 
@@ -286,9 +288,11 @@ export class Program implements ProgramContext, CallTracer {
       const notify = bound(options.onNotification);
       const onNotification = (method: string, params: unknown): void => {
         const lagMs = this.#watchesLagUntil - runtime.clock.now();
-        if (method === 'kv.event' && (lagMs > 0 || lagging.length > 0))
+        if (method === 'kv.event' && (lagMs > 0 || lagging.length > 0)) {
           lagging.add(lagMs, 0, () => notify(method, params));
-        else notify(method, params);
+        } else {
+          notify(method, params);
+        }
       };
       const onClose = bound(() => {
         lagging.clear();

@@ -20,8 +20,9 @@ const CELL_LINE = /\S.{0,47}(?= |$)|\S{1,48}/gu;
 const KEPT = { first: 5, aroundFault: 8, last: 15 };
 
 export function describeFailure(failure: RunFailure): readonly string[] {
-  if (failure.type !== 'error')
+  if (failure.type !== 'error') {
     return [failure.reason, ...failure.waits.map((wait) => `  ${wait}`)];
+  }
   const { advice, error, program } = failure;
   const { name, message = String(error) } = Object(error);
   const place = sourceLineOf(Object(error));
@@ -91,13 +92,15 @@ export function describeCaughtExits({ caughtExits }: RunResult): readonly string
  */
 export function describeCaveats({ overriddenGlobal, realIo }: RunResult): readonly string[] {
   const lines = realIo.map((sentence) => `  ${sentence}`);
-  if (lines.length > 0)
+  if (lines.length > 0) {
     lines.unshift('Real I/O never finishes in virtual time, which may have decided this result.');
+  }
   lines.push(...adviseOnRealIo(realIo));
-  if (overriddenGlobal !== null)
+  if (overriddenGlobal !== null) {
     lines.push(
       `The test has replaced ${overriddenGlobal}, as a runner's fake timers and setSystemTime do. Remove that: its time is already virtual.`,
     );
+  }
   return lines;
 }
 
@@ -156,10 +159,11 @@ export function formatRows(rows: readonly Row[]): readonly string[] {
       omitted += 1;
       continue;
     }
-    if (omitted > 0)
+    if (omitted > 0) {
       lines.push(
         `   ${' '.repeat(head.indexOf('program'))}(${formatCountWithNoun(omitted, 'more row')})`,
       );
+    }
     omitted = 0;
     const [cells = '', ...continued] = aligned.splice(0, shown.get(row)?.length);
     const place = sourceLineOf(row.site);

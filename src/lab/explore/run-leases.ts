@@ -27,8 +27,9 @@ export class RunLeases {
 
   noteRequest(method: string, params: object, response: Promise<unknown>): void {
     const { leases, ttlMs } = Object(params);
-    if (method === 'lease.keepAlive' && Array.isArray(leases))
+    if (method === 'lease.keepAlive' && Array.isArray(leases)) {
       for (const id of leases) this.#renewedTtls.add(this.#ttlsById.get(id));
+    }
     if (method !== 'lease.grant') return;
     if (ttlMs <= MAX_FAULT_MS.test) this.longestWaitMs = Math.max(this.longestWaitMs, ttlMs);
     response.then(

@@ -137,15 +137,17 @@ export class Search<Run extends SearchedRun> {
       const places = formatCountWithNoun(new Set(all.map(({ place }) => place)).size, 'place');
       return `Faults were cut short at ${places} (${kinds.join(', ')}). ${reason}`;
     });
-    if (this.#latePlaces.length > 0)
+    if (this.#latePlaces.length > 0) {
       sentences.push(
         `No fault starts after ${lateMoment}, so these places were left out: ${listPlaces(this.#latePlaces)}.`,
       );
+    }
     const recoveries = this.#recoveryCoverage.untriedInProgram.map(({ place }) => place);
-    if (recoveries.length > 0)
+    if (recoveries.length > 0) {
       sentences.push(
         `Some faults fit only after another one, and no combination has tried them at: ${listPlaces(recoveries)}.`,
       );
+    }
     return sentences;
   }
 
@@ -240,9 +242,11 @@ export class Search<Run extends SearchedRun> {
       const { mark, ...found } = await this.#try(faults, faults.length < MAX_COMBINED_FAULTS);
       this.#combinationsLeft -= 1;
       const { hits, openings } = found.run.schedule;
-      for (const opening of openings)
-        if (hits.some(({ fault }) => isSameFault(fault, opening.fault)))
+      for (const opening of openings) {
+        if (hits.some(({ fault }) => isSameFault(fault, opening.fault))) {
           this.#recoveryCoverage.note(opening, 'passed');
+        }
+      }
       if (mark !== 'untried') this.combinations += 1;
       if (mark === 'failed') return found;
     }

@@ -27,8 +27,9 @@ export function isErrorOfStore(error: unknown, depth = 0): boolean {
     error instanceof LeaseLostError ||
     error instanceof ClaimTimeoutError ||
     error instanceof ClusterError
-  )
+  ) {
     return true;
+  }
   // `await using` joins two errors in a SuppressedError, and `Promise.any` several in an
   // AggregateError.
   const { cause, error: last, errors, name, suppressed } = Object(error);

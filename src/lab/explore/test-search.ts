@@ -106,10 +106,11 @@ export class TestSearch {
     const second = await this.#run([]);
     this.#assertSame([], plain, second);
     const calls = countCalls(plain);
-    if (plain.schedule.openings.length === 0)
+    if (plain.schedule.openings.length === 0) {
       throw new ExploreError(
         'No program has made a call that a fault could hit. Start programs with world.spawn(), and await them before world.heal().',
       );
+    }
     this.#setting = {
       ...this.#setting,
       timeoutMs: this.#setting.timeoutMs + Math.ceil(plain.elapsedMs / 1_000) * 1_000,
@@ -174,10 +175,11 @@ export class TestSearch {
     const result = await this.#run(faults, true);
     if (result.failure !== null) throw this.#explain(faults, result, 'This was a replay.');
     const { missed, shortfalls } = result.schedule;
-    if (missed.length > 0)
+    if (missed.length > 0) {
       throw new ExploreError(
         `The replay met no call for "${formatFaults(missed)}". If the program has changed, search again without replay.`,
       );
+    }
     const isCut = shortfalls.some(({ reason }) => reason === TOO_MANY_CALLS);
     const outcome = isCut ? `was CUT SHORT. ${TOO_MANY_CALLS}` : 'passed.';
     const summary = `explore replayed one run with ${formatFaults(faults)}, and it ${outcome} Remove the option replay to search again.`;
@@ -214,8 +216,13 @@ export class TestSearch {
       : [`  one run ${outcomeOf(first)}`, `  the other ${outcomeOf(second)}`];
     const difference = describeDifference(first.rows, second.rows) ?? outcomes;
     if (difference === null) return;
-    if (hasSameOutcome && first.overriddenGlobal === null && haveSameCalls(first.rows, second.rows))
+    if (
+      hasSameOutcome &&
+      first.overriddenGlobal === null &&
+      haveSameCalls(first.rows, second.rows)
+    ) {
       return;
+    }
     const head = `The test is not deterministic. Two runs with ${formatFaults(faults)} first differ here:`;
     const advice = first.overriddenGlobal === null ? NOT_DETERMINISTIC : describeCaveats(first);
     throw new ExploreError([head, ...difference, ...advice].join('\n'));
@@ -224,8 +231,9 @@ export class TestSearch {
   #explain(faults: readonly Fault[], result: RunResult, origin: string): Error {
     const failure = result.failure as RunFailure;
     const verdict = describeFailure(failure);
-    if (failure.type === 'real-io')
+    if (failure.type === 'real-io') {
       return new ExploreError([...verdict, ...adviseOnRealIo(failure.waits)].join('\n'));
+    }
     if (failure.type === 'not-awaited') return new ExploreError(failure.reason);
     const replay = formatFaults(faults);
     const { seed, outageMs, timeoutMs } = this.#options;
@@ -275,12 +283,13 @@ export class TestSearch {
   #allows(fault: Fault): boolean {
     const { faults } = this.#options;
     if (this.#resized.virtualMs + resizedMsOf(fault) > MAX_RESIZED_MS) return false;
-    if (faults === FIRST_RELEASE)
+    if (faults === FIRST_RELEASE) {
       return (
         isAtCall(fault) &&
         resizedMsOf(fault) === 0 &&
         !KINDS_AFTER_FIRST_RELEASE.includes(fault.kind)
       );
+    }
     return faults?.some((kind) => kind === fault.kind) ?? true;
   }
 
@@ -294,8 +303,9 @@ export class TestSearch {
   #findLimit(isFirstRound: boolean): string | null {
     const applies = (name: 'maxRuns' | 'budgetMs'): boolean =>
       !isFirstRound || this.#options[name] !== undefined;
-    if (applies('maxRuns') && this.#runs >= this.#number('maxRuns'))
+    if (applies('maxRuns') && this.#runs >= this.#number('maxRuns')) {
       return `maxRuns (${this.#number('maxRuns')})`;
+    }
     const extraMs = this.#options.budgetMs === undefined ? this.#resized.realMs : 0;
     const isLate = applies('budgetMs') && performance.now() >= this.#endsAt + extraMs;
     return isLate ? `budgetMs (${formatDuration(this.#number('budgetMs'))})` : null;
@@ -309,8 +319,9 @@ export class TestSearch {
     const startedAt = performance.now();
     const virtualMs = Math.max(...faults.map(resizedMsOf));
     const result = await this.#run(faults);
-    for (const { elapsedMs, kind } of result.faultLengths)
+    for (const { elapsedMs, kind } of result.faultLengths) {
       if (HOLD_KINDS.includes(kind)) this.#longestHoldMs = Math.max(this.#longestHoldMs, elapsedMs);
+    }
     this.#resized.virtualMs += virtualMs;
     if (virtualMs > 0) this.#resized.realMs += performance.now() - startedAt;
     return result;

@@ -112,8 +112,9 @@ export function trace<T extends object>(
         typeof value !== 'function' ||
         property === 'constructor' ||
         Object.hasOwn(target, property)
-      )
+      ) {
         return value;
+      }
       if (!methods.has(property)) {
         const disposal = ['release', 'revoke', 'end'].find((name) => name in target);
         const name = property === Symbol.asyncDispose ? disposal : property;
@@ -130,22 +131,25 @@ function traceMethod(
   tracer: CallTracer,
   subject: readonly unknown[],
 ): unknown {
-  if (name === 'election')
+  if (name === 'election') {
     return (...args: unknown[]) => trace(method(...args), tracer, args.slice(0, 1));
+  }
   const requests = REQUESTS.get(name);
   const isStream = ['watch', 'observe', 'entries'].includes(name);
   return function traced(...args: unknown[]): unknown {
     const site = captureSite(traced);
     const text = describeCall(name, [...subject, ...args]);
     const [first] = args;
-    if (name === 'watch' || name === 'observe')
+    if (name === 'watch' || name === 'observe') {
       tracer.noteWatch(name === 'watch' && !Object(first).key && !Object(first).prefix);
+    }
     if (name === 'mirror') tracer.noteWatch(first === '');
     const { node, signal, ttlMs = DEFAULT_LOCK_TTL_MS } = Object(args.at(-1));
     if (WITH_KEPT_LEASE.includes(name)) tracer.noteKeptLease(ttlMs);
     const origin = { text, site, node, signal, deadlineMs: deadlineIn(args) };
-    if (name === 'watch')
+    if (name === 'watch') {
       return tracer.within(origin, () => traceWatch(origin, tracer, method, args));
+    }
     if (isStream) return traceStream(origin, tracer, method(...args));
     if (requests === undefined) return tracer.within(origin, () => method(...args));
     const [, work] = args;
@@ -223,8 +227,9 @@ function traceChanges(
     typeof options !== 'object' ||
     options === null ||
     !['function', 'undefined'].includes(typeof onChange)
-  )
+  ) {
     return options;
+  }
   return {
     ...options,
     onChange: (changes: readonly unknown[], mirror: unknown) =>
@@ -242,17 +247,19 @@ function traceWatch(
   const [query, options = {}, ...rest] = args;
   const { onStart } = Object(options);
   // The client refuses these arguments.
-  if (typeof options !== 'object' || !['function', 'undefined'].includes(typeof onStart))
+  if (typeof options !== 'object' || !['function', 'undefined'].includes(typeof onStart)) {
     return watch(...args);
+  }
   let hasStarted = false;
   const noteStart = (node: string, revision: number): void => {
-    if (!hasStarted)
+    if (!hasStarted) {
       void tracer.receive(
         origin.text,
         origin.site,
         Promise.resolve(),
         () => `started at revision ${revision}`,
       );
+    }
     hasStarted = true;
     onStart?.(node, revision);
   };

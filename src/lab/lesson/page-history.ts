@@ -51,8 +51,9 @@ export class LessonPageHistory {
     if (type === 'back') {
       this.#viewedIndex = Math.max(0, (this.#viewedIndex ?? last) - 1);
     } else if (this.#viewedIndex !== null) {
-      if (type === 'next')
+      if (type === 'next') {
         this.#viewedIndex = this.#viewedIndex + 1 >= last ? null : this.#viewedIndex + 1;
+      }
     } else {
       return false;
     }

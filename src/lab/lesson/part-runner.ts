@@ -61,8 +61,9 @@ export class LessonPartRunner {
     const { driver } = this.#env;
     try {
       await this.#env.poll();
-      if (driver.status().faults.length > 0)
+      if (driver.status().faults.length > 0) {
         await this.#env.run(driver.act({ type: 'heal', fault: null }));
+      }
       await removeJoinedNodes(this.#env, this.#lesson);
       await this.#interpreter.prepare(
         leader === null ? null : this.#nodeOf(leader),
@@ -105,11 +106,13 @@ export class LessonPartRunner {
     const from = this.#env.wall();
     try {
       const statement = parseScenarioStatement(text);
-      if (statement.type === 'say' || statement.type === 'cluster')
+      if (statement.type === 'say' || statement.type === 'cluster') {
         throw new UsageError(`"${text}" cannot be used in a lesson`);
+      }
       const played = await this.#interpreter.play(statement);
-      if (played.problem === null)
+      if (played.problem === null) {
         this.facts.addDone({ statement: text, lines: played.lines, from, to: this.#env.wall() });
+      }
       return played;
     } catch (error) {
       if (error instanceof Error && error.name === 'AbortError') throw error;
@@ -159,8 +162,9 @@ async function removeJoinedNodes(
   const numberOf = (id: NodeId): number => Number(id.slice(1));
   const ids = env.driver.status().nodes.map(({ id }) => id);
   const joined = ids.toSorted((a, b) => numberOf(a) - numberOf(b)).slice(count);
-  for (const node of joined)
+  for (const node of joined) {
     await env.run(env.driver.act({ type: 'remove-member', node, force: false }));
+  }
 }
 
 /**

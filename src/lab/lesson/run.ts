@@ -155,9 +155,11 @@ export class LessonRun {
    */
   async #replay(step: LessonStep): Promise<void> {
     this.#hasBegun ||= step.type === 'do';
-    if (step.type === 'do') await this.#runStatements(step.statements);
-    else if (step.type === 'observe') await this.#await(step);
-    else if (step.type === 'watch') {
+    if (step.type === 'do') {
+      await this.#runStatements(step.statements);
+    } else if (step.type === 'observe') {
+      await this.#await(step);
+    } else if (step.type === 'watch') {
       this.#skipsPauses = true;
       for await (const _ of step.play(this.#play())) this.#start.signal.throwIfAborted();
     }
@@ -201,9 +203,11 @@ export class LessonRun {
   async #guess(step: NumberPredictionStep): Promise<void> {
     this.#page(step, { kind: 'guess', unit: this.#say(step.unit) });
     const input = await this.#input(({ type }) => type === 'guess' || type === 'next');
-    if (input.type === 'guess')
+    if (input.type === 'guess') {
       this.#predictions[step.id] = String(Math.min(step.most, input.value));
-    else delete this.#predictions[step.id];
+    } else {
+      delete this.#predictions[step.id];
+    }
     this.#book.write({ chosen: this.#predictions[step.id] ?? null });
   }
 
@@ -427,9 +431,11 @@ export class LessonRun {
       if (signal.aborted) return abort();
       signal.addEventListener('abort', abort, { once: true });
       this.#take = (input) => {
-        if (input.type === 'repeat' && this.#book.shown?.repeats === true)
+        if (input.type === 'repeat' && this.#book.shown?.repeats === true) {
           settle(() => reject(new RepeatPart()));
-        else if (isWanted(input)) settle(() => resolve(input));
+        } else if (isWanted(input)) {
+          settle(() => resolve(input));
+        }
       };
     });
   }

@@ -23,19 +23,21 @@ export function assertVoterCount(
   next: string,
 ): void {
   const { configuration } = status.nodes.find(({ id }) => id === status.leader)?.status ?? {};
-  if (configuration !== undefined && configuration.outgoing.length > 0)
+  if (configuration !== undefined && configuration.outgoing.length > 0) {
     throw new UsageError('a member change is in progress', {
       next: 'wait until it has ended; member ls shows it',
     });
+  }
   assertClusterSize(listVoters(status).length, count, what, next);
 }
 
 export function assertClusterSize(voters: number, count: number, what: string, next: string): void {
-  if (voters !== count)
+  if (voters !== count) {
     throw new UsageError(
       `${what} needs ${count} voting ${count === 1 ? 'node' : 'nodes'}, this cluster has ${voters}`,
       { next },
     );
+  }
 }
 
 export class Cast {
@@ -46,8 +48,9 @@ export class Cast {
 
   constructor(status: ClusterStatus) {
     const voters = listVoters(status);
-    for (const { id } of status.nodes)
+    for (const { id } of status.nodes) {
       this.#assign(id, voters.includes(id) ? `n${++this.#count}` : HIDDEN + id);
+    }
   }
 
   /** Replaces the parts in all texts of plain data by the names of the nodes. */
@@ -122,8 +125,9 @@ export class Cast {
 
 function rename<T>(data: T, names: ReadonlyMap<string, string>): T {
   const walk = (value: unknown): unknown => {
-    if (typeof value === 'string')
+    if (typeof value === 'string') {
       return names.get(value) ?? value.replace(NODE_NAME, (name) => names.get(name) ?? name);
+    }
     if (Array.isArray(value)) return value.map(walk);
     if (typeof value !== 'object' || value === null) return value;
     return Object.fromEntries(Object.entries(value).map(([key, each]) => [key, walk(each)]));

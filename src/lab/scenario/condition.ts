@@ -111,8 +111,9 @@ function parseLeaders(text: string): ScenarioCondition | null {
   if (text === 'no leader') return { type: 'no-leader' };
   if (text === 'an elected leader') return { type: 'elected' };
   if (text === 'a split vote') return { type: 'split-vote' };
-  if (text.endsWith(' can win'))
+  if (text.endsWith(' can win')) {
     return { type: 'can-win', nodes: text.slice(0, -' can win'.length) };
+  }
   const [, nodes = '', candidate] = /^(\S.*) would vote for (\S+)$/.exec(text) ?? [];
   if (candidate !== undefined) return { type: 'would-vote', nodes, candidate };
   const match = /^a leader(?: in (\S.*))?$/.exec(text);
@@ -134,8 +135,9 @@ function parseLogs(text: string): ScenarioCondition | null {
 
 function parseStores(text: string): ScenarioCondition | null {
   const absent = /^(\S+) is absent on (\S.*)$/.exec(text);
-  if (absent !== null)
+  if (absent !== null) {
     return { type: 'value', key: absent[1] ?? '', value: null, nodes: absent[2] ?? '' };
+  }
   const match = /^(\S+) = (\S+) on (\S.*)$/.exec(text);
   return match === null
     ? null
@@ -147,11 +149,13 @@ function parseNodes(text: string): ScenarioCondition | null {
   const [, nodes = '', verb = '', rest = ''] = match ?? [];
   if (match === null) return null;
   if (verb.startsWith('agree')) return rest === '' ? { type: 'agree', nodes } : null;
-  if (verb.startsWith('follow'))
+  if (verb.startsWith('follow')) {
     return rest === '' ? null : { type: 'follow', nodes, leader: rest };
+  }
   if (verb === 'has' || verb === 'have') {
-    if (rest === 'a snapshot' || rest === 'no snapshot')
+    if (rest === 'a snapshot' || rest === 'no snapshot') {
       return { type: 'snapshot', nodes, not: rest === 'no snapshot' };
+    }
     const entries = /^(no|\d+) entr(?:y|ies)$/.exec(rest);
     if (entries === null) return null;
     return {

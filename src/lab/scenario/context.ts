@@ -21,8 +21,9 @@ class ScenarioTermLabels {
   readonly #met: Term[] = [];
 
   meet(terms: Iterable<Term>): void {
-    for (const term of [...new Set(terms)].sort((a, b) => a - b))
+    for (const term of [...new Set(terms)].sort((a, b) => a - b)) {
       if (!this.#met.includes(term)) this.#met.push(term);
+    }
   }
 
   /** Returns the name of a Raft term in scenario output: `t1`, `t2` and so on. */
@@ -97,8 +98,9 @@ export class ScenarioContext {
   }
 
   noteLeaders(): void {
-    for (const { status } of this.status.nodes)
+    for (const { status } of this.status.nodes) {
       if (status?.role === 'leader') this.#ledTerms.add(status.term);
+    }
   }
 
   #setOf(text: string): string {

@@ -80,8 +80,9 @@ export class ScenarioInterpreter {
   async prepare(leader: NodeId | null, timeoutMs: number): Promise<void> {
     const { driver } = this.#env;
     await this.#settle(timeoutMs);
-    if (leader !== null && !(await this.#lead(leader)))
+    if (leader !== null && !(await this.#lead(leader))) {
       throw new Error(`${leader} did not become the leader`);
+    }
     if (this.#env.virtual?.hasSessions === false) return;
     await this.#env.run(driver.kv.delete(UNUSED_KEY));
     await this.#settle(timeoutMs);
@@ -150,8 +151,9 @@ export class ScenarioInterpreter {
 
   async #control(statement: VirtualStatement): Promise<ScenarioStatementResult> {
     const { virtual } = this.#env;
-    if (virtual === undefined)
+    if (virtual === undefined) {
       throw new UsageError('this works in virtual time only', { next: 'leave out --live' });
+    }
     if (statement.type === 'hash') return done([virtual.hash()]);
     if (statement.type === 'nominate' || statement.type === 'replicate') {
       const step = statement.type === 'nominate' ? nominate : replicate;
@@ -178,10 +180,11 @@ export class ScenarioInterpreter {
           : `${node} appended ${key}=${value} at index ${entry.index}. The client gets its answer when the entry is committed.`;
       return { ...done(), summary };
     }
-    if (statement.type === 'step') await virtual.steps(statement.count);
-    else if (statement.type === 'timeout')
+    if (statement.type === 'step') {
+      await virtual.steps(statement.count);
+    } else if (statement.type === 'timeout') {
       await virtual.timeOut(this.#context.node(statement.node));
-    else {
+    } else {
       const from = this.#context.names.fill(statement.from);
       const to = this.#context.names.fill(statement.to);
       const flight = flightsLike(virtual.flights.list(), { kind: statement.kind, from, to })[
@@ -232,10 +235,11 @@ export class ScenarioInterpreter {
       ({ line }) => line === words || line.startsWith(`${words} `),
     );
     const [fault] = index < 0 ? [] : this.#faults.splice(index, 1);
-    if (fault === undefined)
+    if (fault === undefined) {
       throw new UsageError(`no fault was injected by "${words}"`, {
         next: 'write end, followed by the statement that injected the fault',
       });
+    }
     return this.#command({ type: 'command', line: `heal ${fault.id}`, at: null });
   }
 
@@ -301,10 +305,11 @@ export class ScenarioInterpreter {
 
   async #retry(name: string, at: string): Promise<ScenarioStatementResult> {
     const { line, sequences } = this.begun(name);
-    if (sequences === null)
+    if (sequences === null) {
       throw new UsageError(`${name} was not sent to a node`, {
         next: `write begin ${name}: at n1 …`,
       });
+    }
     return this.#finish(this.#start({ type: 'command', line, at }, sequences), name);
   }
 

@@ -41,15 +41,17 @@ function statusOf(context: ScenarioContext, node: NodeId): MemberStatus | null {
 
 function assertRuns(context: ScenarioContext, node: NodeId): void {
   const state = context.status.nodes.find(({ id }) => id === node)?.state;
-  if (state !== 'up')
+  if (state !== 'up') {
     throw new UsageError(
       `${node} is ${state}. ${state === 'paused' ? 'Resume' : 'Restart'} it first.`,
     );
+  }
 }
 
 export function assertLeads(context: ScenarioContext, node: NodeId): void {
-  if (statusOf(context, node)?.role !== 'leader')
+  if (statusOf(context, node)?.role !== 'leader') {
     throw new UsageError(`${node} is not a leader, so it accepts no write.`);
+  }
 }
 
 export async function nominate(
@@ -59,8 +61,9 @@ export async function nominate(
 ): Promise<string> {
   assertRuns(context, node);
   const role = statusOf(context, node)?.role;
-  if (role === 'leader')
+  if (role === 'leader') {
     throw new UsageError(`${node} is already a leader. Choose another node, or kill this one.`);
+  }
   if (role === 'learner') throw new UsageError(`${node} is a learner, so it cannot be elected.`);
   const gate: FlightGate = ({ kind, from, to }) =>
     (kind.endsWith('vote') && from === node) || (kind.endsWith('vote-reply') && to === node);
@@ -89,8 +92,9 @@ export async function nominate(
       refusals.clear();
       await virtual.timeOut(node);
       await virtual.runOnly(gate);
-      if (statusOf(context, node)?.term === term || statusOf(context, node)?.votedFor === node)
+      if (statusOf(context, node)?.term === term || statusOf(context, node)?.votedFor === node) {
         break;
+      }
     }
   } finally {
     stop();
@@ -117,8 +121,9 @@ function describeElection(
     const votes = voters.length === 0 ? [] : [`${joinWithConjunction(voters)} voted for it.`];
     return [`${node} won term ${status.term}.`, ...votes, ...reasons].join(' ');
   }
-  if (status === null || round === null)
+  if (status === null || round === null) {
     return `${node} did not start an election: its disk or its data do not allow it.`;
+  }
   const { voters } = status.configuration;
   const answered = [node, ...refusals.keys(), ...round.votes.map(({ from }) => from)];
   const silent = voters.filter(
@@ -140,12 +145,14 @@ export async function replicate(
   node: NodeId,
 ): Promise<string> {
   const { leader } = context.status;
-  if (leader === null)
+  if (leader === null) {
     throw new UsageError(
       'Only a leader replicates its log, and there is none. Hold an election first.',
     );
-  if (leader === node)
+  }
+  if (leader === node) {
     throw new UsageError(`${node} is the leader. Choose the follower that should get its log.`);
+  }
   assertRuns(context, node);
   const before = (await context.entries(node)) ?? [];
   const committed = statusOf(context, leader)?.commitIndex ?? 0;
@@ -166,11 +173,13 @@ export async function replicate(
     await virtual.runOnly(gate);
   }
   const status = statusOf(context, leader);
-  if (status?.role !== 'leader')
+  if (status?.role !== 'leader') {
     return `${leader} stepped down: it has seen a newer term, or has not heard from a majority.`;
+  }
   const change = describeLogChange(node, before, (await context.entries(node)) ?? []);
-  if (!isCurrent())
+  if (!isCurrent()) {
     return `${change ?? ''} ${leader} got no acknowledgement from ${node}. Check the faults.`.trim();
+  }
   const { commitIndex, lastIndex, peers, configuration } = status;
   const copies = 1 + peers.filter(({ matchIndex }) => matchIndex === lastIndex).length;
   const where = `Index ${lastIndex} is on ${copies} of ${configuration.voters.length} nodes`;

@@ -71,12 +71,14 @@ export async function adoptClusterForScenario(
     assert(dir !== null, 'a suitable cluster is on this machine');
     await driver.refresh(REFRESH_MS);
     const voters = listVoters(driver.status()).length;
-    if (nodes !== null && voters !== nodes)
+    if (nodes !== null && voters !== nodes) {
       throw new Error(`the scenario has ${nodes} nodes, but ${name} has ${voters}`);
-    if (snapshotEntries !== null)
+    }
+    if (snapshotEntries !== null) {
       throw new Error(
         'the scenario needs a cluster that takes snapshots after few entries: play it on a fresh one',
       );
+    }
     return new LiveEnvironment({
       driver,
       token: await readAccessToken(dir, 'client'),

@@ -32,8 +32,9 @@ export class LiveEnvironment implements ScenarioEnvironment {
   at(node: NodeId): Call {
     return async (method, params, options) => {
       const url = this.driver.status().nodes.find(({ id }) => id === node)?.url;
-      if (url === undefined)
+      if (url === undefined) {
         throw new RpcError('NO_QUORUM', { detail: `There is no node ${node}.` });
+      }
       return callOnce(dialNode, realClock, { url, token: this.#options.token })(
         method,
         params,

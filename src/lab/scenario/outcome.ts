@@ -24,8 +24,9 @@ export function formatCommandOutcome(result: CommandResult, isRead: boolean): re
   if (failure !== null) return [FAILURE_LINES[failure.outcome]];
   // The columns of `history` from TIME on differ between runs.
   const { columns = [], rows = [] } = result.table ?? {};
-  if (columns.includes('TIME'))
+  if (columns.includes('TIME')) {
     return alignTextColumns([columns, ...rows].map((row) => row.slice(0, columns.indexOf('TIME'))));
+  }
   return isActionResult(result) ? [] : result.lines;
 }
 

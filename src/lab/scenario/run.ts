@@ -63,8 +63,9 @@ export async function runScenarioScript(
     }
     return { outputs, failure: null };
   } catch (error) {
-    if (error instanceof ScenarioFailure || error instanceof ScenarioScriptError)
+    if (error instanceof ScenarioFailure || error instanceof ScenarioScriptError) {
       return { outputs, failure: error };
+    }
     throw error;
   } finally {
     if (options.keepsEnv !== true) await env.close();
@@ -151,17 +152,20 @@ class ScenarioRun {
     try {
       if (statement.type === 'say') return [];
       if (statement.type === 'cluster') return await this.#begin(statement.leader);
-      if (this.#interpreter === null)
+      if (this.#interpreter === null) {
         throw new ScenarioScriptError(file, line, 'a scenario begins with its cluster');
+      }
       const { lines, legacyLines, problem } = await this.#interpreter.play(statement);
-      if (problem !== null)
+      if (problem !== null) {
         throw new ScenarioFailure(file, line, `${text}: ${problem}`, await this.#withRoles(lines));
+      }
       this.#legacyOutput.push(...legacyLines);
       return lines;
     } catch (error) {
       if (error instanceof ScenarioFailure || error instanceof ScenarioScriptError) throw error;
-      if (error instanceof InvariantViolation)
+      if (error instanceof InvariantViolation) {
         throw new ScenarioFailure(file, line, 'an invariant was violated', [error.message]);
+      }
       ScenarioScriptError.within(file, line, () => {
         throw error;
       });

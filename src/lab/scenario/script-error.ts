@@ -24,8 +24,9 @@ export class ScenarioScriptError extends Error {
     try {
       return work();
     } catch (error) {
-      if (error instanceof UsageError)
+      if (error instanceof UsageError) {
         throw new ScenarioScriptError(file, line, error.message, error.next);
+      }
       throw error;
     }
   }

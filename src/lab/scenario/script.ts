@@ -53,9 +53,11 @@ export function parseScenarioScript(file: string, text: string): ScenarioScript 
       while (at < lines.length && lines[at]?.trim() !== '') at += 1;
       expected = lines.slice(from, at);
     }
-    if (sentences.length > 0) blocks.push({ sentences, expected, line });
-    else if (expected !== null)
+    if (sentences.length > 0) {
+      blocks.push({ sentences, expected, line });
+    } else if (expected !== null) {
       throw new ScenarioScriptError(file, line, `${RULE} has no statement above it`);
+    }
     at += 1;
   }
   checkGoals(file, blocks);
@@ -71,13 +73,14 @@ function checkGoals(file: string, blocks: readonly ScenarioBlock[]): void {
     if (open !== null) break;
     open = line;
   }
-  if (open !== null)
+  if (open !== null) {
     throw new ScenarioScriptError(
       file,
       open,
       'this goal has no expect',
       'add one, such as: expect n2 is leader',
     );
+  }
 }
 
 function parseLine(file: string, line: number, text: string): ScenarioLine | null {
@@ -103,16 +106,18 @@ function clusterSpecOf(file: string, blocks: readonly ScenarioBlock[]): Scenario
     .flatMap(({ sentences }) => sentences)
     .filter(({ statement }) => statement.type !== 'say');
   const [first, ...others] = statements;
-  if (first?.statement.type !== 'cluster')
+  if (first?.statement.type !== 'cluster') {
     throw new ScenarioScriptError(
       file,
       first?.line ?? 1,
       'a scenario begins with its cluster',
       'write cluster 5',
     );
+  }
   const second = others.find(({ statement }) => statement.type === 'cluster');
-  if (second !== undefined)
+  if (second !== undefined) {
     throw new ScenarioScriptError(file, second.line, 'a scenario has one cluster');
+  }
   return first.statement.shape;
 }
 

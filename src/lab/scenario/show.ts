@@ -28,8 +28,9 @@ function roleOf(context: ScenarioContext, view: ObservedNode): string {
     const term = context.terms.name(status.term);
     return context.status.leader === id ? `leading in ${term}` : `acting as leader in ${term}`;
   }
-  if (isNodeInScenarioState(view, 'follower') && status?.leader != null)
+  if (isNodeInScenarioState(view, 'follower') && status?.leader != null) {
     return `following ${context.names.nameOf(status.leader)}`;
+  }
   return 'without a leader';
 }
 
@@ -71,8 +72,9 @@ export async function describeStoredKeys(
   nodes: string,
 ): Promise<readonly string[]> {
   const contents = new Map<NodeId, string>();
-  for (const { id, state } of context.views(nodes))
+  for (const { id, state } of context.views(nodes)) {
     contents.set(id, state === 'up' ? await storeOf(context, id) : state);
+  }
   return context.names.lines(contents);
 }
 

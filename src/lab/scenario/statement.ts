@@ -165,8 +165,9 @@ export const SCENARIO_VERBS: readonly Verb[] = [
       const match = /^(\S+) = (\S.*)$/.exec(rest);
       const [, name = '', nodes = ''] = match ?? [];
       if (match === null || !NAME.test(name)) return undefined;
-      if (TAKEN.test(name))
+      if (TAKEN.test(name)) {
         throw new UsageError(`"${name}" already selects nodes`, { next: 'choose another name' });
+      }
       return { type: 'let', name, nodes };
     },
   },
@@ -175,10 +176,12 @@ export const SCENARIO_VERBS: readonly Verb[] = [
     usage: ['wait for a leader', 'wait for a leader in !$old', 'wait until all agree', 'wait 2s'],
     summary: 'wait until a condition holds, for at most 20 seconds; or wait for a given time',
     parse: (rest) => {
-      if (rest.startsWith('until '))
+      if (rest.startsWith('until ')) {
         return { type: 'wait', condition: parseScenarioCondition(rest.slice(6)) };
-      if (rest.startsWith('for '))
+      }
+      if (rest.startsWith('for ')) {
         return { type: 'wait', condition: parseScenarioCondition(rest.slice(4)) };
+      }
       return { type: 'pass', ms: parseDuration(rest) };
     },
   },
@@ -264,10 +267,11 @@ export function parseScenarioStatement(text: string): ScenarioStatement {
   const verb = SCENARIO_VERBS.find((each) => each.name === name);
   if (verb === undefined) return parseCommand(text);
   const statement = verb.parse(text.slice(name.length).trim());
-  if (statement === undefined)
+  if (statement === undefined) {
     throw new UsageError(`"${text}" cannot be understood`, {
       next: `write ${verb.usage.join(', or ')}`,
     });
+  }
   return statement;
 }
 
@@ -295,10 +299,11 @@ function parseCommand(text: string): ScenarioCommand {
   if (
     spec.group !== 'keys and values' &&
     rest.some(({ text: word }) => word.split(',').includes('random'))
-  )
+  ) {
     throw new UsageError('a scenario must be repeatable, so it cannot use random', {
       next: 'name a node',
     });
+  }
   splitArguments(spec, rest);
   return { type: 'command', line, at };
 }

@@ -7,9 +7,11 @@ export function explainUnsuitableCluster(
   driver: ClusterDriver,
   what: 'lesson' | 'scenario' | 'lesson or scenario',
 ): string | null {
-  if (driver.logRows === undefined)
+  if (driver.logRows === undefined) {
     return `a ${what} reads the Raft log, which this cluster does not show`;
-  if (driver.status().dir === null)
+  }
+  if (driver.status().dir === null) {
     return `a ${what} injects faults, so it needs a cluster on this machine`;
+  }
   return null;
 }

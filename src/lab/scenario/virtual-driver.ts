@@ -118,8 +118,9 @@ export class VirtualDriver implements ClusterDriver {
         (state === 'up' || state === 'opening') &&
         replica?.isLeader &&
         replica.term > (newest?.term ?? -1)
-      )
+      ) {
         newest = { id, term: replica.term };
+      }
     }
     return newest?.id ?? null;
   }
@@ -133,8 +134,9 @@ export class VirtualDriver implements ClusterDriver {
       let index: number = lastIndex;
       !times.has(index) && replica?.terms(asLogIndex(index), asLogIndex(index))[0] === term;
       index -= 1
-    )
+    ) {
       times.set(index, this.#cluster.queue.now);
+    }
   }
 
   /** The virtual time of an entry. The time in the entry itself comes from a node's wall clock. */
@@ -242,8 +244,9 @@ export class VirtualDriver implements ClusterDriver {
 
   readonly act = async (action: ClusterAction): Promise<ClusterActionResult> => {
     const result = runHandler(this.#handlers, action);
-    if (result === undefined)
+    if (result === undefined) {
       throw new Error(REFUSALS[action.type] ?? `${action.type} does not work on simulated nodes.`);
+    }
     return result;
   };
 
@@ -310,8 +313,9 @@ export class VirtualDriver implements ClusterDriver {
     for (;;) {
       const { outgoing, voters } = (await this.kv.call('node.status', {}, this.#atLeader))
         .configuration;
-      if (voters.includes(id) && outgoing.length === 0)
+      if (voters.includes(id) && outgoing.length === 0) {
         return { text: `${id} has caught up and is a voter`, fault: null };
+      }
       await sleep(this.kv.runtime.clock, CHANGE_PAUSE_MS);
     }
   }
@@ -344,8 +348,9 @@ export class VirtualDriver implements ClusterDriver {
     const leader = this.leader();
     if (leader === null) throw new Error('There is no leader now.');
     if (leader === to) throw new Error(`${to} is already the leader.`);
-    if (this.#cluster.nodes.get(to)?.state !== 'up')
+    if (this.#cluster.nodes.get(to)?.state !== 'up') {
       throw new Error(`${to} is not running: it cannot become leader.`);
+    }
     this.#cluster.nodes.get(leader)?.replica?.transferLeadership(to);
     return { text: `asked ${leader} to transfer leadership to ${to}`, fault: null };
   }

@@ -165,8 +165,9 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
     const { flights } = this;
     flights.admit(null);
     const before = flights.records + this.#answers;
-    if (await this.#advance(end, () => flights.records + this.#answers !== before, true))
+    if (await this.#advance(end, () => flights.records + this.#answers !== before, true)) {
       return true;
+    }
     this.#cluster.queue.idleUntil(end);
     return false;
   }
@@ -186,8 +187,9 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
    */
   async timeOut(id: NodeId): Promise<void> {
     const node = this.#cluster.nodes.get(id);
-    if (node?.state !== 'up' || node.replica === null)
+    if (node?.state !== 'up' || node.replica === null) {
       throw new UsageError(`${id} is not running, so it has no timer.`);
+    }
     // A node that has just started is still opening its connections, and its requests or the
     // replies would be dropped.
     const { network, nodes, queue } = this.#cluster;
@@ -259,11 +261,12 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
   peek(id: NodeId | null): Call {
     return async (method, params) => {
       const route = routeOf(method);
-      if (!isReadOnly(method) || route === 'leader')
+      if (!isReadOnly(method) || route === 'leader') {
         throw new RpcError('FORBIDDEN', {
           detail:
             'This needs a request to the cluster. In virtual time, only typed commands send requests.',
         });
+      }
       const target = id ?? this.#target(route === 'node' || isStale(params));
       const node = target === null ? undefined : this.#cluster.nodes.get(target);
       if (node?.replica == null) throw new RpcError('NO_QUORUM');
@@ -329,8 +332,9 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
     for (await otherWork(); !isDone(); await otherWork()) {
       if (!keepsGate) this.flights.admit(null);
       const changes = this.#changes;
-      if (!(await this.#cluster.queue.advance(end, () => this.#changes !== changes || isDone())))
+      if (!(await this.#cluster.queue.advance(end, () => this.#changes !== changes || isDone()))) {
         return false;
+      }
     }
     return true;
   }

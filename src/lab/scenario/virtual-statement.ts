@@ -108,10 +108,11 @@ function parseFlight(verb: FlightVerb, rest: string): FlightStatement | undefine
   const [, kind, place = '1', from = '', to = ''] =
     /^(\S+)(?: (\d+))? from (\S+) to (\S+)$/.exec(rest) ?? [];
   if (kind === undefined) return undefined;
-  if (!MESSAGE_KINDS.some((each) => each === kind))
+  if (!MESSAGE_KINDS.some((each) => each === kind)) {
     throw new UsageError(`there is no message "${kind}"`, {
       next: `write one of ${MESSAGE_KINDS.join(', ')}`,
     });
+  }
   return {
     type: 'flight',
     verb,

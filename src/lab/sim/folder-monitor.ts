@@ -106,8 +106,9 @@ export class FolderMonitor {
     // A node that repairs its log relies on every answer, and the other monitors see nothing that a
     // stranger does.
     const counts = countsForQuorum(message) || !peer.keepsVote || suspect.folder.isStranger;
-    if (counts && !this.#refused.has(suspect.folder))
+    if (counts && !this.#refused.has(suspect.folder)) {
       this.#excuse ??= `${to} could not know that the folder of ${from} is wrong`;
+    }
   }
 
   /** A process may end before its verdict is on the disk. */
@@ -142,8 +143,9 @@ export class FolderMonitor {
     if (folder.kind === 'outdated') {
       assert(cause !== undefined || !this.#refused.has(folder), INVARIANTS.remembers, () => id);
       if (cause === 'older-disk') this.#refused.add(folder);
-      if (role !== 'follower' && configuration.voters.length === 1)
+      if (role !== 'follower' && configuration.voters.length === 1) {
         this.#excuse ??= `the old folder of ${id} names no other voter`;
+      }
     } else if (cause === 'older-disk') {
       const accuser = this.#suspectAt(peer)?.node;
       assert(
@@ -158,8 +160,9 @@ export class FolderMonitor {
   isWitness(peer: SimNode, node: SimNode): boolean {
     const hasPassedFork = ({ parts }: SimNode): boolean =>
       (parts?.replica.log.commitIndex ?? 0) >= node.folder.forkedAt;
-    if (node.folder.kind === 'forked')
+    if (node.folder.kind === 'forked') {
       return !peer.folder.isStranger && hasPassedFork(peer) && hasPassedFork(node);
+    }
     const seen = peer.parts === null ? undefined : this.#reports.get(peer.parts)?.get(node.id);
     const suspect = this.#suspectAt(node.machine);
     return seen !== undefined && suspect !== undefined && !isAtLeast(suspect.copiedAt, seen);
@@ -226,8 +229,9 @@ export class FolderMonitor {
       report.state === 'empty' ||
       sender?.folder.kind !== 'own' ||
       parts == null
-    )
+    ) {
       return;
+    }
     this.#reports.set(parts, (this.#reports.get(parts) ?? new Map()).set(from, report));
   }
 

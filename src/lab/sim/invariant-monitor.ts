@@ -147,8 +147,9 @@ export class SimInvariantMonitor {
     this.membership.sent(message);
     const isVote = message.type === 'vote-reply' && !message.preVote && message.granted;
     if (isVote) this.#votes.set(message.from, { term: message.term, candidate: message.to });
-    if (message.type === 'append-reply' && message.matched !== null)
+    if (message.type === 'append-reply' && message.matched !== null) {
       this.#acknowledgements.set(message.from, { term: message.term, matched: message.matched });
+    }
   }
 
   /**
@@ -229,8 +230,9 @@ export class SimInvariantMonitor {
       this.#checkAppendedOnce(entry, commands);
       const [command] = commands;
       // A client's revocation has a request id. A leader's revocation of an expired lease has none.
-      if (command?.type === 'revoke-lease' && command.request === null)
+      if (command?.type === 'revoke-lease' && command.request === null) {
         this.#onLeaseEnd(command.lease, entry);
+      }
       if (entry.kind === 'command') this.#reference.applyEntry(entry.index, entry.data, entry.time);
       this.#noteWrites(entry, commands);
       this.#deletions.committed(this.#reference.history);
@@ -242,8 +244,9 @@ export class SimInvariantMonitor {
     if (
       node.hasLittleMemory &&
       compactedBelow > Math.max(this.#reference.history.compactedBelow, this.#mayLackUpTo)
-    )
+    ) {
       this.#trimmedUpTo = Math.max(this.#trimmedUpTo, compactedBelow);
+    }
     this.#deletions.check(id, machine.history);
     assert(appliedIndex <= status.commitIndex, 'only what is committed is applied', () => ({
       id,
@@ -261,8 +264,9 @@ export class SimInvariantMonitor {
       if (reply === undefined) continue;
       this.refusals.committed(command, reply, hasChanged(reply));
       const request = command.type === 'open-session' ? null : command.request;
-      if (request !== null && this.#mayExpire === 'with-large-replies')
+      if (request !== null && this.#mayExpire === 'with-large-replies') {
         this.#noteReplySize(request, reply);
+      }
     }
   }
 
@@ -425,8 +429,9 @@ export class SimInvariantMonitor {
     if (term !== this.#termStart?.term) this.#termStart = { index, term };
     for (const [position, command] of commands.entries()) {
       const request = command.type === 'open-session' ? null : command.request;
-      if (request === null || this.model.repliesAt(index)[position]?.type === 'session-expired')
+      if (request === null || this.model.repliesAt(index)[position]?.type === 'session-expired') {
         continue;
+      }
       const first = this.model.indexOf(request) ?? index;
       assert(
         first === index || first < this.#termStart.index,

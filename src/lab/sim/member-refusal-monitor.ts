@@ -34,8 +34,9 @@ export class MemberRefusalMonitor {
     // A leader promotes a joining learner without any request.
     const isAutomatic =
       change.type === 'promote' && configuration.joining?.includes(change.id) === true;
-    if (role === 'leader' && !isAutomatic && !fulfils(configuration, change))
+    if (role === 'leader' && !isAutomatic && !fulfils(configuration, change)) {
       this.#waiting.add(request);
+    }
     return (outcome) => {
       request.outcome = outcome;
       this.#waiting.delete(request);

@@ -57,8 +57,9 @@ export class MembershipMonitor {
 
   sent(message: RaftMessage): void {
     const { from, term, to } = message;
-    if (message.type === 'vote-reply' && message.granted && !message.preVote)
+    if (message.type === 'vote-reply' && message.granted && !message.preVote) {
       this.#recordOf(term).votes.add(`${from}>${to}`);
+    }
     if (message.type !== 'append-reply' || message.matched === null) return;
     const { acknowledged } = this.#recordOf(term);
     acknowledged.set(from, Math.max(acknowledged.get(from) ?? 0, message.matched));
@@ -69,8 +70,9 @@ export class MembershipMonitor {
       this.#checkRemoved(status);
       this.#checkQuorums(status);
     }
-    for (const entry of this.#newEntries(status, log))
+    for (const entry of this.#newEntries(status, log)) {
       if (entry.kind === 'config') this.#onAppend(entry, status, log);
+    }
     if (this.#entries.length === 0) return;
     const { id, configuration } = status;
     const held = this.#find(status, log);
@@ -94,8 +96,9 @@ export class MembershipMonitor {
       newest?.term !== term ||
       newest.index > before.commitIndex ||
       lastIndex === before.lastIndex
-    )
+    ) {
       return;
+    }
     assert(
       membersOf(newest.configuration).includes(id),
       'a leader steps down when its removal is committed',

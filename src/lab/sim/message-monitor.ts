@@ -108,8 +108,9 @@ export class MessageMonitor {
       follower.term !== term ||
       leader?.isLeader !== true ||
       leader.term !== term
-    )
+    ) {
       return;
+    }
     const own = follower.log.termAt(matched);
     const isMatch =
       own === null || matched < leader.log.compactedIndex || leader.log.termAt(matched) === own;
@@ -122,8 +123,12 @@ export class MessageMonitor {
       round,
       hello.disk === 'repairing' && this.#isRepairRound.get(round) !== false,
     );
-    if (hello.answers === null || this.#isRepairRound.get(nameOf(hello.to, hello.answers)) !== true)
+    if (
+      hello.answers === null ||
+      this.#isRepairRound.get(nameOf(hello.to, hello.answers)) !== true
+    ) {
       return;
+    }
     const { term } = durability.hardState;
     assert(hello.term <= term, 'a term is on disk before a repairing node is told of it', () => ({
       hello,

@@ -511,13 +511,14 @@ function drawMembers(
   const differences = randomDifferences(seed, createSimNodeIds(nodes), hasLeases);
   // The other nodes refuse a simulated node with a wrong member list, so it stays empty. It cannot
   // confirm that the cluster is new, and it already counts as a lost disk.
-  if (differences.wrongList !== null)
+  if (differences.wrongList !== null) {
     return {
       differences,
       firstStart: SIM_IMMEDIATE_FIRST_START,
       lostDisks: 'none',
       memberChanges: randomMemberChangeCount(seed, changeMembers),
     };
+  }
   const lostDisks = chooseSimDiskLossExtent(seed, nodes);
   const memberChanges = randomMemberChangeCount(seed, changeMembers);
   return { differences, firstStart: randomFirstStart(seed, nodes), lostDisks, memberChanges };
@@ -585,8 +586,9 @@ function drawCatchUp(
   const random = createSeededRandom(seed).fork('catch-up');
   const heldEntries = [0, 0, 30, LIMITS.heldEntries][random.integer(0, 4)] ?? 0;
   const { catchUpBytes, firstCatchUpBytes, inflightCatchUpBytes } = LIMITS;
-  if (random.next() < 0.5)
+  if (random.next() < 0.5) {
     return { heldEntries, catchUpBytes, firstCatchUpBytes, inflightCatchUpBytes };
+  }
   return { heldEntries, catchUpBytes: 400, firstCatchUpBytes: 100, inflightCatchUpBytes: 2_000 };
 }
 

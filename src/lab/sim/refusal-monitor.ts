@@ -75,8 +75,9 @@ export class RefusalMonitor {
    * all its attempts.
    */
   callFailed(method: string, requests: readonly SessionRequestId[], error: RpcError): void {
-    for (const request of requests)
+    for (const request of requests) {
       this.#failed.set(this.#recordOf(request), `${method}: ${error.message}`);
+    }
   }
 
   checkEnd(): void {

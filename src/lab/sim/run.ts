@@ -228,12 +228,14 @@ class Simulation {
       this.#cluster.start(firstStart);
       // In the other seeds, faults begin while the nodes still ask each other whether their cluster
       // is new.
-      if (!firstStart.isConfirmed && !aimsFaults)
+      if (!firstStart.isConfirmed && !aimsFaults) {
         await this.#until('nodes find out by themselves that their cluster is new', () =>
           this.#cluster.isFilled(),
         );
-      if (this.#aged !== null)
+      }
+      if (this.#aged !== null) {
         await this.#untilDone('a new cluster serves short programs', this.#aged.age());
+      }
       this.#injector.schedule(this.#schedule);
       await this.#cluster.pass(seconds * 1_000);
       await this.#recover();
@@ -321,8 +323,9 @@ class Simulation {
     const stopped = folders.stopWrongNodes();
     folders.trustMisledNodes();
     const intact = [...cluster.nodes.values()].filter(({ keepsVote }) => keepsVote);
-    if (stopped.length > 0 && intact.length > cluster.nodes.size / 2 && cluster.canSpareDisks([]))
+    if (stopped.length > 0 && intact.length > cluster.nodes.size / 2 && cluster.canSpareDisks([])) {
       await this.#expectProgress('a majority of intact disks serves once the wrong nodes are gone');
+    }
     folders.returnFolders(stopped);
   }
 
@@ -360,11 +363,12 @@ class Simulation {
       ...this.#workload.clients,
       ...(this.#bursts === null ? [] : [this.#bursts.client]),
     ]);
-    for (const client of waiting)
+    for (const client of waiting) {
       client.writeLast().then(
         () => waiting.delete(client),
         (error: unknown) => this.#cluster.queue.fail(error),
       );
+    }
     await this.#until(
       'every client writes beyond its window of sequence numbers',
       () => waiting.size === 0,
@@ -413,8 +417,9 @@ class Simulation {
       lostDisks === 'none' ||
       node === undefined ||
       cluster.voters.length < 3
-    )
+    ) {
       return;
+    }
     cluster.replaceDisk(node);
     this.#injector.restartLater(node, SUPERVISOR_MS);
     await this.#until('a healed cluster fills a new disk', () => cluster.hasConverged());
@@ -512,8 +517,9 @@ class Simulation {
     const cluster = this.#cluster;
     const firstMembers = [...cluster.nodes.values()].slice(0, this.#setting.options.nodes);
     const knownVoters = cluster.voters.filter((voter) => firstMembers.includes(voter));
-    if (cluster.membersMayChange && knownVoters.length < 2)
+    if (cluster.membersMayChange && knownVoters.length < 2) {
       await this.#waitUnchanged(LEARN_MEMBERS_MS);
+    }
   }
 
   /**
@@ -559,8 +565,9 @@ class Simulation {
       if (
         result.outcome === 'failed' ||
         (result.outcome === 'ok' && result.type === 'cas' && !result.swapped)
-      )
+      ) {
         referee.checkNeverHappened(action.value);
+      }
     }
     this.#programs?.checkEnd();
     this.#bursts?.checkEnd();
@@ -584,9 +591,11 @@ class Simulation {
       result.outcome === 'unknown'
         ? []
         : [...(succeeded === true ? [] : success), ...(succeeded === false ? [] : failure)];
-    for (const operation of untaken)
-      if (operation.type === 'put')
+    for (const operation of untaken) {
+      if (operation.type === 'put') {
         this.#cluster.referee.checkNeverHappened(String(operation.value));
+      }
+    }
   }
 
   #checkHistory(): void {

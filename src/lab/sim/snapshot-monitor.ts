@@ -30,9 +30,11 @@ export function isWorkingOnSnapshot({ disk }: SimNode): boolean {
 
 /** A snapshot that is written gets its name only once the lineage is stored. */
 function isWaitingForLineage({ disk }: SimNode): boolean {
-  for (const { path } of disk.unfinished)
-    if (path === DATA_DIR || path.includes(PEER_DISKS_FILE))
+  for (const { path } of disk.unfinished) {
+    if (path === DATA_DIR || path.includes(PEER_DISKS_FILE)) {
       return disk.files.exists(`${DATA_DIR}/snap/taking.tmp`);
+    }
+  }
   return false;
 }
 

@@ -77,8 +77,16 @@ export class SimTrace {
     if (message.type === 'append-request') {
       const { from, term, previous, entries, commit, readRound } = message;
       hash.text(from);
-      for (const number of [term, previous.index, previous.term, entries.length, commit, readRound])
+      for (const number of [
+        term,
+        previous.index,
+        previous.term,
+        entries.length,
+        commit,
+        readRound,
+      ]) {
         hash.number(number);
+      }
     } else if (message.type === 'append-reply') {
       const { from, term, matched, hint, readRound } = message;
       hash.text(from);
@@ -88,9 +96,12 @@ export class SimTrace {
         hint.index,
         hint.term,
         readRound,
-      ])
+      ]) {
         hash.number(number);
-    } else hash.text(describeRaftMessage(message));
+      }
+    } else {
+      hash.text(describeRaftMessage(message));
+    }
   }
 }
 

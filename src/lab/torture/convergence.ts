@@ -39,8 +39,9 @@ export function findUnheardNode({ nodes, leader }: ClusterStatus, withinMs: numb
 
 function findOpenMemberChange({ nodes, leader }: ClusterStatus): string | null {
   const members = nodes.find(({ id }) => id === leader)?.status?.configuration;
-  if (members !== undefined && members.outgoing.length > 0)
+  if (members !== undefined && members.outgoing.length > 0) {
     return 'a change of the members is not complete';
+  }
   const [learner] = members?.learners ?? [];
   return learner === undefined ? null : `${learner} has no vote yet`;
 }

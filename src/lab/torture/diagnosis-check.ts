@@ -58,8 +58,9 @@ export class DiagnosisCheck {
   #sample(): void {
     this.#samples += 1;
     // While puts succeed, the findings need not be computed.
-    if (this.#samples > 1)
+    if (this.#samples > 1) {
       this.#hasError ||= this.problems().some(({ severity }) => severity === 'error');
+    }
     if (this.#samples < OUTAGE_SAMPLES) return;
     this.outages += 1;
     if (!this.#hasError) this.missed += 1;

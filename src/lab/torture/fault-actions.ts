@@ -106,13 +106,14 @@ function onNodes(
   for (const type of NODE_FAULT_KINDS) {
     const draws: NodeFaultDescriptor['torture'] = NODE_FAULTS[type].torture;
     const options = draws[kind]?.(targets.random);
-    if (options !== undefined)
+    if (options !== undefined) {
       return {
         type,
         nodes,
         effect: withNodeFaultDefaults(type, options),
         forMs: null,
       } as NodeFaultAction;
+    }
   }
   return null;
 }

@@ -66,13 +66,15 @@ export class TortureFaultInjector {
   }
 
   #expectEffects(action: ClusterAction): void {
-    if (action.type === 'remove-member' || action.type === 'update-member')
+    if (action.type === 'remove-member' || action.type === 'update-member') {
       this.#observer.expectExit([action.node], false);
+    }
     if (!('nodes' in action)) return;
     if (action.type === 'rot') for (const node of action.nodes) this.#corrupted.add(node);
     const stalls = action.type === 'stall' || action.type === 'pause';
-    if (action.type !== 'isolate' && action.type !== 'clock')
+    if (action.type !== 'isolate' && action.type !== 'clock') {
       this.#observer.expectExit(action.nodes, stalls);
+    }
   }
 
   /**
@@ -94,8 +96,9 @@ export class TortureFaultInjector {
         this.#parts.signal.aborted ||
         this.#findings.isViolated ||
         performance.now() > deadline
-      )
+      ) {
         return obstacle;
+      }
       await pause(POLL_MS, this.#parts.signal);
     }
   }
@@ -104,7 +107,8 @@ export class TortureFaultInjector {
   async #restartExited(): Promise<void> {
     const { driver } = this.#parts;
     const down = driver.status().nodes.filter(({ state }) => state === 'down');
-    if (down.length > 0)
+    if (down.length > 0) {
       await driver.act({ type: 'restart', nodes: down.map(({ id }) => id) }).catch(() => null);
+    }
   }
 }

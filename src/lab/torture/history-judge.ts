@@ -29,8 +29,9 @@ export class HistoryJudge {
       (judgement) => {
         this.epochs.push({ ...report, verdict: judgement.verdict });
         if (judgement.verdict === 'linearizable') return;
-        if (judgement.verdict === 'gave-up')
+        if (judgement.verdict === 'gave-up') {
           this.#findings.failures.push(`epoch ${report.epoch}: the checker gave up on its history`);
+        }
         this.#findings.violations.push(
           ...judgement.violations.map((text) => `epoch ${report.epoch}: ${text}`),
         );

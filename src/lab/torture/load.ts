@@ -87,8 +87,9 @@ export class TortureLoad {
       this.#options.skipsLeases === true ||
       at % CLIENTS_PER_LEASE_HOLDER !== 0 ||
       !client.hasTransactions
-    )
+    ) {
       return [];
+    }
     const { epoch, recorder } = this.#options;
     const kv = recordedClient(client, historyLog(recorder, `holder ${at}`), LONG_DEADLINE_MS);
     return [new LeaseHolder({ kv, recorder, prefix: `${TORTURE_PREFIX}/${epoch}/leased${at}.` })];
@@ -207,8 +208,9 @@ export class TortureLoad {
         };
       },
     );
-    for (const [at, key] of keys.entries())
+    for (const [at, key] of keys.entries()) {
       seen.set(key, succeeded ? value : (results[at]?.kv?.value ?? null));
+    }
   }
 
   /**

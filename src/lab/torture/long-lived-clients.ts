@@ -82,8 +82,9 @@ export class LongLivedClients {
   async check(signal: AbortSignal = this.#stop.signal): Promise<readonly string[]> {
     const options = { deadlineMs: this.#checkMs, signal };
     const expect = async (isSo: () => boolean, describe: () => string): Promise<void> => {
-      if (!(await poll(isSo, { timeoutMs: this.#checkMs, signal })) && !signal.aborted)
+      if (!(await poll(isSo, { timeoutMs: this.#checkMs, signal })) && !signal.aborted) {
         this.#violations.push(describe());
+      }
     };
     try {
       await expect(
@@ -110,8 +111,9 @@ export class LongLivedClients {
       await this.#writer.compact((await this.#writer.put(BUSY_KEY, '', options)).revision, options);
       this.counts.compactions += 1;
     } catch (error) {
-      if (!signal.aborted)
+      if (!signal.aborted) {
         this.#violations.push(`a long-lived client cannot write: ${errorMessageOf(error)}`);
+      }
     }
     return this.#violations.splice(0);
   }
@@ -140,8 +142,9 @@ export class LongLivedClients {
         { signal },
       )) {
         const next = event.kv?.version ?? 0;
-        if (next !== version + 1)
+        if (next !== version + 1) {
           this.#violations.push(`the watch of ${key} delivered version ${next} after ${version}`);
+        }
         version = next;
         this.counts.events += 1;
         this.#seen.set(key, event.revision);
@@ -161,8 +164,9 @@ export class LongLivedClients {
     if (former !== undefined) {
       this.counts.handovers += 1;
       if (!former.signal.aborted) this.#violations.push(`the lock ${name} has two holders`);
-      if (lock.token <= former.token)
+      if (lock.token <= former.token) {
         this.#violations.push(`the lock ${name} gave token ${lock.token} after ${former.token}`);
+      }
     }
     await pause(Number.POSITIVE_INFINITY, lock.signal);
     // A release fails during an outage.

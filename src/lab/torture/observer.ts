@@ -115,7 +115,8 @@ export class TortureObserver {
     const { raft } = event;
     if (raft?.type === 'snapshot' && raft.state !== 'sending') this.snapshots[raft.state] += 1;
     const isExit = event.kind === 'process' && event.severity === 'error' && event.node !== null;
-    if (isExit && event.node !== null && !this.#mayExit.has(event.node))
+    if (isExit && event.node !== null && !this.#mayExit.has(event.node)) {
       this.unexpectedExits.push(`${event.node} ${event.text}`);
+    }
   }
 }

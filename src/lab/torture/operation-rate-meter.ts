@@ -29,8 +29,9 @@ export class OperationRateMeter {
     const last = Math.floor(now / BUCKET_MS);
     const count = Math.max(1, Math.round(windowMs / BUCKET_MS));
     let sum = 0;
-    for (let bucket = last - count; bucket < last; bucket += 1)
+    for (let bucket = last - count; bucket < last; bucket += 1) {
       sum += this.#buckets.get(bucket) ?? 0;
+    }
     return (sum * 1_000) / (count * BUCKET_MS);
   }
 }

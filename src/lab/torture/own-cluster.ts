@@ -45,10 +45,11 @@ export async function startTortureCluster(
   const home = join(folder, 'cluster');
   // The cluster of an earlier run is refused: the torture test would take its keys and values for
   // violations.
-  if (existsSync(home))
+  if (existsSync(home)) {
     throw new ClusterError(
       `${home} holds the cluster of an earlier run. Choose another folder, or delete it.`,
     );
+  }
   const isEtcd = target === 'etcd';
   const { dir, file, hold } = await startCluster({
     home,
@@ -91,12 +92,13 @@ export async function startTortureCluster(
 }
 
 async function optionsFor(target: TortureTarget): Promise<StartClusterOptions> {
-  if (target !== 'etcd')
+  if (target !== 'etcd') {
     return {
       operationLog: true,
       snapshotEntries: SNAPSHOT_ENTRIES,
       ...(target === 'etcd-api' && { etcdApi: {} }),
     };
+  }
   const { assertEtcdInstalled, LOCAL_ETCD_CLUSTER_ENGINE } = await import(
     '../../ops/etcd/local-etcd.ts'
   );

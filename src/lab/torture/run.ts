@@ -87,8 +87,9 @@ export class TortureRun {
         if (isLast || this.#findings.isOver) break;
       }
       await this.#checkClients();
-      if (options.kinds.includes('add-node') && options.kinds.includes('remove-node'))
+      if (options.kinds.includes('add-node') && options.kinds.includes('remove-node')) {
         await this.#replaceMembers();
+      }
       if (!this.#aborted) {
         this.#enter('last look');
         await this.#states.checkAll();
@@ -190,19 +191,21 @@ export class TortureRun {
     const diagnosis = this.#diagnosis;
     diagnosis.stop();
     if (!this.#hasStoreTimeouts || this.#findings.isOver || this.#findings.isViolated) return;
-    if (diagnosis.missed > 0)
+    if (diagnosis.missed > 0) {
       this.#findings.failures.push(
         `epoch ${epoch}: puts failed for 3 s, and no finding was an error`,
       );
+    }
     await poll(() => diagnosis.problems().length === 0, {
       timeoutMs: RECOVERY_MS,
       signal: this.#parts.signal,
     });
     const [left] = this.#aborted ? [] : diagnosis.problems();
-    if (left !== undefined)
+    if (left !== undefined) {
       this.#findings.failures.push(
         `epoch ${epoch}: the healed cluster has a finding: ${left.text}`,
       );
+    }
   }
 
   /** Clients cannot be judged in a cluster that has not recovered. */
@@ -241,8 +244,9 @@ export class TortureRun {
         if (this.#findings.isOver) return;
         this.#enter('fault');
         const obstacle = await this.#faults.changeMembers(action);
-        if (obstacle !== null && !this.#aborted)
+        if (obstacle !== null && !this.#aborted) {
           this.#findings.failures.push(`replacing ${node}: ${obstacle}`);
+        }
       }
     }
     await this.#checkLongLived('after the replacement of all members');

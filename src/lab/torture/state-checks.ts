@@ -63,9 +63,11 @@ export class StateChecks {
     for (const key of tortureEpochKeys(epoch)) {
       if (this.#parts.signal.aborted) return;
       const response = await reader.get(key).catch(() => null);
-      if (response === null)
+      if (response === null) {
         this.#findings.failures.push(`epoch ${epoch}: ${key} could not be read after healing`);
-      else final.set(key, response.kv?.value ?? null);
+      } else {
+        final.set(key, response.kv?.value ?? null);
+      }
     }
     this.#settled.push(...allowedFinalValues(final, operations));
   }
@@ -80,13 +82,14 @@ export class StateChecks {
     const found = await readKeysWithPrefixFromNode(driver, null, PREFIX).catch(
       (error: Error) => error,
     );
-    if (found instanceof Error)
+    if (found instanceof Error) {
       this.#findings.failures.push(`the final read failed: ${found.message}`);
-    else
+    } else {
       this.#findings.violations.push(
         ...describeUnexpectedValues(this.#settled, found),
         ...describeOverdueLeases(expiredKeys, found),
       );
+    }
     await this.compareStates('the final check');
   }
 
@@ -103,12 +106,14 @@ export class StateChecks {
       const since = Math.max(this.#loadStoppedAt, this.#observer.leaderSince);
       return driver.status().leader !== null && performance.now() - since >= MAX_LEASE_EXPIRY_MS;
     };
-    if (await poll(hasServedLongEnough, { timeoutMs: CONVERGENCE_MS, signal }))
+    if (await poll(hasServedLongEnough, { timeoutMs: CONVERGENCE_MS, signal })) {
       return this.#leasedKeys;
-    if (!this.#parts.signal.aborted)
+    }
+    if (!this.#parts.signal.aborted) {
       this.#findings.failures.push(
         'the final check: no leader served long enough for the leases to expire',
       );
+    }
     return [];
   }
 
@@ -129,11 +134,12 @@ export class StateChecks {
     );
     this.areStatesEqual = unequal?.length === 0;
     if (this.#parts.signal.aborted) return;
-    if (unequal === null)
+    if (unequal === null) {
       this.#findings.failures.push(`${when}: the nodes never reached the same index`);
-    else
+    } else {
       this.#findings.violations.push(
         ...unequal.filter((text) => !this.#findings.violations.includes(text)),
       );
+    }
   }
 }

@@ -25,8 +25,9 @@ export async function findStuckClients(
       client.delete(ABSENT_KEY, { ...options, ordered: false }),
     );
     const failed = (await Promise.allSettled(writes)).find((write) => write.status === 'rejected');
-    if (failed !== undefined)
+    if (failed !== undefined) {
       stuck.push(`client c${at} cannot write after the faults: ${errorMessageOf(failed.reason)}`);
+    }
   }
   return stuck;
 }

@@ -53,8 +53,9 @@ export function loadBackupFile(
 async function* readParts(path: string, { err }: Streams): AsyncGenerator<Buffer> {
   if (!isDataFolder(path)) return yield* createReadStream(path, { highWaterMark: PART_BYTES });
   const warn = (text: string): void => void err.write(`warning: ${escapeForTerminal(text)}\n`);
-  for await (const bytes of encodeDataFolder(path, warn))
+  for await (const bytes of encodeDataFolder(path, warn)) {
     for (let at = 0; at < bytes.length; at += PART_BYTES) yield bytes.subarray(at, at + PART_BYTES);
+  }
 }
 
 /** Returns the first bytes of a source, and all of its bytes. */
@@ -112,14 +113,17 @@ async function readBackupFile<T>(
     }
     return reader.end();
   } catch (error) {
-    if (error instanceof UsageError || error instanceof RpcError || error instanceof ClusterError)
+    if (error instanceof UsageError || error instanceof RpcError || error instanceof ClusterError) {
       throw error;
-    if (systemErrorCodeOf(error) === 'EISDIR')
+    }
+    if (systemErrorCodeOf(error) === 'EISDIR') {
       throw new UsageError(`cannot read ${path}: it is a folder without a node's log`, {
         next: 'name a backup file, or the data folder of a stopped node, which contains the folder wal',
       });
-    if (error instanceof Error && 'syscall' in error)
+    }
+    if (error instanceof Error && 'syscall' in error) {
       throw new UsageError(`cannot read ${path}: ${error.message}`);
+    }
     const position =
       error instanceof SnapshotCorruptionError
         ? `at byte ${error.offset}`

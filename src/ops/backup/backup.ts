@@ -42,8 +42,9 @@ export async function runBackupCommand(
 ): Promise<number> {
   const { io, globals, args, flags } = invocation;
   const path = args[0] ?? '-';
-  if (flags.verify && flags.from !== null)
+  if (flags.verify && flags.from !== null) {
     throw new UsageError('--verify reads a file, not a node', { next: 'leave out --from' });
+  }
   if (flags.verify) return verify(invocation, path);
   const revision = flags.rev;
   const toOutput = isStandardOutputPath(path);
@@ -59,10 +60,11 @@ export async function runBackupCommand(
   const startedAt = performance.now();
   try {
     const limited = describeReadablePart(driver.status().limitedToken);
-    if (limited !== null)
+    if (limited !== null) {
       throw new UsageError(`a backup needs all keys, but ${limited}`, {
         next: 'use another token, or export',
       });
+    }
     const from = flags.from === null ? null : findSource(driver, flags.from);
     const target = await openExportTarget(path, io, interrupt.signal);
     const { kv, dialect, snapshots } = driver;
@@ -105,16 +107,18 @@ function warnOfKept(path: string, { file, keys, revision }: KeptBackup): string 
 }
 
 function findSource(driver: ClusterDriver, name: string): NodeId {
-  if (driver.snapshots !== undefined)
+  if (driver.snapshots !== undefined) {
     throw new UsageError(`--from is not available for ${driver.snapshots.engineName}`, {
       next: 'snapshot save FILE reads one member',
     });
+  }
   const ids = driver.status().nodes.map(({ id }) => id);
   const found = ids.find((id) => id === name);
-  if (found === undefined)
+  if (found === undefined) {
     throw new UsageError(`there is no node ${name}`, {
       next: `name one of ${ids.join(', ')}, or give the address of a former member with --url`,
     });
+  }
   return found;
 }
 

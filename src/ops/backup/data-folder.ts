@@ -23,14 +23,16 @@ export async function* encodeDataFolder(
 ): AsyncGenerator<Buffer> {
   const found = await readStoppedNodeData(path);
   const { disk, problem } = readCondition(found);
-  if (disk !== 'whole')
+  if (disk !== 'whole') {
     throw new ClusterError(
       `${path} cannot be restored: ${problem ?? `its log is ${disk}`}. Use the folder of another node.`,
     );
-  if (found.hardState?.repairFrom != null)
+  }
+  if (found.hardState?.repairFrom != null) {
     warn(
       `${path} is INCOMPLETE: its node has lost log entries, and their repair has not finished. Use the folder of another node if you can, or run recover, which also reads the entries in quarantine/.`,
     );
+  }
   let time: number = found.snapshot?.snapshot.time ?? 0;
   for (const entry of found.entries) time = entry.time;
   yield* encodeMachine(replayLog(found), time);

@@ -25,27 +25,30 @@ export async function runSnapshotCommand(
   const { io, globals, args } = invocation;
   const [action, path = '-'] = args;
   const file = quoteForUserShell(path);
-  if (action !== 'save')
+  if (action !== 'save') {
     throw new UsageError(`unknown action "${action}" for snapshot`, {
       next:
         action === 'restore'
           ? `etcdutl restores a snapshot of etcd; to restore a backup of this store: ${formatLine('argv', 'restore', [path], globals.clusterFlags)}`
           : 'write snapshot save FILE; etcdutl has status and restore',
     });
+  }
   const toOutput = isStandardOutputPath(path);
-  if (toOutput && (globals.json || io.out.isTTY === true))
+  if (toOutput && (globals.json || io.out.isTTY === true)) {
     throw new UsageError('a snapshot cannot share standard output with --json or a terminal', {
       next: 'name a file',
     });
+  }
   const driver = await io.open(globals, { watch: false });
   const interrupt = installInterruptHandler();
   const progress = new ProgressBar(io.err, globals.quiet);
   const startedAt = performance.now();
   try {
-    if (driver.snapshots === undefined)
+    if (driver.snapshots === undefined) {
       throw new UsageError('snapshot save is for etcd', {
         next: `${formatLine('argv', 'backup', [path], globals.clusterFlags)} saves all keys of this store`,
       });
+    }
     const target = await openExportTarget(path, io, interrupt.signal);
     const { node, bytes, mayBeStale } = await write(
       driver.snapshots.stream(interrupt.signal),
@@ -59,7 +62,7 @@ export async function runSnapshotCommand(
       `restore it with: etcdutl snapshot restore ${file} (up to etcd 3.4: etcdctl)`,
     ];
     if (mayBeStale) io.err.write(`${node} has no leader: other members may have newer data\n`);
-    if (!toOutput)
+    if (!toOutput) {
       await printLinesOrJson(io, globals, lines, {
         file: path,
         node,
@@ -67,7 +70,9 @@ export async function runSnapshotCommand(
         mayBeStale,
         seconds: elapsedMs / 1_000,
       });
-    else if (!globals.quiet) io.err.write(`${summary}\n`);
+    } else if (!globals.quiet) {
+      io.err.write(`${summary}\n`);
+    }
     return 0;
   } finally {
     interrupt.done();

@@ -113,8 +113,9 @@ function describeStart({ damage, start }: DataDirectoryInspection): string {
 }
 
 function describeFormat({ dir, formatMark: mark }: DataDirectoryInspection): string {
-  if (mark === null && /^old-\d{4}-/.test(basename(dir)))
+  if (mark === null && /^old-\d{4}-/.test(basename(dir))) {
     return 'unknown, because data that were set aside may lack their mark';
+  }
   if (mark === null) return '4 or older, which release 0.4.0 can open';
   return `${mark.format}, which needs release ${mark.release} or newer`;
 }

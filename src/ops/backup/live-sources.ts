@@ -75,11 +75,12 @@ export class LiveSources {
       ...this.#warnOfUncopied(plan),
     ];
     if (copies === null) return { choice: describeChoice(plan), warnings };
-    if (copies.plan === null)
+    if (copies.plan === null) {
       return {
         choice: [`The copies in ${this.#folder} add nothing.`, ...describeChoice(plan)],
         warnings,
       };
+    }
 
     const source = `The copies in ${this.#folder} have more than the running nodes.`;
     return { choice: [source, ...describeChoice(copies.plan), DROPPED_BY_BACKUP], warnings };

@@ -48,10 +48,11 @@ export function describeLogEnd(node: NodeId | null, end: LogEnd | null): readonl
   const { omittedEntries = 0, uncommittedEntries = 0 } = end ?? {};
   const entries = (count: number): string =>
     `${formatCountWithNoun(count, 'log entry', 'log entries')} of ${node}`;
-  if (omittedEntries > 0)
+  if (omittedEntries > 0) {
     return [
       `It leaves out ${entries(omittedEntries)} that may hold acknowledged writes. Keep that data folder.`,
     ];
+  }
   return uncommittedEntries > 0
     ? [`It includes ${entries(uncommittedEntries)} that may never have been committed.`]
     : [];

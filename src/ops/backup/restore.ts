@@ -38,18 +38,20 @@ export async function runRestoreCommand(
 ): Promise<number> {
   if (isLive(invocation)) return restoreOverNetwork(invocation);
   const { for: platform, hostName, node, out } = invocation.flags;
-  if (node.length === 0 && (platform !== null || hostName.length > 0))
+  if (node.length === 0 && (platform !== null || hostName.length > 0)) {
     throw new UsageError('--for and --host-name need a --node for each machine');
+  }
   if (node.length === 0 && out === null) return restoreHere(invocation);
   if (node.length === 0 || out === null) {
     throw new UsageError('--node and --out must be used together', {
       next: 'leave both out for a cluster on this machine',
     });
   }
-  if (invocation.flags.replace)
+  if (invocation.flags.replace) {
     throw new UsageError('--out writes a new folder, and replaces nothing', {
       next: 'leave out --replace',
     });
+  }
   return restoreForMachines(invocation, node, out);
 }
 
@@ -60,10 +62,11 @@ async function restoreHere(invocation: CliCommandInvocation<'restore'>): Promise
   const which = clusterSelectionFromOptions(globals);
   const [path = ''] = args;
   // Comes first, because the next refusal offers to delete the cluster.
-  if (path.endsWith('/') && !existsSync(path))
+  if (path.endsWith('/') && !existsSync(path)) {
     throw new UsageError(`there is no backup file ${path}`, {
       next: `to restore a folder of keys: ${formatLine('argv', 'revert', [], { prefix: path, ...invocation.globals.clusterFlags })}`,
     });
+  }
   const ifExists = chooseIfExists(invocation);
   if (ifExists === 'refuse') await assertClusterNameFree(which);
   // A snapshot, or a backup of release 0.2.0, has no quota.
@@ -103,8 +106,9 @@ function describeFormerCluster(
   cluster: string,
   ifExists: RestoreClusterOptions['ifExists'],
 ): readonly string[] {
-  if (former === null)
+  if (former === null) {
     return ifExists === 'keep' ? [`  old data:  none, since there was no cluster ${cluster}`] : [];
+  }
   const clients = '  clients:   must connect again, since the cluster has new ports and tokens';
   if (former.fate === 'deleted') return ['  old data:  deleted', clients];
   const start = formatLine('argv', 'start', [], { cluster, home: former.home });
@@ -121,13 +125,15 @@ async function restoreForMachines(
   out: string,
 ): Promise<number> {
   const { io, globals, args, flags } = invocation;
-  if (args[1] !== undefined)
+  if (args[1] !== undefined) {
     throw new UsageError('the --node options already set the number of nodes', {
       next: `leave out "${args[1]}"`,
     });
+  }
   const machines = parseMachineAddresses(nodes);
-  if (machines.length > LIMITS.maxNodes)
+  if (machines.length > LIMITS.maxNodes) {
     throw new UsageError(`a cluster has at most ${LIMITS.maxNodes} nodes`);
+  }
   const deployment = flags.for === null ? null : { platform: flags.for };
   const hostNames = parseHostNames(flags.hostName);
   const voters = machines.map(({ id }) => id);

@@ -76,10 +76,11 @@ export const DROPPED_BY_BACKUP =
 /** A joined log never counts as complete, since the end of each damaged log may be gone. */
 function describeLoss(plan: AnyPlan, { configuration }: DiskFacts): string {
   const { intact, isJoined = false, leftBehind = 0, nodes = [] } = plan;
-  if (isJoined)
+  if (isJoined) {
     return leftBehind === 0
       ? 'No intact later entry was found. If there were later ones, they are lost.'
       : 'Any later entries are lost.';
+  }
   if (losesNothing(plan)) return 'No acknowledged write is lost.';
   const lost = listMemberIds(configuration).filter((member) => !idsOf(intact).includes(member));
   const fate = listUnreadable(nodes).length === 0 ? 'lost' : 'left out';

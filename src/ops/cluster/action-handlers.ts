@@ -65,6 +65,7 @@ export function runHandler(
 
 /** An action calls this after each wait, until it has begun to change something. */
 export function throwIfInterrupted(signal: AbortSignal | undefined): void {
-  if (signal?.aborted)
+  if (signal?.aborted) {
     throw new ClusterError('The command was interrupted, so nothing was changed.');
+  }
 }

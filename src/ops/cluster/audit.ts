@@ -62,9 +62,11 @@ export async function auditCluster(
     }),
   );
   for (const { id, state } of cluster.nodes.filter((node) => !answering.includes(node))) {
-    if (cluster.dir !== null)
+    if (cluster.dir !== null) {
       checks.set(id, await checkFromOutside(clusterFilePaths.config(cluster.dir, id), state));
-    else if (id === ownNode?.id) checks.set(id, await checkFromOutside(ownNode.configFile, state));
+    } else if (id === ownNode?.id) {
+      checks.set(id, await checkFromOutside(ownNode.configFile, state));
+    }
   }
   for (const [id, check] of checks) {
     const missing = cluster.dir === null ? null : findMissingConfig(cluster.dir, id);
@@ -77,8 +79,9 @@ export async function auditCluster(
     names: await resolving,
     blockedEtcdPorts: (await dialling).flat(),
   };
-  if (cluster.dir !== null && (await readCurrentMemory(cluster.dir).catch(() => [])).length > 0)
+  if (cluster.dir !== null && (await readCurrentMemory(cluster.dir).catch(() => [])).length > 0) {
     return { ...found, hasSavedMemory: true };
+  }
   const dir = cluster.operatorDir;
   if (dir === undefined) return found;
   const statuses = answering.flatMap(({ status }) => status ?? []);

@@ -53,13 +53,15 @@ export function callOnce(
     const close = (): void => connection.close();
     signal?.addEventListener('abort', close);
     try {
-      if (signal?.aborted)
+      if (signal?.aborted) {
         throw new RpcError('NO_QUORUM', { detail: 'Cancelled; nothing was sent.' });
-      if (clusterId !== undefined && (connection.clusterId ?? clusterId) !== clusterId)
+      }
+      if (clusterId !== undefined && (connection.clusterId ?? clusterId) !== clusterId) {
         throw new RpcError('FORBIDDEN', {
           detail: `${url} belongs to another cluster.`,
           reason: 'other-cluster',
         });
+      }
       const leftMs = Math.max(1, Math.floor(until - clock.now()));
       return parseRpcResult(
         method,

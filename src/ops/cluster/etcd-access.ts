@@ -36,8 +36,9 @@ const read = (path: string): Promise<string | null> => readPrivateFile(path, MAX
 export async function findEtcdAccess(which: ClusterSelector): Promise<EtcdAccess> {
   if (which.name !== undefined && isPath(which.name)) return folderAccess(resolve(which.name));
   const { dir, file } = await findCluster(which);
-  if (file.engine === 'etcd')
+  if (file.engine === 'etcd') {
     return { endpoints: file.nodes.map(({ port }) => `127.0.0.1:${port}`), authorityDir: null };
+  }
   const { ports, noLogin = false } = file.options.etcdApi ?? {};
   if (ports === undefined) {
     const steps = `${cliCommandForCluster(dir, 'stop')}, then ${cliCommandForCluster(dir, 'start --etcd-api')}`;
@@ -78,10 +79,11 @@ export async function issueEtcdCertificate(
 ): Promise<CertificateWithKey & { readonly ca: string }> {
   const ca = await read(join(authorityDir, 'ca.crt'));
   const key = await read(join(authorityDir, 'ca.key'));
-  if (ca === null || key === null || !belongTogether(ca, key))
+  if (ca === null || key === null || !belongTogether(ca, key)) {
     throw new ClusterError(
       `${authorityDir} needs ca.crt and its ca.key to sign a certificate: put them back.`,
     );
+  }
   return { ca, ...(await issueClientCertificate({ certificate: ca, key }, name, isAdmin)) };
 }
 

@@ -134,8 +134,9 @@ export class MemberRoutes {
     // at once.
     let isConnected = false;
     relayed.catch((error: unknown) => {
-      if (!isConnected && !this.#options.failures.has(request.url))
+      if (!isConnected && !this.#options.failures.has(request.url)) {
         this.#setRoute(id, routeAfter(error, relay.id));
+      }
     });
     const connection = await Promise.any([direct, relayed]).catch(async () => {
       throw this.#chooseError(
@@ -154,8 +155,9 @@ export class MemberRoutes {
         ? undefined
         : { via, directFailure: this.#options.failures.get(request.url) },
     );
-    if (via !== undefined && this.#options.failures.has(request.url))
+    if (via !== undefined && this.#options.failures.has(request.url)) {
       void this.#confirmFailure(id, direct, request);
+    }
     return connection;
   }
 
@@ -216,9 +218,11 @@ export class MemberRoutes {
 
   /** An unchanged route stays the same object, so that the cluster's status does not change. */
   #setRoute(id: NodeId, route: NodeRoute | undefined): void {
-    if (route === undefined) this.#routes.delete(id);
-    else if (JSON.stringify(route) !== JSON.stringify(this.#routes.get(id)))
+    if (route === undefined) {
+      this.#routes.delete(id);
+    } else if (JSON.stringify(route) !== JSON.stringify(this.#routes.get(id))) {
       this.#routes.set(id, route);
+    }
   }
 }
 

@@ -225,8 +225,9 @@ export class NativeDriver implements ClusterDriver {
     const silent = this.#statuses.status.nodes.filter(({ silence }) => silence === NO_ANSWER);
     await Promise.all(
       silent.map(async ({ id }) => {
-        if (await this.#remote?.awaitRelay?.(id))
+        if (await this.#remote?.awaitRelay?.(id)) {
           await this.#pollAll(timeoutMs, (node) => node.id === id);
+        }
       }),
     );
   }
@@ -285,8 +286,9 @@ export class NativeDriver implements ClusterDriver {
     from: LogIndex,
     limit: number,
   ): Promise<readonly LogRow[]> => {
-    if (this.#withoutLogCommands.has(node))
+    if (this.#withoutLogCommands.has(node)) {
       return this.#client.logRows(node, from, limit, { retry: false });
+    }
     try {
       const params = { from, limit: Math.min(limit, 256), commands: true };
       return (await this.#client.call('node.log', params, { node, retry: false })).rows;
@@ -315,8 +317,9 @@ export class NativeDriver implements ClusterDriver {
     const known = new Set(this.#statuses.status.nodes.map(({ id }) => id));
     const stranger = nodesNamed(action).find((node) => !known.has(node));
     const mayBeGone = action.type === 'remove-member' && this.hasFolderOf(action.node);
-    if (stranger !== undefined && !mayBeGone)
+    if (stranger !== undefined && !mayBeGone) {
       throw new ClusterError(`There is no node ${stranger} in this cluster.`);
+    }
     const result = await (runHandler(this.#handlers, action, options) ?? this.#refuse(action));
     await this.#watch.poll();
     return result;
@@ -388,11 +391,13 @@ export class NativeDriver implements ClusterDriver {
   }
 
   async #refuse(action: ClusterAction): Promise<ClusterActionResult> {
-    if (['compact', 'defragment', 'disarm'].includes(action.type))
+    if (['compact', 'defragment', 'disarm'].includes(action.type)) {
       throw new ClusterError(NO_DATABASE_FILE);
+    }
     // The fault controller refuses this one, and names the node that has no operation log.
-    if (action.type === 'power-loss' && this.#local !== null)
+    if (action.type === 'power-loss' && this.#local !== null) {
       return this.#setFault(this.#local, action);
+    }
     throw new ClusterError(NO_LOCAL_NODES);
   }
 
@@ -491,10 +496,11 @@ export class NativeDriver implements ClusterDriver {
         : await findNodeProcess(this.#local.dir, node)
     )?.state;
     const absence = this.#local === null ? 'not answering' : 'not running';
-    if (state !== 'up')
+    if (state !== 'up') {
       throw new ClusterError(
         `${node} is ${state === 'paused' ? state : absence}: it cannot ${purpose}.`,
       );
+    }
   }
 
   async #findLeader(): Promise<NodeId> {
@@ -548,8 +554,9 @@ export class NativeDriver implements ClusterDriver {
 }
 
 function askForAdminToken(error: unknown): never {
-  if (error instanceof RpcError && error.kind === 'FORBIDDEN' && error.data.reason === undefined)
+  if (error instanceof RpcError && error.kind === 'FORBIDDEN' && error.data.reason === undefined) {
     throw new ClusterError('This needs the admin token: give --token-file admin.token.');
+  }
   throw error;
 }
 

@@ -173,8 +173,9 @@ const operatorFilesOf = (dir: string): ConnectByUrlsOptions => ({
 });
 
 export async function readFolderAccess(dir: string): Promise<NodeFolderAccess> {
-  if (!existsSync(operatorFolderPaths.access(dir)) && existsSync(join(dir, 'node.json')))
+  if (!existsSync(operatorFolderPaths.access(dir)) && existsSync(join(dir, 'node.json'))) {
     return (await import('./files/node-folder.ts')).readNodeFolderAccess(dir);
+  }
   const { clusterName, members } = await readConnectionConfig(dir);
   const urls = members.map(({ url }) => url);
   return {
@@ -304,8 +305,9 @@ async function findOldMachine(
   { ca, urls }: ClusterAccess,
   { readsNode, timeoutMs = ATTACH_MS }: ConnectByUrlsOptions,
 ): Promise<string | undefined> {
-  if (readsNode === undefined || driver.status().nodes.some(({ id }) => id === readsNode))
+  if (readsNode === undefined || driver.status().nodes.some(({ id }) => id === readsNode)) {
     return undefined;
+  }
   const audit = await driver
     .refresh(timeoutMs)
     .then(() => driver.audit(timeoutMs))
@@ -327,8 +329,9 @@ async function findExpectedLife(
   found: readonly NodeIdentity[],
   memberCount: number,
 ): Promise<string | undefined> {
-  if (operatorDir === undefined || clusterId === undefined || found.every(isReplaced))
+  if (operatorDir === undefined || clusterId === undefined || found.every(isReplaced)) {
     return undefined;
+  }
   const lives = found.map(({ life }) => life);
   return rememberLife(operatorDir, clusterId, lives, memberCount, found[0]?.configuredId);
 }
@@ -391,8 +394,9 @@ function agreedCluster(
   const waiting = found.flatMap(({ halted }) =>
     halted?.recovery === undefined ? [] : halted.detail,
   );
-  if (waiting.length > 0)
+  if (waiting.length > 0) {
     throw new ClusterError([`Nothing was done. ${mix}`, ...waiting].join('\n'));
+  }
   const next =
     operatorDir === undefined
       ? 'give only the URLs of the right one.'

@@ -30,8 +30,9 @@ export function limitToReadableKeys(kv: KvClient, token: NamedRules | undefined)
           'view.open': (params, options) => {
             const [prefix, ...others] = readablePrefixes(token, params.prefix ?? '');
             // The caller then reads ranges at one revision.
-            if (others.length > 0)
+            if (others.length > 0) {
               throw new RpcError('METHOD_NOT_FOUND', { detail: 'A view has only one prefix.' });
+            }
             return call('view.open', { ...params, prefix }, options);
           },
         },

@@ -105,8 +105,9 @@ export function resolveSettings({
     if (!isSame(name, home, last.written)) return home;
     const ofNodes = findAgreed(name, live);
     const ofFolders = findAgreed(name, folders);
-    if (ofNodes !== null && !isSame(name, ofNodes, last.running))
+    if (ofNodes !== null && !isSame(name, ofNodes, last.running)) {
       return isSame(name, ofNodes, home) ? home : ofNodes;
+    }
     return home[name] === undefined && ofFolders !== null && !isSame(name, ofFolders, home)
       ? ofFolders
       : home;

@@ -37,8 +37,9 @@ export function createWriteProtection({
 }
 
 export function assertWritable(gate: WriteProtection | undefined): void {
-  if (gate?.isOpen === false)
+  if (gate?.isOpen === false) {
     throw new RpcError('FORBIDDEN', { detail: gate.pinned ?? READ_ONLY, reason: 'read-only' });
+  }
 }
 
 /**

@@ -50,8 +50,9 @@ export function formatCommand(
 ): string {
   const [name = '', ...rest] = typeof command === 'string' ? command.split(' ') : command;
   const namesCluster = rest.includes('--cluster');
-  if (isTypedAtPrompt(target, name) && !namesCluster)
+  if (isTypedAtPrompt(target, name) && !namesCluster) {
     return formatLine('prompt', command, args, flags);
+  }
   const spec = target.commands?.find(
     (each) => each.name === name && each.surfaces.includes('argv'),
   );

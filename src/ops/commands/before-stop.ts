@@ -62,8 +62,9 @@ async function actAfter(
     if (
       copies.failures.length > 0 &&
       (await options?.confirmUnsaved?.(askAboutUnsaved(copies))) === false
-    )
+    ) {
       throw new ClusterError('No node was stopped.');
+    }
   } catch (error) {
     await copies.finish();
     throw error;

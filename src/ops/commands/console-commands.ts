@@ -106,10 +106,11 @@ export const MAX_TRAFFIC_RATE = 1_000;
 function trafficSetting({ values }: CommandArgs): 'on' | 'off' | number {
   const text = values.get('rate') ?? 'on';
   if (text === 'on' || text === 'off') return text;
-  if (!/^\d+$/.test(text))
+  if (!/^\d+$/.test(text)) {
     throw new UsageError(`traffic cannot be "${text}"`, {
       next: 'write on, off, or the writes per second',
     });
+  }
   return parseIntegerInRange(text, 'the rate', 1, MAX_TRAFFIC_RATE);
 }
 
@@ -201,8 +202,9 @@ const scenario = defineCommand({
 });
 
 function controlsOf({ console: controls }: CommandContext): ConsoleControls {
-  if (controls === undefined)
+  if (controls === undefined) {
     throw new UsageError('this works in the console only', { next: 'open it: raftkv-tui attach' });
+  }
   return controls;
 }
 

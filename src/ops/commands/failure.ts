@@ -111,8 +111,9 @@ function describeUnknownOutcome(
   diagnosis: string | null,
 ): CommandResult {
   const text = errorText(error);
-  if (request === 'member-change')
+  if (request === 'member-change') {
     return failedResult(error.kind, 'unknown', text, CHECK_MEMBERS, 4);
+  }
   const message = hasWarning
     ? text
     : `${text} It may have been applied, or may still be applied later.`;
@@ -127,8 +128,9 @@ function describeUnknownOutcome(
 }
 
 function exitCodeForErrorKind(kind: ErrorKind): CommandResult['exit'] {
-  if (RPC_ERRORS[kind].outcome === 'unknown' || kind === 'NO_QUORUM' || kind === 'NOT_LEADER')
+  if (RPC_ERRORS[kind].outcome === 'unknown' || kind === 'NO_QUORUM' || kind === 'NOT_LEADER') {
     return 4;
+  }
   if (kind === 'INVALID_PARAMS' || kind === 'TOO_LARGE') return 2;
   return kind === 'LEASE_NOT_FOUND' ? 3 : 1;
 }

@@ -70,8 +70,9 @@ export function sortWords(
   const flags: TypedFlag[] = [];
   for (const [at, word] of words.entries()) {
     if (flags.at(-1)?.value === word) continue;
-    if (!word.quoted && word.text === '--')
+    if (!word.quoted && word.text === '--') {
       return { names: [...names, ...words.slice(at + 1)], flags };
+    }
     if (looksLikeFlag(word, kind)) flags.push(readFlag(known, word, words[at + 1], kind));
     else names.push(word);
   }
@@ -86,8 +87,9 @@ function readFlag(
 ): TypedFlag {
   const flag = findFlag(known, word);
   const hasOwnValue = word.text.startsWith('--') ? word.text.includes('=') : word.text.length > 2;
-  if (flag === null || flag.kind === null || hasOwnValue)
+  if (flag === null || flag.kind === null || hasOwnValue) {
     return { word, flag, value: null, lacksValue: false };
+  }
   const value = next === undefined || isFlagOf(known, next, kind) ? null : next;
   return { word, flag, value, lacksValue: value === null };
 }
@@ -117,11 +119,12 @@ export function settleFlagValues(
   if (secondBare !== undefined) throw missingValueError(secondBare, words);
   // The word after an unknown flag may be its value. The parser refuses that flag.
   const hasUnknownFlag = bare.value !== null || sorted.flags.some(({ flag }) => flag === null);
-  if (secondName !== undefined && !hasUnknownFlag)
+  if (secondName !== undefined && !hasUnknownFlag) {
     throw new UsageError(`${bare.word.text} has no value, and the line has several names`, {
       column: bare.word.start,
       next: `put the prefix right after the flag: ${bare.word.text} PREFIX`,
     });
+  }
   const joined = { ...bare.word, text: `${bare.word.text}=${name.text}` };
   return words.filter((word) => word !== name).map((word) => (word === bare.word ? joined : word));
 }
@@ -132,11 +135,12 @@ function missingValueError(
 ): UsageError {
   const usage = flag === null ? word.text : formatFlag(flag);
   const next = words[words.indexOf(word) + 1];
-  if (next === undefined || flag === null)
+  if (next === undefined || flag === null) {
     return new UsageError(`${word.text} needs a value`, {
       column: word.end,
       next: `write ${usage}`,
     });
+  }
   return new UsageError(
     `${word.text} needs a value, but ${next.text.replace(/=.*/s, '')} follows it`,
     {

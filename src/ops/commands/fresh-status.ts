@@ -17,9 +17,11 @@ export async function refreshFor(
   driver: ClusterDriver,
   at: string | null = null,
 ): Promise<void> {
-  if ((at !== null && namesRole(at)) || mustAskNodes(spec, args, driver))
+  if ((at !== null && namesRole(at)) || mustAskNodes(spec, args, driver)) {
     await driver.refresh(REFRESH_MS);
-  else if (spec.group !== 'keys and values') await driver.poll?.();
+  } else if (spec.group !== 'keys and values') {
+    await driver.poll?.();
+  }
 }
 
 function mustAskNodes(spec: CommandSpec, args: CommandArgs, driver: ClusterDriver): boolean {

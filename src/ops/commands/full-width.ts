@@ -40,8 +40,9 @@ export function withFullWidthAdvice(
   typed: string | readonly string[],
 ): CommandResult {
   const failure = failureOf(result);
-  if (failure === null || result.raw !== undefined || !FULL_WIDTH.test(String(typed)))
+  if (failure === null || result.raw !== undefined || !FULL_WIDTH.test(String(typed))) {
     return result;
+  }
   const { kind, message } = failure;
   if (kind !== 'USAGE' && kind !== 'FAILED') return result;
   const words =
@@ -119,8 +120,9 @@ function findArgumentKinds(words: readonly string[]): ReadonlyMap<string, string
 function adviseOnSyntax(word: string): string | null {
   const opening = word.charAt(0);
   const closing = CLOSING[word.charAt(0)];
-  if (closing !== undefined)
+  if (closing !== undefined) {
     return word.includes(closing, 1) ? null : adviseOnCharacters([opening, closing]);
+  }
   // What follows an ASCII `=` is the flag's value.
   const [name = ''] = /^[^=＝]*＝?/u.exec(word) ?? [];
   return /^--[a-z]/.test(toAscii(name)) ? adviseOnArgument(name) : null;

@@ -215,10 +215,11 @@ function assertForced(driver: ClusterDriver, action: ClusterAction): void {
   const seesAll = driver.actionGroups?.includes('process-faults') && status.leader !== null;
   if (!seesAll && !driver.confirmsChanges) return;
   const { stopsWrites, text } = predictMemberChange(status, action);
-  if (stopsWrites)
+  if (stopsWrites) {
     throw new RpcError('MEMBERSHIP_REFUSED', {
       detail: `${text}: refused without --force. Nothing was sent.`,
     });
+  }
 }
 
 /**
@@ -259,10 +260,12 @@ function describeDone(
 ): string {
   const remark = unreached === undefined ? '' : ` (${unreached})`;
   if (action.type === 'isolate') return `isolated ${action.nodes.join(',')}${remark}`;
-  if (action.type === 'partition')
+  if (action.type === 'partition') {
     return `partitioned ${nameLayout(action.groups) === 'ring' ? 'into a ring' : formatGroups(action.groups)}${remark}`;
-  if (action.type === 'link' || action.type === 'clock')
+  }
+  if (action.type === 'link' || action.type === 'clock') {
     return `${formatFaultLabel(action)}${remark}`;
+  }
   if (action.type === 'campaign') return `${text}; nodes that still hear a leader will refuse`;
   return label ?? text;
 }

@@ -49,8 +49,9 @@ export function nodeSettings({
   StartClusterOptions,
   'heartbeatMs' | 'electionMs' | 'quotaBytes' | 'leaseReads' | 'etcdApi'
 > {
-  if (!etcdApi && (etcdPort !== null || etcdNoLogin))
+  if (!etcdApi && (etcdPort !== null || etcdNoLogin)) {
     throw new UsageError(`${etcdNoLogin ? '--etcd-no-login' : '--etcd-port'} needs --etcd-api`);
+  }
   return {
     ...(heartbeatMs !== null && { heartbeatMs }),
     ...(electionMs !== null && { electionMs }),

@@ -41,8 +41,9 @@ export async function applyOutputFormat(
   format: OutputFormat,
 ): Promise<CommandResult> {
   if (format === 'json') return asJsonLine(result);
-  if (format !== 'table' || result.table === undefined || isFailedCommandResult(result))
+  if (format !== 'table' || result.table === undefined || isFailedCommandResult(result)) {
     return result;
+  }
   const { formatResultTable } = await import('./table.ts');
   return asText(result, formatResultTable(result.table));
 }
@@ -89,10 +90,11 @@ export const OUTPUT_FORMAT_COMMAND = defineCommand({
   effect: 'reads',
   run: async ({ output }, args) => {
     const format = args.values.get('form');
-    if (output === undefined)
+    if (output === undefined) {
       throw new UsageError('the output format cannot be set here', {
         next: 'write -w FORM after the command',
       });
+    }
     if (isOutputFormat(format)) output.set(format);
     return { lines: [output.format()], json: { output: output.format() }, exit: 0 };
   },

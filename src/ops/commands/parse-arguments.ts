@@ -67,9 +67,11 @@ export function splitArguments(
   let flagsEnded = false;
   for (const word of queue) {
     const isFlag: boolean = !flagsEnded && !word.quoted && word.text.startsWith('--');
-    if (isFlag && word.text === '--') flagsEnded = true;
-    else if (isFlag) given.push(takeFlag(spec, word, () => queue.next().value));
-    else {
+    if (isFlag && word.text === '--') {
+      flagsEnded = true;
+    } else if (isFlag) {
+      given.push(takeFlag(spec, word, () => queue.next().value));
+    } else {
       const param = paramAt(spec, positional.length);
       if (param === undefined) throw tooMany(spec, word);
       const { name, choices } = param;
@@ -81,12 +83,13 @@ export function splitArguments(
     }
   }
   const missing = findMissingArgument(spec, positional, given);
-  if (missing !== null)
+  if (missing !== null) {
     throw new UsageError(missing, {
       column: words.at(-1)?.end ?? null,
       details: describeUse(spec),
       next: hintOf(spec),
     });
+  }
   return { positional, given };
 }
 
@@ -144,8 +147,9 @@ export function bindArguments<F extends Flags>(
 ): CommandArgs<F> {
   const values = new Map<string, string>();
   for (const [i, { name, rest, isPhrase }] of spec.params.slice(0, positional.length).entries()) {
-    if (rest !== true)
+    if (rest !== true) {
       values.set(name, positional.slice(i, isPhrase === true ? undefined : i + 1).join(' '));
+    }
   }
   const rest = spec.params.at(-1)?.rest === true ? positional.slice(spec.params.length - 1) : [];
   return { values, rest, flags: parseFlags(spec.flags, given) };
@@ -185,11 +189,12 @@ function takeFlag(
     });
   }
   if (flag.kind === null) {
-    if (equals >= 0)
+    if (equals >= 0) {
       throw new UsageError(`--${name} takes no value`, {
         column: word.start,
         next: `write --${name} alone`,
       });
+    }
     return { key: flag.key, text: '' };
   }
   const value = equals >= 0 ? { ...word, text: word.text.slice(equals + 1) } : takeNext();

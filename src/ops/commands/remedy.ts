@@ -21,8 +21,9 @@ export function promptLineOf(step: RemedyStep, target: AdviceTarget): string | n
 }
 
 function formatRemedyStep(step: RemedyStep, target: AdviceTarget): string {
-  if (step.type === 'manual')
+  if (step.type === 'manual') {
     return step.machine === undefined ? step.text : `on ${step.machine}: ${step.text}`;
+  }
   assert(
     target.commands?.some(({ name }) => name === step.name) === true,
     'a remedy names a command',
@@ -135,12 +136,14 @@ export async function diagnoseFailure(
   if (finding === undefined) return null;
   const halted =
     finding.causes?.flatMap(({ kind, nodes }) => (kind === 'halted' ? nodes : [])) ?? [];
-  if (halted.length === 0)
+  if (halted.length === 0) {
     return `${describeFinding(finding)} Next: ${formatRemedy(finding.remedy, context)}`;
+  }
   // These remedies can lose writes, so the operator should see the evidence first.
   const next = `Next: ${formatRemedy([runCommand('doctor')], context)}`;
-  if (driver.status().nodes.some(({ status }) => status?.halted?.recovery === 'left-cluster'))
+  if (driver.status().nodes.some(({ status }) => status?.halted?.recovery === 'left-cluster')) {
     return `${describeFinding(finding)} A restore or a recovery has not finished. ${next}`;
+  }
   const cause =
     halted.length === 1
       ? 'does not serve because of its disk'

@@ -117,8 +117,9 @@ function describeVersions({ nodes }: ClusterStatus): {
   const running = nodes.filter(({ state, status }) => state === 'up' && status !== null);
   const byVersion = Map.groupBy(running, ({ status }) => status?.version);
   const [first] = byVersion.keys();
-  if (byVersion.size <= 1)
+  if (byVersion.size <= 1) {
     return { suffix: first === undefined ? '' : `  version ${first}`, lines: [] };
+  }
   const groups = [...byVersion].map(
     ([version = 'an older release', group]) =>
       `${version} on ${group.map(({ id }) => id).join(', ')}`,

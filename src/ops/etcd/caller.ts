@@ -59,8 +59,9 @@ export class EtcdCaller {
    */
   endpoints(): readonly Address[] {
     const rank = (url: string): number => {
-      if (this.members.some((member) => member.url === url && member.isLearner))
+      if (this.members.some((member) => member.url === url && member.isLearner)) {
         return Number.MAX_SAFE_INTEGER;
+      }
       return url === this.#preferred ? -1 : (this.#failedAt.get(url) ?? 0);
     };
     return this.transport.endpoints

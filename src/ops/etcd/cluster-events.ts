@@ -60,18 +60,21 @@ export class EtcdClusterEvents {
     const events: UnnumberedClusterEvent[] = [];
     for (const node of after.nodes) {
       const old = before.nodes.find(({ id }) => id === node.id);
-      if (old === undefined) events.push(note(node.id, 'info', 'is a new member'));
-      else
+      if (old === undefined) {
+        events.push(note(node.id, 'info', 'is a new member'));
+      } else {
         events.push(
           ...presenceEvents(old, node),
           ...alarmEvents(old, node),
           ...databaseEvents(old, node),
           ...this.#roleEvents(old, node),
         );
+      }
     }
     for (const { id } of before.nodes) {
-      if (!after.nodes.some((node) => node.id === id))
+      if (!after.nodes.some((node) => node.id === id)) {
         events.push(note(null, 'warn', `${id} is no longer a member`));
+      }
     }
     return [...events, ...this.#elections(after, now)];
   }
@@ -96,8 +99,9 @@ export class EtcdClusterEvents {
       !isKnown &&
       now - pending.since < CAUSE_TIMEOUT_MS &&
       this.#transferredTo !== pending.leader
-    )
+    ) {
       return [];
+    }
     this.#pending = null;
     const node = after.nodes.find(({ id }) => id === pending.leader);
     if (node === undefined) return [];
@@ -125,12 +129,14 @@ export class EtcdClusterEvents {
     if (node.unknown !== undefined) return `the previous leader ${former} cannot be queried`;
     if (node.state !== 'up') return `${former} does not answer`;
     const syncMs = node.status?.sync.p99Ms ?? 0;
-    if (syncMs > SLOW_SYNC_MS)
+    if (syncMs > SLOW_SYNC_MS) {
       return `${former} led, and its disk takes ${Math.round(syncMs)} ms for a sync`;
+    }
     const uptimeMs = node.status?.uptimeMs ?? 0;
     const startedAt = (node.seenAt ?? 0) - uptimeMs;
-    if (uptimeMs > 0 && uptimeMs < YOUNG_MS && startedAt > formerSince)
+    if (uptimeMs > 0 && uptimeMs < YOUNG_MS && startedAt > formerSince) {
       return `${former} was started again`;
+    }
     const hasMissedElection = (node.seenAt ?? 0) > since && (node.status?.term ?? term) < term;
     if (hasMissedElection) return `the previous leader ${former} seems to be cut off`;
     return `the previous leader ${former} still runs, so its messages were lost or late, or it transferred leadership`;
@@ -184,8 +190,9 @@ function presenceEvents(old: ObservedNode, now: ObservedNode): readonly Unnumber
     old.state === now.state ||
     (old.seenAt === null && now.state === 'up') ||
     now.unknown !== undefined
-  )
+  ) {
     return [];
+  }
   const base = { node: now.id, kind: 'process', fault: null } as const;
   if (now.state === 'up') return [{ ...base, severity: 'info', text: 'answers again' }];
   return [

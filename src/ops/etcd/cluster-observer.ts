@@ -107,8 +107,9 @@ export class EtcdClusterObserver {
     this.store = new ClusterStatusStore({ name, dir, electionMs, nodes: caller.members });
     this.store.updatePolling({ requestsPerSecond: 0, isSlowedDown: false });
     if (!caller.transport.tls.rejectUnauthorized) this.store.markUnverified();
-    if (options.findProcess === null)
+    if (options.findProcess === null) {
       for (const { id } of caller.members) this.store.updateNode(id, { unknown: NOT_POLLED });
+    }
     this.#showMembers();
     this.#compared = this.store.status;
     this.store.onChange(() => this.#compare());
@@ -218,10 +219,11 @@ export class EtcdClusterObserver {
     if (member === null) return;
     if (member.url === '') throw new EtcdCallError(member.unusable ?? '', { wasSent: false });
     const { caller } = this.#options;
-    if (caller.transport.describe(member.url) === null)
+    if (caller.transport.describe(member.url) === null) {
       await caller.transport.connect(member, {
         timeoutMs: Math.max(timeoutMs, FIRST_CONNECTION_MS),
       });
+    }
     const response = await this.#query(member, question, timeoutMs);
     const certificateEndsAt = caller.transport.describe(member.url)?.certificateEndsAt ?? null;
     this.#reports.set(id, {
@@ -244,8 +246,9 @@ export class EtcdClusterObserver {
     if (question === 'metrics') {
       // A busy member may be slow with this large page. Its status then shows whether it answers.
       const page = await transport.read(member, '/metrics', { timeoutMs }).catch(() => null);
-      if (page !== null)
+      if (page !== null) {
         return { metrics: parseEtcdMetrics(page), earlierMetrics: old?.metrics ?? null };
+      }
     }
     // Where the page is missing, the status replaces it until the member has been away.
     if (question === 'raft' && (old?.raft !== null || this.#silences.has(member.id))) {
@@ -260,8 +263,9 @@ export class EtcdClusterObserver {
       status?.header !== undefined &&
       member.memberId !== '' &&
       toHex(status.header.member_id) !== member.memberId
-    )
+    ) {
       throw new EtcdCallError('another member answers there', { wasSent: false });
+    }
     return { status, ...(question === 'raft' && { raft: null }) };
   }
 
@@ -302,8 +306,12 @@ export class EtcdClusterObserver {
    * entry to the log.
    */
   async #readHiddenAlarms(deadlineMs: number): Promise<void> {
-    if (this.#statuses().length > 0 || this.store.status.nodes.every(({ state }) => state !== 'up'))
+    if (
+      this.#statuses().length > 0 ||
+      this.store.status.nodes.every(({ state }) => state !== 'up')
+    ) {
       return;
+    }
     this.#alarms = await listAlarms(this.#options.caller, deadlineMs).catch(() => this.#alarms);
     this.#showMembers();
   }
@@ -392,15 +400,17 @@ export class EtcdClusterObserver {
   #compare(): void {
     const before = this.#compared;
     this.#compared = this.store.status;
-    for (const event of this.events.compare(before, this.#compared, performance.now()))
+    for (const event of this.events.compare(before, this.#compared, performance.now())) {
       this.emit(event);
+    }
   }
 }
 
 async function explainSilence(url: string, error: unknown): Promise<Silence> {
   const reason = reasonOf(error, url);
-  if (!(error instanceof EtcdCallError) || error.problem !== 'timeout')
+  if (!(error instanceof EtcdCallError) || error.problem !== 'timeout') {
     return { state: 'down', reason };
+  }
   return describeTcpReachability(parseUrlHostAndPort(url, TCP_CHECK_MS)).then(
     () => ({
       state: 'paused',

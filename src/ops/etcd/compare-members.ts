@@ -147,8 +147,9 @@ async function hashAt(
 }
 
 function reasonOf(error: unknown): string {
-  if (error instanceof RpcError && error.kind === 'METHOD_NOT_FOUND')
+  if (error instanceof RpcError && error.kind === 'METHOD_NOT_FOUND') {
     return 'this port does not serve HashKV';
+  }
   const isDenied =
     error instanceof RpcError &&
     ['etcd-login', 'etcd-permission'].includes(error.data.reason ?? '');

@@ -66,8 +66,9 @@ async function describeVersion(
   const version =
     status?.version ??
     /"etcdserver":"(.*?)"/.exec((await transport.read(target, '/version', target)) ?? '')?.[1];
-  if (version !== undefined && TOO_OLD.test(version))
+  if (version !== undefined && TOO_OLD.test(version)) {
     throw new Error(`etcd ${version} is too old: 3.4 or newer is needed`);
+  }
   return `etcd${version === undefined ? '' : ` ${version}`}, over ${transport.describe(target.url)?.protocol}`;
 }
 

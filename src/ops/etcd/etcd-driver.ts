@@ -109,8 +109,9 @@ export class EtcdDriver implements ClusterDriver {
     const kv = etcdClient(caller);
     this.kv = checks?.watched(kv, false) ?? kv;
     if (watch) this.#observer.start();
-    if (watch && local !== null)
+    if (watch && local !== null) {
       this.#polling = setInterval(() => void this.poll().catch(() => undefined), POLL_MS);
+    }
   }
 
   readonly poll = async (): Promise<void> => {
@@ -119,8 +120,9 @@ export class EtcdDriver implements ClusterDriver {
     const revived = (wasMissing: boolean): string | null =>
       wasMissing ? 'the proxy between the members had ended, and was started again' : null;
     const text = await local.reviveProxy().then(revived, errorMessageOf);
-    if (text !== null)
+    if (text !== null) {
       this.#observer.emit({ node: null, kind: 'note', severity: 'warn', text, fault: null });
+    }
     const { store } = this.#observer;
     const [{ faults, endedFaults }, ...found] = await Promise.all([
       local.poll(),
@@ -197,8 +199,9 @@ export class EtcdDriver implements ClusterDriver {
     const named = listNamedMembers(action);
     const known = new Set(this.#observer.store.status.nodes.map(({ id }) => id));
     const stranger = named.find((node) => !known.has(node));
-    if (stranger !== undefined)
+    if (stranger !== undefined) {
       throw new ClusterError(`There is no member ${stranger} in this cluster.`);
+    }
   }
 
   async #close(): Promise<void> {

@@ -82,16 +82,19 @@ export const LOCAL_ETCD_CLUSTER_ENGINE: LocalClusterEngine = {
           const status = await transport
             .call({ url }, 'Status', {}, { timeoutMs: STATUS_MS, signal })
             .catch(() => null);
-          if (status !== null && status.leader === status.header?.member_id)
+          if (status !== null && status.leader === status.header?.member_id) {
             return { leader: id, term: Number(status.raftTerm), problems };
+          }
         }
         const ended = await findEndedNodes(dir, launched);
-        if (ended.length > 0 && 2 * (file.nodes.length - ended.length) <= file.nodes.length)
+        if (ended.length > 0 && 2 * (file.nodes.length - ended.length) <= file.nodes.length) {
           throw new ClusterError(ended.map(({ node, reason }) => `${node} ${reason}`).join('\n'));
-        if (performance.now() > deadline)
+        }
+        if (performance.now() > deadline) {
           throw new ClusterError(
             `No member of '${file.name}' leads after ${START_MS / 1_000} s: see node.log in ${dir}`,
           );
+        }
         await sleep(POLL_MS);
       }
     } finally {
@@ -234,8 +237,9 @@ class LocalEtcdMembers implements LocalEtcdMemberController {
     const { dir, guard } = this.#options;
     await guard?.stand();
     const result = await this.#faults.set(action);
-    if (result.fault !== null && action.forMs !== null)
+    if (result.fault !== null && action.forMs !== null) {
       await spawnFaultExpiryGuard(dir, result.fault, Date.now() + action.forMs);
+    }
     return result;
   }
 

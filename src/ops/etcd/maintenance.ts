@@ -103,10 +103,11 @@ async function moveLeader(context: MaintenanceContext, to: NodeId): Promise<stri
   if (leader === to) throw new ClusterError(`${to} is already the leader.`);
   if (target.isLearner) throw new ClusterError(`${to} is a learner: it cannot become leader.`);
   const { unknown } = observer.store.node(leader) ?? {};
-  if (unknown !== undefined && observer.store.node(leader)?.state !== 'up')
+  if (unknown !== undefined && observer.store.node(leader)?.state !== 'up') {
     throw new ClusterError(
       `Only the leader ${leader} can transfer its leadership, and it cannot be asked (${unknown}). Add it to --endpoints.`,
     );
+  }
   observer.events.noteTransfer(to);
   await change(context, 'MoveLeader', { targetID: fromHex(target.memberId) }, { node: leader });
   return `asked ${leader} to transfer leadership to ${to}`;
@@ -248,10 +249,12 @@ async function changeMembers(
   action: MembershipChangeAction,
 ): Promise<MemberChangeResult> {
   const result = await applyMemberChange(context, action).catch((error: unknown) => {
-    if (error instanceof RpcError && error.kind === 'INVALID_PARAMS')
+    if (error instanceof RpcError && error.kind === 'INVALID_PARAMS') {
       throw new RpcError('MEMBERSHIP_REFUSED', { detail: error.message });
-    if (error instanceof RpcError && error.outcome === 'unknown')
+    }
+    if (error instanceof RpcError && error.outcome === 'unknown') {
       throw new RpcError(error.kind, { ...error.data, reason: 'member-change' });
+    }
     throw error;
   });
   // The only endpoint may be the member that was removed.
@@ -281,10 +284,11 @@ async function applyMemberChange(
       return { text: `${action.node} votes now` };
     case 'update-member': {
       const { memberId } = memberNamed(context, action.node);
-      if (action.address === null)
+      if (action.address === null) {
         throw new ClusterError(
           `On etcd, give the new peer address: member update ${action.node}=HOST:2380`,
         );
+      }
       const url = peerUrl(context, action.address);
       await change(context, 'MemberUpdate', { ID: fromHex(memberId), peerURLs: [url] });
       return { text: `${action.node} is expected at ${url}` };

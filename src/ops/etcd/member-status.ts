@@ -213,12 +213,13 @@ export function getEtcdMemberDatabaseSize({
   // that it is not reported.
   const quotaBytes =
     [Number(status?.dbSizeQuota), Number(metrics?.quotaBytes)].find((bytes) => bytes > 0) ?? null;
-  if (status !== null)
+  if (status !== null) {
     return {
       usedBytes: Number(status.dbSizeInUse),
       allocatedBytes: Number(status.dbSize),
       quotaBytes,
     };
+  }
   if (metrics === null) return undefined;
   return {
     usedBytes: metrics.databaseUsedBytes,

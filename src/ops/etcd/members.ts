@@ -131,12 +131,15 @@ function addressOf(
       ),
   );
   const problemOf = (url: string): string | null => {
-    if (!/^https?:\/\//.test(url) || !URL.canParse(url))
+    if (!/^https?:\/\//.test(url) || !URL.canParse(url)) {
       return `it advertises ${url}, which is not a TCP address`;
-    if (given.some((each) => isSame(each, url)))
+    }
+    if (given.some((each) => isSame(each, url))) {
       return `it advertises ${url}, where another member answers`;
-    if (isLocal(url) && !isOnThisMachine)
+    }
+    if (isLocal(url) && !isOnThisMachine) {
       return `it advertises ${url}, which may be another machine's loopback address`;
+    }
     if (url.startsWith('https:')) return null;
     const leavesTunnel = hasLogin && !isLocal(url) && given.every(isLocal);
     return leavesTunnel || given.some((each) => each.startsWith('https:'))

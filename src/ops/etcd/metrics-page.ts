@@ -42,15 +42,20 @@ export function parseEtcdMetrics(page: string): EtcdMetrics {
     const value = Number(text);
     const label = (key: string): string =>
       new RegExp(`(?:^|,)${key}="([^"]*)"`).exec(labels)?.[1] ?? '';
-    if (name === `${FSYNC}_bucket`)
+    if (name === `${FSYNC}_bucket`) {
       buckets.push([
         label('le') === '+Inf' ? Number.POSITIVE_INFINITY : Number(label('le')),
         value,
       ]);
-    else if (name === `${ROUND_TRIP}_sum`) sums.set(label('To'), value);
-    else if (name === `${ROUND_TRIP}_count`) counts.set(label('To'), value);
-    else if (name === 'etcd_network_active_peers' && value > 0) active.add(label('Remote'));
-    else if (labels === '') single.set(name, value);
+    } else if (name === `${ROUND_TRIP}_sum`) {
+      sums.set(label('To'), value);
+    } else if (name === `${ROUND_TRIP}_count`) {
+      counts.set(label('To'), value);
+    } else if (name === 'etcd_network_active_peers' && value > 0) {
+      active.add(label('Remote'));
+    } else if (labels === '') {
+      single.set(name, value);
+    }
   }
   const number = (name: string): number => single.get(name) ?? 0;
   const means = [...sums].map(

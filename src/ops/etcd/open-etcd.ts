@@ -68,16 +68,18 @@ async function listMembers(transport: EtcdTransport): Promise<MemberListResponse
   done.abort();
   const reasons = [...failures].map(([url, error]) => `${url}: ${reasonOf(error, url)}`);
   const mixed = reasons[[...failures.values()].findIndex(isOtherCluster)];
-  if (mixed !== undefined)
+  if (mixed !== undefined) {
     throw new ClusterError(`The endpoints belong to different clusters. ${mixed}.`);
+  }
   if (first !== null) return first;
   const refusal = [...failures.values()]
     .filter(isRefusal)
     .map((error) => classifyEtcdFailure(error, false).error);
   const denial = refusal.find(({ kind }) => kind === 'UNAUTHENTICATED');
   if (denial !== undefined) throw denial;
-  if ([...failures.values()].some(lacksLeader))
+  if ([...failures.values()].some(lacksLeader)) {
     throw new RpcError('NO_QUORUM', { detail: reasons.join('; ') });
+  }
   throw new NoAnswerError(`No etcd member answers: ${reasons.join('; ')}. ${ADVICE}`);
 }
 

@@ -37,8 +37,9 @@ export async function retireMember(dir: string, node: NodeId): Promise<string | 
     await stopNode(dir, node);
     await writeClusterConfig(dir, { ...file, nodes });
     const movedTo = `${clusterFilePaths.node(dir, node)}-removed`;
-    if (existsSync(clusterFilePaths.node(dir, node)))
+    if (existsSync(clusterFilePaths.node(dir, node))) {
       await rename(clusterFilePaths.node(dir, node), movedTo);
+    }
     await syncProxy(dir);
     return movedTo;
   });

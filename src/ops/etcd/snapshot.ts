@@ -38,6 +38,7 @@ export async function* streamSnapshot(
     throw classifyEtcdFailure(error, false).error;
   }
   if (signal.aborted) throw new ClusterError('interrupted: no snapshot was saved');
-  if (!hash.digest().equals(tail))
+  if (!hash.digest().equals(tail)) {
     throw new ClusterError(`The snapshot from ${address.url} does not match its checksum.`);
+  }
 }

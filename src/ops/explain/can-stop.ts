@@ -67,14 +67,16 @@ export function judgeStop(
     .filter((id) => otherLife?.nodes.includes(id));
   const isRealStoreUnaffected =
     ids.every((id) => ofWrongLife.includes(id)) && hasQuorum(withoutNodes(now, ofWrongLife));
-  if (otherLife !== undefined && !isRealStoreUnaffected)
+  if (otherLife !== undefined && !isRealStoreUnaffected) {
     return {
       ...verdict,
       canStop: false,
       text: `Do not stop ${list(ids)} before you have run doctor. ${otherLife.text}`,
     };
-  if (leader === null)
+  }
+  if (leader === null) {
     return { ...verdict, canStop: false, text: `Do not stop ${list(ids)}: there is no leader.` };
+  }
   const needed =
     now.quorums.length > 1
       ? 'the change of members needs a majority of both the old and the new voters'

@@ -60,8 +60,9 @@ export const sortByCause = (events: readonly ClusterEvent[]): readonly ClusterEv
  * that it would enter.
  */
 export function termAt({ raft }: ClusterEvent): number | null {
-  if (raft?.type === 'election' || raft?.type === 'vote-received')
+  if (raft?.type === 'election' || raft?.type === 'vote-received') {
     return raft.preVote ? raft.term - 1 : raft.term;
+  }
   return raft?.type === 'role' ? raft.term : null;
 }
 
@@ -114,8 +115,9 @@ function indexEvents(events: readonly ClusterEvent[]): EventIndex {
   const processEvents = events.filter(({ kind }) => kind === 'process');
   const predecessors = new Map<ClusterEvent, ClusterEvent | undefined>();
   for (const ownEvents of raftEventsByNode.values()) {
-    for (const [position, event] of ownEvents.entries())
+    for (const [position, event] of ownEvents.entries()) {
       predecessors.set(event, ownEvents[position - 1]);
+    }
   }
   return {
     raftEventsByNode,
@@ -136,8 +138,9 @@ function isBallot({ raft }: ClusterEvent): boolean {
 
 function listCauses(index: EventIndex, event: ClusterEvent): readonly ClusterEvent[] {
   // The end of a killed process has the time of its fault.
-  if (event.kind === 'process')
+  if (event.kind === 'process') {
     return index.disruptions.filter(({ kind, time }) => kind === 'fault' && time === event.time);
+  }
   if (event.raft === undefined) return [];
   const causes = [
     index.predecessors.get(event),
@@ -198,10 +201,12 @@ function listBallotsBefore(index: EventIndex, victory: ClusterEvent): readonly C
 
 function findCauseInOtherNode(index: EventIndex, event: ClusterEvent): ClusterEvent | undefined {
   const { raft } = event;
-  if (raft?.type === 'role' && raft.leader !== null)
+  if (raft?.type === 'role' && raft.leader !== null) {
     return index.victoriesByTerm.get(raft.term)?.[0];
-  if (raft?.type === 'vote-received' && !raft.preVote)
+  }
+  if (raft?.type === 'vote-received' && !raft.preVote) {
     return findEntryIntoTerm(index.raftEventsByNode.get(raft.from) ?? [], raft.term);
+  }
   // Only a candidate begins a term.
   const candidacies = index.ballotsByTerm.get(termAt(event))?.filter(isCandidacy) ?? [];
   const isCandidate = candidacies.some(({ node }) => node === event.node);

@@ -138,8 +138,9 @@ function predictLoss(
   nodes: readonly NodeId[],
 ): ActionConsequence {
   const before = computeConnectivity(status);
-  if (nodes.every((id) => !before.running.has(id)))
+  if (nodes.every((id) => !before.running.has(id))) {
     return { level: 0, text: describeIdleNodes(status, before, nodes) };
+  }
   const after = connectivityAfterAction(before, status, action);
   const { text, stops } = compare(status, before, after);
   const forecast = forecastImpact(status, after, noticeOf(action));
@@ -188,8 +189,9 @@ function predictRefill(
 function ofNodeFault(status: ClusterStatus, action: NodeFaultAction): ActionConsequence {
   const { leader } = status;
   const words = describeNodeFault(action.type, action.effect, { nodes: action.nodes, leader });
-  if (operationsBlockedBy(action.type, action.effect) !== null)
+  if (operationsBlockedBy(action.type, action.effect) !== null) {
     return withWords(words, predictLoss(status, action, action.nodes));
+  }
   // The description of a slow clock names the leader itself.
   const namesLeader = action.type === 'clock' && action.effect.rate < 1;
   const leads =
@@ -199,11 +201,12 @@ function ofNodeFault(status: ClusterStatus, action: NodeFaultAction): ActionCons
 
 function predictRot({ nodes, force }: ClusterAction & { type: 'rot' }): ActionConsequence {
   const damage = `${list(nodes)} ${nodes.length === 1 ? 'is' : 'are'} killed and bits of the log are flipped`;
-  if (force)
+  if (force) {
     return {
       level: 2,
       text: `${damage}, even on a majority: acknowledged writes may be lost permanently`,
     };
+  }
   return {
     level: 1,
     text: `${damage}; the restart forces an election, and the new leader restores the entries, if a majority is undamaged`,
@@ -239,8 +242,9 @@ function predictSplit(
   const before = computeConnectivity(status);
   const after = connectivityAfterAction(before, status, action);
   const quorum = majority(listVoters(status).length);
-  if (new Set(action.groups.flat()).size < action.groups.flat().length)
+  if (new Set(action.groups.flat()).size < action.groups.flat().length) {
     return predictOverlap(status, action, before, after);
+  }
   const working = action.groups.find((group) =>
     group.some((id) => countReachableVotes(id, after) >= quorum),
   );
@@ -285,11 +289,12 @@ function predictOverlap(
   const who = able.length === after.all.length ? 'each node' : list(able);
   const reach = `${who} ${able.length > 1 && able.length < after.all.length ? 'reach' : 'reaches'} a majority, ${quorum} of ${after.voters.length}`;
   if (leader === null) return { level: 0, text: `${reach}${lasts}` };
-  if (!able.includes(leader))
+  if (!able.includes(leader)) {
     return {
       level: 0,
       text: `${reach}; ${leader} does not: ${formatElectionForecast(forecastImpact(status, after, 'silence'))}${lasts}`,
     };
+  }
   const apart = after.all.filter(
     (id) => after.running.has(id) && !mutuallyReachableNodes(leader, after).includes(id),
   );
@@ -330,9 +335,11 @@ function predictLink(
     countReachableVotes(leader, before) >= quorum &&
     countReachableVotes(leader, after) < quorum;
   let end = '';
-  if (stops) end = '; no quorum: writes stop';
-  else if (losesLeader)
+  if (stops) {
+    end = '; no quorum: writes stop';
+  } else if (losesLeader) {
     end = `; ${leader} loses its quorum: ${formatElectionForecast(forecastImpact(status, after, 'silence'))}`;
+  }
   return {
     level: stops ? 1 : 0,
     text: `${path}: ${effects.join(', ')}${end}${forDuration(action.forMs)}`,
@@ -461,11 +468,13 @@ function predictHeal(
 
 function predictTransfer(status: ClusterStatus, to: NodeId): ActionConsequence {
   if (status.leader === null) return { level: 0, text: 'there is no leader now' };
-  if (!listVoters(status).includes(to))
+  if (!listVoters(status).includes(to)) {
     return { level: 0, text: `${to} is a learner: it cannot become leader` };
+  }
   if (status.leader === to) return { level: 0, text: `${to} is already the leader` };
-  if (!computeConnectivity(status).running.has(to))
+  if (!computeConnectivity(status).running.has(to)) {
     return { level: 0, text: `${to} is ${describeIdleState(status, to)}: it cannot become leader` };
+  }
   return {
     level: 0,
     text: `${to} becomes leader as soon as its log is up to date; writes wait until then`,
@@ -473,16 +482,19 @@ function predictTransfer(status: ClusterStatus, to: NodeId): ActionConsequence {
 }
 
 function predictCampaign(status: ClusterStatus, node: NodeId): ActionConsequence {
-  if (!computeConnectivity(status).running.has(node))
+  if (!computeConnectivity(status).running.has(node)) {
     return {
       level: 0,
       text: `${node} is ${describeIdleState(status, node)}: it cannot start an election`,
     };
-  if (!listVoters(status).includes(node))
+  }
+  if (!listVoters(status).includes(node)) {
     return { level: 0, text: `${node} is a learner: it cannot start an election` };
+  }
   if (status.leader === node) return { level: 0, text: `${node} is already the leader` };
-  if (status.leader === null)
+  if (status.leader === null) {
     return { level: 0, text: `${node} asks for pre-votes, then for votes` };
+  }
   return {
     level: 0,
     text: `${node} asks for pre-votes; nodes that follow ${status.leader} refuse`,

@@ -53,8 +53,9 @@ function predictDefragment(
   { nodes }: DatabaseAction & { readonly type: 'defragment' },
 ): DatabaseConsequence {
   const selected = status.nodes.filter(({ id, state }) => nodes.includes(id) && state === 'up');
-  if (selected.length === 0)
+  if (selected.length === 0) {
     return { level: 0, text: `${nodes.join(', ')}: no answer, so nothing can be defragmented` };
+  }
   const freed = selected.reduce(
     (sum, { database }) =>
       sum + (database === undefined ? 0 : database.allocatedBytes - database.usedBytes),
@@ -95,8 +96,9 @@ const secondsOf = ({ database }: ObservedNode): number =>
  */
 function predictDisarm({ databases, nodes }: ClusterStatus): DatabaseConsequence {
   const armed = nodes.filter(({ alarms = [] }) => alarms.length > 0);
-  if (armed.length + (databases?.formerAlarms?.length ?? 0) === 0)
+  if (armed.length + (databases?.formerAlarms?.length ?? 0) === 0) {
     return { level: 0, text: 'no alarm is known' };
+  }
   const full = armed.filter(
     ({ database }) =>
       database?.quotaBytes != null && database.allocatedBytes >= database.quotaBytes,

@@ -195,15 +195,17 @@ const withVerb = (nodes: readonly string[], verb: string): string =>
 
 function describeHeal({ commands }: Claim<'heal'>): StepDescription {
   const [first] = commands;
-  if (commands.length === 1)
+  if (commands.length === 1) {
     return { type: 'note', nodes: [], label: `healed: ${first}`, text: `A fault ends: ${first}.` };
+  }
   const label = `${commands.length} faults end`;
   return { type: 'note', nodes: [], label, text: `${label}, including ${first}.` };
 }
 
 function explainStepDown({ leader, reason }: Claim<'step-down'>): string {
-  if (parseElectionReason(reason).kind === 'majority-silent')
+  if (parseElectionReason(reason).kind === 'majority-silent') {
     return 'it no longer hears a majority';
+  }
   return formatElectionReason(reason, leader);
 }
 
@@ -251,8 +253,9 @@ function explainVote(claim: Claim<'vote'>, { quorum, earlier }: Context): string
   const share =
     countVotes(claim) < quorum ? `${countVotes(claim)} of the ${quorum}` : `the ${quorum}`;
   const result = `${candidate} has ${share} votes that it needs`;
-  if (claim.hasVoterStopped)
+  if (claim.hasVoterStopped) {
     return `The vote that ${voter} sent before it stopped arrives, so ${result}.`;
+  }
   if (hasStatedVotingRule(earlier.at(-1))) return `${vote} by the same rule, so ${result}.`;
   const isFirstVote = earlier.every(({ kind }) => kind !== 'vote');
   return isFirstVote ? `${vote}: ${rule}.` : `${vote}: ${rule}. Now ${result}.`;
@@ -277,13 +280,16 @@ function explainRefusal(
   { earlier }: Context,
 ): string {
   const winner = earlier.find((claim) => claim.kind === 'victory')?.candidate;
-  if (rule === 'leader-is-alive' && winner !== undefined)
+  if (rule === 'leader-is-alive' && winner !== undefined) {
     return `${voter === winner ? 'it is the leader' : 'it already has a leader'}, and a working leader is not replaced`;
+  }
   // A candidate counts only answers from its own term, so the voter cannot be in a newer one.
-  if (rule === 'older-term' && !isPreVote)
+  if (rule === 'older-term' && !isPreVote) {
     return 'it answers a late request from an earlier term, which is out of date';
-  if (rule === 'already-voted' && votedFor !== null)
+  }
+  if (rule === 'already-voted' && votedFor !== null) {
     return `it has voted for ${votedFor === voter ? 'itself' : votedFor}, and a node has one vote per term`;
+  }
   return (rule && REFUSAL_RULES[rule])?.clause ?? 'it gives no reason';
 }
 
@@ -311,13 +317,14 @@ function describeMoreFailedTerms({
   firstTerm,
   lastTerm,
 }: Claim<'more-failed-terms'>): StepDescription {
-  if (firstTerm === lastTerm)
+  if (firstTerm === lastTerm) {
     return {
       type: 'note',
       nodes: [],
       label: `no winner in term ${firstTerm}`,
       text: `Term ${firstTerm} has no winner either.`,
     };
+  }
   const range = `${firstTerm} to ${lastTerm}`;
   return {
     type: 'note',

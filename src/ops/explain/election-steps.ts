@@ -91,8 +91,9 @@ function findCause({ election: { loss, former } }: ElectionRecord): readonly Ste
   if (loss === null) return [];
   const { node, raft, text } = loss;
   if (node === null) return [{ event: loss, claim: { kind: 'fault', command: text, former } }];
-  if (raft?.type === 'transfer')
+  if (raft?.type === 'transfer') {
     return [{ event: loss, claim: { kind: 'transfer', leader: node, successor: raft.to } }];
+  }
   return [
     {
       event: loss,
@@ -164,8 +165,9 @@ function findStepDown(record: ElectionRecord): readonly Step[] {
   const earlier = record.listEventsOf(event.node, event);
   if (
     earlier.some((each) => parseProcessReturn(each) === 'started' || each.raft?.type === 'election')
-  )
+  ) {
     return [];
+  }
   return [{ event, claim: { kind: 'step-down', leader: event.node, reason: event.raft.reason } }];
 }
 
@@ -244,8 +246,9 @@ function mayHaveMajority(record: ElectionRecord, candidacy: Request, end: Cluste
  */
 function findFailedPreVote(record: ElectionRecord): readonly Step[] {
   const [first, second] = listRequestsOfFirstNode(record);
-  if (!first?.raft.preVote || !second?.raft.preVote || second.raft.term !== first.raft.term)
+  if (!first?.raft.preVote || !second?.raft.preVote || second.raft.term !== first.raft.term) {
     return [];
+  }
   const failure: Step = {
     event: second,
     claim: { kind: 'failed-pre-vote', ...countUntil(record, first, second) },

@@ -139,10 +139,11 @@ export const isOutage = ({ kind }: Finding): boolean => OUTAGES.includes(kind);
 /** The text of a finding with the faults that cause it: `n2 is down (fault 3: kill n2).` */
 export function describeFinding({ endedFault, faults = [], text }: Finding): string {
   const [first, ...others] = faults;
-  if (first === undefined)
+  if (first === undefined) {
     return endedFault === undefined
       ? text
       : `${text.replace(/\.$/, '')} (after ${endedFault.label}).`;
+  }
   const cause =
     others.length === 0
       ? `fault ${first.id}: ${first.label}`

@@ -120,15 +120,17 @@ export function forecastImpact(
     winners: [],
     withinMs: electionBoundMs(status, notice),
   };
-  if (maxVotersReachableByLeader(after) < quorum)
+  if (maxVotersReachableByLeader(after) < quorum) {
     return {
       ...forecast,
       election: false,
       writes: maxVotersReachableByLeader(before) < quorum ? 'stay stopped' : 'stop',
     };
+  }
   const leads = leader !== null && works(leader, before);
-  if (leads && works(leader, after))
+  if (leads && works(leader, after)) {
     return { ...forecast, election: unsure ? null : false, writes: 'go on' };
+  }
   const winners = after.all.filter((id) => works(id, after) && isCurrent(status, id));
   return { ...forecast, winners, election: leads ? true : null, writes: 'pause' };
 }
@@ -148,8 +150,9 @@ function isCurrent(status: ClusterStatus, id: NodeId): boolean {
 }
 
 export function noticeOf(action: ClusterAction): LeaderLossDetectionCause {
-  if (isNodeFaultAction(action))
+  if (isNodeFaultAction(action)) {
     return operationsBlockedBy(action.type, action.effect) === 'process' ? 'closed' : 'disk';
+  }
   return action.type === 'kill' || action.type === 'power-loss' ? 'closed' : 'silence';
 }
 
@@ -176,10 +179,12 @@ export function formatFaultForecast(forecast: FaultForecast): string {
     forecast.lost.length === 0
       ? ''
       : `${joinWithConjunction(forecast.lost)} ${forecast.lost.length === 1 ? 'drops' : 'drop'} out, `;
-  if (forecast.writes === 'stop' || forecast.writes === 'stay stopped')
+  if (forecast.writes === 'stop' || forecast.writes === 'stay stopped') {
     return `no quorum: writes ${forecast.writes}`;
-  if (forecast.election === true)
+  }
+  if (forecast.election === true) {
     return `${lost}${formatElectionForecast(forecast)}, writes pause meanwhile`;
+  }
   if (forecast.writes === 'pause') return `${lost}writes continue once there is a leader`;
   return forecast.election === null
     ? `${lost}writes continue; an election is possible`

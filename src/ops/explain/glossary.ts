@@ -250,8 +250,9 @@ const nameOf = ([names]: Term): string => names.split('|')[0] ?? '';
 /** Explains a term, or lists all for `topics`; null if `question` is neither. */
 export function explainTerm(question: string): readonly string[] | null {
   const wanted = normalize(question);
-  if (LISTS.includes(wanted))
+  if (LISTS.includes(wanted)) {
     return [`why explains these terms: ${GLOSSARY.map(nameOf).join(', ')}.`];
+  }
   const term = GLOSSARY.find(([names]) =>
     names.split('|').some((name) => normalize(name) === wanted),
   );

@@ -75,12 +75,14 @@ export function logMatrixCellAt(
 ): LogMatrixCell {
   const { status } = node;
   if (status === null) return { state: 'unknown', term: 0 };
-  if (index > status.lastIndex)
+  if (index > status.lastIndex) {
     return acknowledgedCell(node, index, logs) ?? { state: 'absent', term: 0 };
+  }
   if (index <= status.compactedIndex) return { state: 'compacted', term: 0 };
   const term = termAt(node, index, logs);
-  if (index <= status.commitIndex)
+  if (index <= status.commitIndex) {
     return term === 0 ? { state: 'unknown', term } : { state: 'committed', term };
+  }
   if (index >= knownTermsOf(logs).of(node).doomedFrom) return { state: 'doomed', term };
   return { state: term === 0 ? 'unknown' : 'logged', term };
 }
@@ -141,8 +143,9 @@ function knownTermsOf({
     cached?.history === history &&
     cached !== undefined &&
     (cached.loaded === loaded || cached.loaded.size + loaded.size === 0)
-  )
+  ) {
     return cached;
+  }
   const reported = new Map(
     cluster.nodes.map((node) => [node.id, reportedSpans(node, loaded.get(node.id) ?? [])]),
   );
@@ -359,8 +362,9 @@ export function findLogDivergence(
   readonly mayBeMore?: true;
 } | null {
   const { spans, doomedFrom: from } = knownTermsOf({ status, loaded }).of(node);
-  if (node.status === null || from > node.status.lastIndex || from <= node.status.commitIndex)
+  if (node.status === null || from > node.status.lastIndex || from <= node.status.commitIndex) {
     return null;
+  }
   return {
     from,
     count: node.status.lastIndex - from + 1,

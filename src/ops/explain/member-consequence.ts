@@ -59,10 +59,11 @@ function predictRemoval(status: ClusterStatus, node: NodeId): MemberChangeConseq
   const voters = listVoters(status);
   if (!isMember(status, node)) return harmless(`${node} is not a member`);
   if (!voters.includes(node)) return harmless(`${node} has no vote: the quorum stays as it is`);
-  if (voters.length === 1)
+  if (voters.length === 1) {
     return harmless(
       `${node} is the only voter, so it can leave only once another member has a vote`,
     );
+  }
   const remaining = voters.filter((id) => id !== node);
   if (status.leader !== node) return withQuorum(status, remaining, `${node} leaves`);
   const handover = doesClusterReportLogEntries(status)
@@ -76,8 +77,9 @@ function describeMove(
   { address, node }: MembershipChangeAction & { type: 'update-member' },
 ): string {
   const position = address === null ? 'another port' : `${address.host}:${address.port}`;
-  if (status.nodes.length === 1)
+  if (status.nodes.length === 1) {
     return `${node} is the only node, so clients must be reconfigured to use ${position}`;
+  }
   const voters = listVoters(status);
   const { running } = computeConnectivity(status);
   const isNeeded =

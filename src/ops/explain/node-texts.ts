@@ -152,7 +152,7 @@ function parseOlderCommand(text: string): LoggedCommand {
   if (text === 'open session') return { type: 'open-session', text };
   const [, key, value, bytes, lease] =
     /^put (\S+) (?:"(.*)"|\((\d+) bytes\))( with lease \d+)?$/s.exec(text) ?? [];
-  if (key !== undefined)
+  if (key !== undefined) {
     return {
       type: 'put',
       text,
@@ -160,6 +160,7 @@ function parseOlderCommand(text: string): LoggedCommand {
       ...(bytes === undefined ? { value } : { valueBytes: Number(bytes) }),
       ...(lease !== undefined && { hasLease: true }),
     };
+  }
   const [, cutKey, start] = /^put (\S+) "(.*…)$/s.exec(text) ?? [];
   if (cutKey !== undefined) return { type: 'put', text, key: cutKey, value: start, isCut: true };
   const [, deleted] = /^delete (\S+)$/.exec(text) ?? [];

@@ -28,8 +28,9 @@ function alignWith(own: MemberStatus, other: MemberStatus): MemberStatus {
     own.halted !== undefined ||
     refusesDisk(own, other) ||
     refusesDisk(other, own)
-  )
+  ) {
     return own;
+  }
   if (own.leader === other.id && hasNotWon(other, own.term)) return beforeElection(own, other);
   // Only the leader of a term creates its entries. A member of etcd does not report the term of its
   // last entry.

@@ -143,11 +143,13 @@ export const listActiveCauses = (
 
 export function attributeToFaults(finding: Finding, moment: Moment): Finding {
   const faults = finding.faults ?? listActiveCauses(moment.status, finding);
-  if (faults.length > 0)
+  if (faults.length > 0) {
     return { ...finding, faults, remedy: faults.map(({ id }) => runCommand('heal', String(id))) };
+  }
   const ended = findEndedCause(moment, finding);
-  if (ended === undefined)
+  if (ended === undefined) {
     return finding.kind === 'slow-disk' ? adviseNewMeasurement(finding, moment) : finding;
+  }
   const evidence = [...finding.evidence, 'That fault explains it, and needs no healing.'];
   const excused = { ...finding, endedFault: ended, evidence, remedy: [] };
   const node = moment.status.nodes.find(({ id }) => finding.nodes.includes(id));
@@ -240,8 +242,9 @@ export function isReconnecting({ status, wall }: Moment, from: NodeId, to: NodeI
   if (isLocal(status) && ends.some(isStarting)) return true;
   return (status.endedFaults ?? []).some((fault) => {
     const [effect] = effectsOf(fault);
-    if (effect === 'link')
+    if (effect === 'link') {
       return stillCounts(fault, wall, REPORT_MS) && isOnLink(status, fault, from, to);
+    }
     const isOnEnd = ends.some(({ id }) => fault.nodes.includes(id));
     return (
       isOnEnd &&
@@ -310,10 +313,12 @@ export function applyRecentFaults(status: ClusterStatus, wall: number): ClusterS
     const isKilled = status.faults.some(
       (fault) => fault.nodes.includes(node.id) && effectsOf(fault).includes('down'),
     );
-    if (isKilled && node.silence !== undefined)
+    if (isKilled && node.silence !== undefined) {
       return { ...node, state: 'down', silence: undefined, unknown: undefined };
-    if (findStall({ status, wall }, node.id))
+    }
+    if (findStall({ status, wall }, node.id)) {
       return { ...node, state: 'paused', silence: undefined, unknown: undefined };
+    }
     const isSlowStart =
       node.status === null &&
       node.silence !== undefined &&

@@ -80,9 +80,11 @@ function advanceRole(
   for (const event of events) {
     const { node, raft } = event;
     if (raft === undefined || node === null) continue;
-    if (node === status.id && isNew(event, recorded)) status = applyOwnEvent(status, raft);
-    else if (raft.type === 'vote-received' && raft.from === status.id)
+    if (node === status.id && isNew(event, recorded)) {
+      status = applyOwnEvent(status, raft);
+    } else if (raft.type === 'vote-received' && raft.from === status.id) {
       status = applyOwnReply(status, node, raft);
+    }
   }
   // A status that already shows the result has more details.
   return status.votes === null && hasSameRole(status, recorded) ? recorded : status;
@@ -132,10 +134,11 @@ function enter(
 function applyOwnEvent(own: MemberStatus, raft: RaftEvent): MemberStatus {
   if (raft.type === 'role') return enter(own, raft.role, raft.term, raft.leader);
   // The events of a pre-vote name the term that the node would enter.
-  if (raft.type === 'election')
+  if (raft.type === 'election') {
     return raft.preVote
       ? enter(own, 'pre-candidate', asTerm(raft.term - 1), null)
       : enter(own, 'candidate', raft.term, null);
+  }
   return raft.type === 'vote-received' ? countReply(own, raft) : own;
 }
 
@@ -214,10 +217,12 @@ export function showsEvent({ nodes }: ClusterStatus, event: ClusterEvent): boole
   return nodes.some(({ id, status }) => {
     if (status === null || event.raft === undefined) return false;
     // Both times are from the node's own clock.
-    if (id === event.node && status.wallTime !== undefined && status.wallTime > event.time)
+    if (id === event.node && status.wallTime !== undefined && status.wallTime > event.time) {
       return true;
-    if (isCandidacy(event))
+    }
+    if (isCandidacy(event)) {
       return status.term === event.raft.term && status.votedFor === event.node;
+    }
     return isVictory(event) && status.term === event.raft.term && status.leader === event.node;
   });
 }

@@ -44,20 +44,23 @@ export function explainFailureAt(
 ): NodeFailure | null {
   const node = status.nodes.find((each) => each.id === id);
   if (node === undefined) return null;
-  if (node.state !== 'up')
+  if (node.state !== 'up') {
     return { cause: `${id} is ${node.state === 'down' ? 'not running' : 'paused'}`, next: null };
+  }
   if (!isReporting(node)) return null;
   const minority = findMinority(status, id);
-  if (minority !== null)
+  if (minority !== null) {
     return {
       cause: `${minority.text}, and ${isWrite ? 'a write' : 'this read'} needs ${minority.needed}`,
       next: isWrite ? null : `--consistency stale reads the copy that ${id} has`,
       isInMinority: true,
     };
+  }
   if (node.status.role === 'leader') return null;
   const { leader } = node.status;
-  if (leader === null)
+  if (leader === null) {
     return { cause: `${id} knows no leader`, next: 'try again after the election' };
+  }
   return { cause: `${id} is not the leader`, next: `write at ${leader}, or leave out at` };
 }
 

@@ -124,8 +124,9 @@ function explainCandidacy(
   const started = `${candidacy.node} started an election at ${formatPastTime(candidacy.time, context.wall)}`;
   const { kind } = parseElectionReason(reason);
   // Both `start` and `elect` ask a node to campaign, and the node reports the same reason.
-  if (kind === 'requested' && candidacy.raft.term === 1)
+  if (kind === 'requested' && candidacy.raft.term === 1) {
     return `${started}: the cluster was new, and had no leader yet.`;
+  }
   const cause =
     kind === 'vote-timeout'
       ? `it knew of no winner in term ${candidacy.raft.term - 1}`
@@ -166,12 +167,13 @@ function describeFormerLeader(leader: NodeId, ledTerm: number, newTerm: number):
 }
 
 export function endsLeadership(event: ClusterEvent, leader: NodeId): boolean {
-  if (event.kind === 'fault')
+  if (event.kind === 'fault') {
     return (
       event.severity === 'warn' &&
       !isClientFaultEvent(event) &&
       event.text.split(/[^\w.-]+/).includes(leader)
     );
+  }
   if (event.node !== leader) return false;
   if (event.kind === 'process') return event.severity !== 'info';
   if (isRaftEventOfType(event, 'transfer')) return event.raft.state === 'sent';

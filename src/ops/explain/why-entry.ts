@@ -23,20 +23,23 @@ export function explainLogEntry(context: ExplanationContext, index: number): rea
     newestVisibleLogIndex(cluster),
     ...cluster.nodes.map(({ status }) => status?.lastIndex ?? 0),
   );
-  if (index > newest)
+  if (index > newest) {
     return [`There is no entry ${index} yet: the newest in any log is ${newest}.`];
+  }
   const leader = findLeaderNode(cluster);
   const judge = leader ?? findBestInformedNode(cluster, index);
   const at = (node: ObservedNode): LogMatrixCell =>
     logMatrixCellAt(node, index, { status: cluster, loaded: new Map() });
   const own = judge === null ? null : at(judge);
-  if (judge === null || own === null || own.state === 'absent')
+  if (judge === null || own === null || own.state === 'absent') {
     return [
       `Entry ${index} is not in the log of ${judge?.id ?? 'any node that is known'}.`,
       ...describeOtherEntries(cluster, at, 0),
     ];
-  if (own.state === 'compacted')
+  }
+  if (own.state === 'compacted') {
     return [`Entry ${index} is committed, and part of the snapshot of ${judge.id}.`];
+  }
   if (own.term === 0) return explainOldEntry(cluster, index);
   const { disks, writing } = findNodesWithLogEntry(
     cluster,
@@ -109,10 +112,12 @@ export function explainPendingCommit(
 ): string {
   const leader = findLeaderNode(status);
   if (leader?.status == null) return 'There is no leader, so nothing can be committed now.';
-  if (term < leader.status.term && at(leader).term !== term)
+  if (term < leader.status.term && at(leader).term !== term) {
     return `The leader ${leader.id} does not have it. It may still be committed, or be replaced.`;
-  if (term < leader.status.term)
+  }
+  if (term < leader.status.term) {
     return `It is from an older term, T${term}: it commits together with the first entry of T${leader.status.term}.`;
+  }
   if (enough) return `It is committed as soon as ${leader.id} has the replies.`;
   // A node can have the entry on its disk before the leader has its reply.
   const { disks } = findNodesWithLogEntry(status, index, (node) => at(node).term === term);

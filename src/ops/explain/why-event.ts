@@ -25,10 +25,12 @@ export function explainClusterEventCause(
     ...fullContext,
     events: fullContext.events.filter(({ time }) => time <= event.time),
   };
-  if (isRaftEventOfType(event, 'role') && event.raft.role === 'leader')
+  if (isRaftEventOfType(event, 'role') && event.raft.role === 'leader') {
     return explainElectionWin(context, event.node, event.raft.term);
-  if (isRaftEventOfType(event, 'vote-received') && event.raft.refusal !== null)
+  }
+  if (isRaftEventOfType(event, 'vote-received') && event.raft.refusal !== null) {
     return [`${event.raft.from} refused: it ${VOTE_REFUSAL_EXPLANATIONS[event.raft.refusal]}.`];
+  }
   if (isRaftEventOfType(event, 'election')) {
     const leader = findLeaderNode(context.status);
     const blocked =
@@ -39,12 +41,14 @@ export function explainClusterEventCause(
       ? faultBefore(context, event)
       : [explainUnheardLeader(`${leader?.id}`, blocked).text];
   }
-  if (isRaftEventOfType(event, 'truncated'))
+  if (isRaftEventOfType(event, 'truncated')) {
     return [
       'They never reached a majority, so no write in them was acknowledged. A follower adopts the log of its leader (Raft §5.3).',
     ];
-  if (event.kind === 'process' || (isRaftEventOfType(event, 'role') && event.severity === 'warn'))
+  }
+  if (event.kind === 'process' || (isRaftEventOfType(event, 'role') && event.severity === 'warn')) {
     return faultBefore(context, event);
+  }
   return [];
 }
 

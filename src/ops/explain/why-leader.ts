@@ -30,10 +30,11 @@ import { explainStoppedNode } from './why-silent.ts';
 export function explainLeadership(context: ExplanationContext): readonly string[] {
   const leader = findLeaderNode(context.status);
   const named = findNamedLeader(context.status);
-  if (leader === null && named !== null)
+  if (leader === null && named !== null) {
     return [
       `${named} leads term ${context.status.term}, as its followers report. It cannot be asked from here.`,
     ];
+  }
   return leader === null ? explainNoLeader(context) : explainLeader(context, leader);
 }
 
@@ -77,8 +78,9 @@ function explainSupport(cluster: ClusterStatus, leader: ObservedNode): string {
     others.some(
       (node) => node.unknown !== undefined || (node.state === 'up' && node.status === null),
     )
-  )
+  ) {
     return 'Not all of its followers can be asked from here. It would step down without a majority.';
+  }
   return `Only ${share} follow it and ${quorum} are needed: it will step down.`;
 }
 
@@ -94,11 +96,12 @@ function explainNoLeader(context: ExplanationContext): readonly string[] {
       : [
           `The last leader was ${last.node}, elected in term ${last.raft.term} ${formatEventTime(context, last.time)}.`,
         ];
-  if (reach < quorum && status.nodes.some(({ unknown }) => unknown !== undefined))
+  if (reach < quorum && status.nodes.some(({ unknown }) => unknown !== undefined)) {
     return [
       `No leader is known: ${reach} of ${listVoters(status).length} nodes are known to be connected, and an election needs ${quorum}.`,
       ...before,
     ];
+  }
   if (reach < quorum) {
     return [
       `There is no leader: ${reach} of ${listVoters(status).length} nodes are connected, and an election needs ${quorum}.`,
@@ -110,14 +113,16 @@ function explainNoLeader(context: ExplanationContext): readonly string[] {
   const waiting = status.nodes.filter(
     (node) => links.running.has(node.id) && node.status?.repairing === true,
   );
-  if (reach - waiting.length < quorum)
+  if (reach - waiting.length < quorum) {
     return ['There is no leader: too few nodes may vote.', ...before];
+  }
   const hung = findHungMajority(status);
-  if (hung !== null)
+  if (hung !== null) {
     return [
       `There is no leader: ${hung.clause}, and a vote counts only once it is on disk.`,
       ...before,
     ];
+  }
   return [
     `There is no leader now, although ${reach} of ${listVoters(status).length} nodes could elect one.`,
     ...explainCandidates(context),
@@ -135,8 +140,9 @@ function explainAbsentVoters(context: ExplanationContext): readonly string[] {
     if (
       !links.voters.includes(node.id) ||
       countReachableVotes(node.id, links) >= majority(links.voters.length)
-    )
+    ) {
       return [];
+    }
     const cutting = activeFaultsOnNode(status, node.id).filter(
       ({ action, kind }) => kind !== 'kill' && kind !== 'pause' && !isClientFaultAction(action),
     );
@@ -152,8 +158,9 @@ function explainCandidates(context: ExplanationContext): readonly string[] {
     ({ state, status }) =>
       state === 'up' && (status?.role === 'candidate' || status?.role === 'pre-candidate'),
   );
-  if (candidates.length === 0)
+  if (candidates.length === 0) {
     return ['The first node whose election timeout expires will start an election.'];
+  }
   return candidates.flatMap(({ id, status }) => [
     `${id} ${status?.role === 'candidate' ? `is a candidate in term ${status.term}` : `asks for pre-votes for term ${(status?.term ?? 0) + 1}`}.`,
     ...explainVoteRefusals(findVoteRepliesToCandidate(context, id)),

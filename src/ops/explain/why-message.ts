@@ -225,8 +225,9 @@ export function outcomeOf({ end }: Pick<MessageRow, 'end'>): {
 } {
   if (end === null) return { word: 'sent', tone: 'plain' };
   if (end.type === 'dropped') return { word: 'dropped', tone: 'bad' };
-  if (end.verdict === 'counted' && end.message.fields['voteGranted'] === false)
+  if (end.verdict === 'counted' && end.message.fields['voteGranted'] === false) {
     return { word: 'refusal noted', tone: 'plain' };
+  }
   const [word, tone] = lookUp(VERDICTS, end.verdict) ?? [end.verdict, 'plain'];
   return { word, tone };
 }
@@ -235,8 +236,9 @@ export function explainOutcome({
   end,
   message: { from, to, kind, fields },
 }: Pick<MessageRow, 'end' | 'message'>): string {
-  if (end === null)
+  if (end === null) {
     return `${to} has not reported it: it is in flight, was lost, or was not traced there.`;
+  }
   if (end.type === 'dropped') return `Dropped: ${lookUp(DROPS, end.reason) ?? end.reason}.`;
   const context = {
     from,
@@ -273,8 +275,9 @@ function findHighestConfirmed({ id, message }: MessageRow, rows: readonly TraceR
     if (row.id === id) break;
     if (row.type !== 'message' || row.end?.type === 'dropped') continue;
     const { from, fields } = row.message;
-    if (from === message.from && fields['term'] === message.fields['term'])
+    if (from === message.from && fields['term'] === message.fields['term']) {
       highest = Math.max(highest, Number(fields['matchIndex'] ?? 0));
+    }
   }
   return highest;
 }
@@ -306,8 +309,9 @@ function describeFields(kind: string, fields: TracedMessage['fields']): string |
   const place = (index: string, term: string): string =>
     `index ${fields[index]} (term ${fields[term]})`;
   if (kind.endsWith('vote')) return `log ends at ${place('lastLogIndex', 'lastLogTerm')}`;
-  if (kind === 'append-reply')
+  if (kind === 'append-reply') {
     return fields['matchIndex'] === null ? 'no' : `has all up to index ${fields['matchIndex']}`;
+  }
   if (kind !== 'append') return null;
   return `${formatCountWithNoun(Number(fields['entries']), 'entry', 'entries')} after ${place('prevLogIndex', 'prevLogTerm')}`;
 }

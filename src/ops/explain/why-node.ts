@@ -49,17 +49,20 @@ export function explainNodeState(context: ExplanationContext, id: NodeId): reado
   const node = findObservedNode(context.status, id);
   if (node === null) return [`There is no node ${id} in this cluster.`];
   const stopped = explainStoppedNode(context, node);
-  if (stopped !== null)
+  if (stopped !== null) {
     return [...whyStopped(context, node, stopped), ...divergenceLines(context, node)];
-  if (node.silence !== undefined)
+  }
+  if (node.silence !== undefined) {
     return [
       `${id} is running, since its peers hear it, but it cannot be asked from here: ${node.silence}.`,
     ];
+  }
   if (node.status === null) return [`${id} runs but has not answered yet.`];
   // The finding about its data says more than its role.
   if (hasWithdrawn(node.status)) return [];
-  if (context.status.leader === id)
+  if (context.status.leader === id) {
     return [...explainLeadership(context), ...faultLines(context, id, [])];
+  }
   const isLearner = node.status.role === 'learner';
   const learner = isLearner
     ? [`${id} is a learner: it copies the log, but has no vote and does not count for the quorum.`]
@@ -96,8 +99,9 @@ function repairLines(
   { repairing, waitsFor }: MemberStatus,
 ): readonly string[] {
   if (!repairing) return [];
-  if (waitsFor !== undefined)
+  if (waitsFor !== undefined) {
     return [`${waitsFor}.`, 'Until then it neither votes nor accepts entries.'];
+  }
   return [
     `${id} is repairing its log, which lost entries: it has no vote and cannot become leader until a leader has restored them.`,
   ];
@@ -221,8 +225,9 @@ function explainRefusedAttempt(
     attempt === null ||
     attempt.raft.term <= term ||
     context.wall - attempt.time > RECENT_ATTEMPT_MS
-  )
+  ) {
     return [];
+  }
   const refusals = explainVoteRefusals(findVoteRepliesToCandidate(context, id));
   return refusals.length === 0
     ? []
@@ -245,10 +250,11 @@ function whyFollowing(
       left === null ? '' : ` Without a heartbeat it asks for pre-votes in ${Math.round(left)} ms.`;
     return [`${node.id} is in term ${status.term} and has no leader.${soon}`];
   }
-  if (status.leader !== leader.id)
+  if (status.leader !== leader.id) {
     return [
       `${node.id} follows ${status.leader} in term ${status.term}: it does not know yet that ${leader.id} leads term ${cluster.term}.`,
     ];
+  }
   const since = findNewestRaftEvent(
     context,
     'role',
@@ -259,13 +265,14 @@ function whyFollowing(
   // The leader reports no progress if it cannot be asked, or is a member of etcd without pages.
   if (!leader.status?.peers.length) return [follows];
   const lag = countLaggingEntries(node, cluster);
-  if (lag <= 0)
+  if (lag <= 0) {
     return [
       follows,
       isHeard(leader, node)
         ? `Its log is up to date; ${leader.id} receives its replies.`
         : `Its log has all that ${leader.id} knows to be committed; ${leader.id} has not received a reply yet.`,
     ];
+  }
   const missing = lacksSnapshot(node, cluster)
     ? 'the snapshot'
     : formatCountWithNoun(lag, 'committed entry', 'committed entries');

@@ -24,18 +24,20 @@ const REASONS: Partial<Record<ErrorKind, string>> = {
 
 export function explainRefusedRequest(context: ExplanationContext): readonly string[] {
   const { failure, status } = context;
-  if (failure === null)
+  if (failure === null) {
     return [
       'No request has been refused in this session. Only the shell and the console remember the latest refusal.',
     ];
+  }
   const about = `${failure.line.slice(0, 80)}: ${failure.message} (${formatEventTime(context, failure.time)})`;
   const reason = REASONS[failure.kind];
   if (
     failure.kind !== 'NO_QUORUM' &&
     failure.kind !== 'NOT_LEADER' &&
     failure.kind !== 'UNKNOWN_OUTCOME'
-  )
+  ) {
     return reason === undefined ? [about] : [about, reason];
+  }
   const definite =
     reason ??
     'No leader with a majority was found in time, so nothing was proposed and nothing was changed.';

@@ -33,8 +33,9 @@ const blame = (effect: string, faults: readonly ActiveFault[]): Cause => ({
 export function explainStoppedNode(context: ExplanationContext, node: ObservedNode): string | null {
   if (node.unknown !== undefined) return `its state is unknown: ${node.unknown}`;
   if (node.state === 'up') return null;
-  if (node.silence !== undefined)
+  if (node.silence !== undefined) {
     return `${node.state === 'down' ? 'it is down' : 'it does not answer'}: ${node.silence}`;
+  }
   const stall = node.state === 'paused' ? findStall(context, node.id) : undefined;
   if (stall !== undefined) return `its process is blocked: ${stall.label}`;
   const failed = findFailedOperation(context.status, node);
@@ -47,8 +48,9 @@ export function explainStoppedNode(context: ExplanationContext, node: ObservedNo
     (event) => event.kind === 'process' && event.node === node.id,
   );
   const what = node.state === 'down' ? 'it is down' : 'its process is paused';
-  if (fault === undefined && node.exitReason !== undefined)
+  if (fault === undefined && node.exitReason !== undefined) {
     return `${what}: ${node.exitReason.replace(/\.$/, '')}`;
+  }
   if (fault !== undefined) return `${what}: ${formatFaultList([fault])}`;
   return end === undefined ? what : `${what}: ${end.text} ${formatEventTime(context, end.time)}`;
 }
@@ -68,10 +70,11 @@ export function explainBlockedLink(
     ({ peer }) => peer === to,
   );
   if (link?.refusal !== undefined) return { text: `${to} refuses ${from}: ${link.refusal}` };
-  if (link !== undefined && !isConnected(context.status, from, to))
+  if (link !== undefined && !isConnected(context.status, from, to)) {
     return {
       text: `${from} has no connection to ${to}${link.failure === undefined ? '' : `: ${link.failure}`}`,
     };
+  }
   return observeConnectivity(context.status).cuts.has(`${from}>${to}`)
     ? { text: `nothing from ${from} reaches ${to}` }
     : null;
@@ -104,10 +107,11 @@ export function explainReplicationLag(
     explainBlockedLink(context, leader.id, node.id) ??
     explainBlockedLink(context, node.id, leader.id);
   if (blocked !== null) return blocked;
-  if (hasBlockedDisk(node))
+  if (hasBlockedDisk(node)) {
     return {
       text: `its disk ${node.status?.fullDisk === undefined ? 'hangs or is very slow' : 'is full'}`,
     };
+  }
   if (node.status?.repairing) return { text: `${leader.id} is restoring its log` };
   const disk = listActiveCauses(context.status, { kind: 'disk-stalled', nodes: [node.id] });
   if (disk.length > 0) return blame('its disk has a fault', disk);
@@ -115,12 +119,14 @@ export function explainReplicationLag(
     ({ kind, nodes }) => kind === 'link' && nodes.includes(node.id) && nodes.includes(leader.id),
   );
   if (slow.length > 0) return blame(`its link to ${leader.id} is impaired`, slow);
-  if ((node.status?.sync.p99Ms ?? 0) > SLOW_SYNC_MS)
+  if ((node.status?.sync.p99Ms ?? 0) > SLOW_SYNC_MS) {
     return {
       text: `its disk is slow: an fsync takes up to ${Math.round(node.status?.sync.p99Ms ?? 0)} ms`,
     };
+  }
   const peer = leader.status?.peers.find(({ id }) => id === node.id);
-  if (peer?.state === 'probe')
+  if (peer?.state === 'probe') {
     return { text: `${leader.id} is still searching for the last entry that both logs have` };
+  }
   return { text: `${leader.id} waits for its acknowledgement` };
 }

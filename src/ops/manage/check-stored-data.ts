@@ -80,14 +80,16 @@ function describeDamage(damage: StorageDamage, dataDir: string): string {
   if (isCutShort(damage, stats.size)) return `${file} is cut short`;
   if (offset !== null) return `${file} at byte ${offset} of ${stats.size}: ${detail}`;
   // A segment is blamed as a whole only for a gap before it.
-  if (isSegment(file))
+  if (isSegment(file)) {
     return `a snapshot in ${join(dataDir, 'snap')} or a segment before ${file} is missing: ${detail}`;
+  }
   return `${file}: ${detail}`;
 }
 
 function isCutShort({ detail, file, offset }: StorageDamage, size: number): boolean {
-  if (HARD_STATE_FILE_NAMES.some((name) => file.endsWith(name)))
+  if (HARD_STATE_FILE_NAMES.some((name) => file.endsWith(name))) {
     return size < HARD_STATE_FILE_BYTES;
+  }
   if (!isSegment(file)) return detail === ENDS_WITHIN_SNAPSHOT;
   return (
     size < LOG_SEGMENT_HEADER_BYTES ||

@@ -19,8 +19,9 @@ export async function runConnectionDiagnosis(
   target: GlobalCliOptions,
 ): Promise<number> {
   const { caFile, tokenFile, urls } = target;
-  if (urls.some(isEtcdUrl))
+  if (urls.some(isEtcdUrl)) {
     return report({ globals, io }, urls, await etcdDiagnosis(io.env, target));
+  }
   if (urls.length === 0 || tokenFile === null) {
     const next = 'attach wss://HOST:PORT --token-file FILE --ca FILE --diagnose';
     throw new UsageError('--diagnose needs the URL of a node and a token', { next });

@@ -38,15 +38,17 @@ export async function runCertificate({
   args: [name = ''],
   flags,
 }: CliCommandInvocation<'certificate'>): Promise<number> {
-  if (!/^[A-Za-z0-9][\w.@-]{0,63}$/.test(name) || name === 'ca')
+  if (!/^[A-Za-z0-9][\w.@-]{0,63}$/.test(name) || name === 'ca') {
     throw new UsageError('NAME has up to 64 letters, digits and "._@-", and is not "ca"', {
       next: 'raftkv-tui certificate billing',
     });
+  }
   const { authorityDir, endpoints } = await findEtcdAccess(clusterSelectionFromOptions(globals));
-  if (authorityDir === null)
+  if (authorityDir === null) {
     throw new ClusterError(
       `'${globals.cluster}' needs no login. Its endpoints: ${endpoints.join(',')}`,
     );
+  }
   const out = resolve(flags.out ?? name);
   const files = {
     caFile: join(out, 'ca.crt'),
@@ -54,10 +56,11 @@ export async function runCertificate({
     keyFile: join(out, `${name}.key`),
   };
   const taken = Object.values(files).find((file) => existsSync(file));
-  if (taken !== undefined)
+  if (taken !== undefined) {
     throw new ClusterError(
       `${taken} already exists and will not be overwritten. Name another folder with --out.`,
     );
+  }
   const { ca, certificate, key } = await issueEtcdCertificate(authorityDir, name, flags.admin);
   await mkdir(out, { recursive: true, mode: 0o700 });
   await createPrivateFile(files.caFile, ca);

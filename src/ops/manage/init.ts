@@ -50,8 +50,9 @@ export async function runInitCommand({
   const clusterName = flags.name ?? basename(resolve(out));
   const placement = placeNodes(flags, clusterName);
   const { deployment, machines } = placement;
-  if (machines.length > LIMITS.maxNodes)
+  if (machines.length > LIMITS.maxNodes) {
     throw new UsageError(`a cluster has at most ${LIMITS.maxNodes} nodes`);
+  }
   const created = await createMachineFolders({
     ...placement,
     out,
@@ -86,25 +87,31 @@ function refuseMisplacedFlags({
   rootless,
 }: InitFlags): void {
   if (rootless && platform !== 'compose') throw new UsageError('--rootless needs --for compose');
-  if (manualRollout && platform !== 'kubernetes')
+  if (manualRollout && platform !== 'kubernetes') {
     throw new UsageError('--manual-rollout needs --for kubernetes');
-  if (namespace !== null && platform !== 'kubernetes')
+  }
+  if (namespace !== null && platform !== 'kubernetes') {
     throw new UsageError('--namespace needs --for kubernetes');
+  }
   if (platform === null || platform === 'systemd') {
     if (image !== null) throw new UsageError('--image needs --for compose or --for kubernetes');
-    if (node.length === 0)
+    if (node.length === 0) {
       throw new UsageError('init needs a --node for each machine', { next: EXAMPLE });
+    }
   }
-  if (image !== null && !/^[\w./:@-]+$/.test(image))
+  if (image !== null && !/^[\w./:@-]+$/.test(image)) {
     throw new UsageError(`--image cannot be "${image}"`);
-  if (platform === 'kubernetes' && node.length > 0)
+  }
+  if (platform === 'kubernetes' && node.length > 0) {
     throw new UsageError('Kubernetes names the nodes by itself', {
       next: `replace --node with --nodes ${node.length}`,
     });
-  if (nodes !== null && node.length > 0)
+  }
+  if (nodes !== null && node.length > 0) {
     throw new UsageError('the --node options already set the number of nodes', {
       next: 'leave out --nodes',
     });
+  }
 }
 
 function placeNodes(flags: InitFlags, name: string): Placement {

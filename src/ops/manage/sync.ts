@@ -24,15 +24,18 @@ export async function runSync({
   flags,
 }: CliCommandInvocation<'sync'>): Promise<number> {
   const dir = folderOf(globals);
-  if (flags.offline && args.length > 0)
+  if (flags.offline && args.length > 0) {
     throw new UsageError('--offline asks no node', { next: 'leave out the node' });
+  }
   const { urls } = globals;
-  if (flags.offline && urls.length > 0)
+  if (flags.offline && urls.length > 0) {
     throw new UsageError('--offline asks no node', { next: 'leave out --url' });
-  if (urls.some((url) => !url.startsWith('wss://')))
+  }
+  if (urls.some((url) => !url.startsWith('wss://'))) {
     throw new UsageError("sync sends the folder's tokens only over TLS", {
       next: 'write --url wss://HOST:PORT',
     });
+  }
   const contact = args[0] === undefined ? null : parseContact(args[0]);
   const progress = new StatusLine(io.err, globals.quiet || globals.json);
   const live = flags.offline

@@ -60,22 +60,26 @@ export async function runToken(invocation: Invocation): Promise<number> {
   const { args, flags, globals } = invocation;
   const [word = 'ls', name] = args;
   const action = parseChoice(word, 'the action', ['ls', 'add', 'remove']);
-  if (action !== 'add' && (rulesOf(flags).length > 0 || flags.out !== null))
+  if (action !== 'add' && (rulesOf(flags).length > 0 || flags.out !== null)) {
     throw new UsageError('--read, --write and --out belong to token add', { next: EXAMPLE });
+  }
   if (action === 'ls') return list(invocation, await locate(globals), name);
-  if (name === undefined || !CLIENT_NAME.test(name) || / $| {2}/.test(name))
+  if (name === undefined || !CLIENT_NAME.test(name) || / $| {2}/.test(name)) {
     throw new UsageError(`token ${action} needs a name of up to 64 letters, digits and "._@-"`, {
       next: EXAMPLE,
     });
+  }
   return (action === 'add' ? add : remove)(invocation, await locate(globals), name);
 }
 
 async function locate(globals: Invocation['globals']): Promise<Cluster> {
-  if (isPath(globals.cluster))
+  if (isPath(globals.cluster)) {
     return readConnectionConfig(globals.cluster).then(() => ({ dir: globals.cluster, file: null }));
+  }
   const cluster = await findCluster(clusterSelectionFromOptions(globals));
-  if (cluster.file.engine !== undefined)
+  if (cluster.file.engine !== undefined) {
     throw new ClusterError(`'${globals.cluster}' runs etcd, which has users instead of tokens.`);
+  }
   return cluster;
 }
 
@@ -133,16 +137,19 @@ async function add(
   const role = flags.role ?? 'client';
   const token = createAccessToken().trim();
   const isLimited = rules.length > 0;
-  if (isLimited && role !== 'client')
+  if (isLimited && role !== 'client') {
     throw new UsageError('only a client token can have rules', { next: 'leave out --role' });
+  }
   const { out } = flags;
-  if (out !== null && existsSync(out))
+  if (out !== null && existsSync(out)) {
     throw new ClusterError(`${out} already exists and will not be overwritten.`);
+  }
   await withClusterFolderLock(cluster.dir, async () => {
-    if ((await findTokens(cluster.dir, name, null)).length > 0)
+    if ((await findTokens(cluster.dir, name, null)).length > 0) {
       throw new ClusterError(
         `There is already a token "${name}". Choose another name, or remove that token first.`,
       );
+    }
     const file = await loadTokenFile(cluster.dir, isLimited ? 'limited' : role);
     const rest = isLimited
       ? `${createAccessToken().trim()} ${quoteWordIfNeeded(name)} ${formatRulesForFile(rules)}`
@@ -166,8 +173,9 @@ async function add(
   };
   if (out !== null) warnOfExposedTokens(out, io.err);
   // Standard output has only the token, so that a script can capture it.
-  if (out === null && !globals.json && !globals.quiet)
+  if (out === null && !globals.json && !globals.quiet) {
     io.err.write(`${[summary, ...notes].map(escapeForTerminal).join('\n')}\n`);
+  }
   await printLinesOrJson(
     io,
     globals,
@@ -196,17 +204,20 @@ async function remove(
 ): Promise<number> {
   const removed = await withClusterFolderLock(cluster.dir, async () => {
     const [found, other] = await findTokens(cluster.dir, name, flags.role);
-    if (found === undefined)
+    if (found === undefined) {
       throw new ClusterError(`There is no token "${name}". The command token ls lists them.`);
+    }
     const { file } = found;
-    if (other !== undefined)
+    if (other !== undefined) {
       throw new ClusterError(
         `Several tokens are named "${name}". Choose one with --role, or delete its line in ${file.path}.`,
       );
-    if (file.kind !== 'limited' && file.tokens[0]?.token === found.token)
+    }
+    if (file.kind !== 'limited' && file.tokens[0]?.token === found.token) {
       throw new ClusterError(
         `Nodes and commands log in with "${name}". First move another token to the top of ${file.path}.`,
       );
+    }
     const kept = file.text
       .split('\n')
       .filter((line) => parseFirstAccessToken(line) !== found.token);
@@ -239,10 +250,11 @@ async function deliverTokenChange(
   token: AccessToken,
   isAdded: boolean,
 ): Promise<readonly string[]> {
-  if (file === null)
+  if (file === null) {
     return [
       `The nodes do not know this yet. Next (with --offline if they are not running): ${formatLine('argv', 'sync', [], { cluster: dir })}`,
     ];
+  }
   const running = (await findMemberProcesses(dir, file)).filter(
     ({ state }) => state === 'up' || state === 'paused',
   );

@@ -94,8 +94,9 @@ export function suggestFromHistory(line: string, history: readonly string[]): st
   if (line.trim() === '') return '';
   for (let i = history.length - 1; i >= 0; i -= 1) {
     const past = history[i];
-    if (past !== undefined && past !== line && past.startsWith(line))
+    if (past !== undefined && past !== line && past.startsWith(line)) {
       return past.slice(line.length);
+    }
   }
   return '';
 }
@@ -107,8 +108,9 @@ export function suggestFromHistory(line: string, history: readonly string[]): st
 export function remainingArgumentsHint(line: string, surface: CommandSurface = 'shell'): string {
   const place = positionOf(line, listAvailableCommands(surface, null), true);
   if (place === null) return '';
-  if (place.spec === null)
+  if (place.spec === null) {
     return place.repeated && place.words.length === 0 ? 'COMMAND: the command to repeat' : '';
+  }
   if (place.flag !== null) {
     const flag = listFlags(place.spec.flags).find((candidate) => candidate.name === place.flag);
     if (place.flag === FORM) return OUTPUT_FORMATS.join('|');
@@ -197,13 +199,18 @@ function progress(
   let flag: string | null = null;
   let flagsEnded = false;
   for (const word of words) {
-    if (flag !== null) flag = null;
-    else if (!flagsEnded && !word.quoted && FORM_FLAGS.includes(word.text)) flag = FORM;
-    else if (!flagsEnded && !word.quoted && word.text === '--') flagsEnded = true;
-    else if (!flagsEnded && !word.quoted && word.text.startsWith('--')) {
+    if (flag !== null) {
+      flag = null;
+    } else if (!flagsEnded && !word.quoted && FORM_FLAGS.includes(word.text)) {
+      flag = FORM;
+    } else if (!flagsEnded && !word.quoted && word.text === '--') {
+      flagsEnded = true;
+    } else if (!flagsEnded && !word.quoted && word.text.startsWith('--')) {
       const found = listFlags(spec.flags).find((candidate) => `--${candidate.name}` === word.text);
       flag = found !== undefined && found.kind !== null ? found.name : null;
-    } else if (spec.params[position]?.rest !== true) position += 1;
+    } else if (spec.params[position]?.rest !== true) {
+      position += 1;
+    }
   }
   return { flag, position, flagsEnded };
 }
@@ -291,14 +298,16 @@ async function valuesOf(
   typed: string,
   driver: ClusterDriver,
 ): Promise<readonly CompletionCandidate[]> {
-  if (choices !== undefined)
+  if (choices !== undefined) {
     return withPrefix(
       choices.map((text) => ({ text, summary: '' })),
       typed,
     );
+  }
   if (kind === 'key') return completeKey(driver.kv, typed);
-  if (kind === 'groups')
+  if (kind === 'groups') {
     return [...nodesFor(typed, driver), ...withPrefix(wordsOf(PARTITION_LAYOUT_KEYWORDS), typed)];
+  }
   if (kind === 'node' || kind === 'node-set') return nodesFor(typed, driver);
   return [];
 }

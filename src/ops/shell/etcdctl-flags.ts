@@ -90,11 +90,12 @@ export function respellEtcdctlFlags(
     const value = flag.takesValue === true ? (given ?? queue.next().value?.text) : '';
     if (value === undefined) throw new UsageError(`${name} needs a value`, { column: word.end });
     const meaning = flag.means(value);
-    if (typeof meaning === 'string')
+    if (typeof meaning === 'string') {
       throw new UsageError(`${spec.name} has no ${`${name} ${value}`.trim()}`, {
         column: word.start,
         next: meaning,
       });
+    }
     respelled.push(...meaning.map((text) => ({ ...word, text })));
   }
   return isChanged ? respelled : words;

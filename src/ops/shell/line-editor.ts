@@ -90,10 +90,11 @@ export function applyLineEditorInput(
 ): LineEditorResult {
   if (state.search !== null) return editSearch(state, state.search, key, history);
   if (key.type === 'text') return withoutEffect(insert(state, stripControls(key.text)));
-  if (key.type === 'paste')
+  if (key.type === 'paste') {
     return withoutEffect(
       insert(state, fitPasteToCommand(state.text.slice(0, state.cursor), key.text)),
     );
+  }
   const moved =
     key.name === 'up' || key.name === 'down'
       ? moveByLines(state, key.name === 'up' ? -1 : 1)
@@ -137,10 +138,12 @@ export function applyValueEditorInput(
   stored = '',
 ): LineEditorState {
   if (key.type === 'text') return insert(state, stripControls(key.text));
-  if (key.type === 'paste')
+  if (key.type === 'paste') {
     return insert(state, restoreLineEnds(key.text, lineEndOf(state.text, stored)));
-  if (key.name === 'enter' || key.name === 'ctrl-n')
+  }
+  if (key.name === 'enter' || key.name === 'ctrl-n') {
     return insert(state, lineEndOf(state.text, stored));
+  }
   if (key.name === 'tab') return insert(state, '\t');
   const lines = LINE_MOVES[key.name];
   return lines === undefined ? (EDITS[key.name]?.(state) ?? state) : moveByLines(state, lines);
@@ -302,15 +305,17 @@ function recallKey(
   name: string,
   history: readonly string[],
 ): LineEditorState | null {
-  if (name === 'ctrl-r')
+  if (name === 'ctrl-r') {
     return { ...state, search: { query: '', found: null, before: state.text } };
+  }
   if (name === 'up' || name === 'ctrl-p') {
     return recall(state, state.recalled === null ? 0 : state.recalled + 1, history);
   }
   if (name !== 'down' && name !== 'ctrl-n') return null;
   if (state.recalled === null) return state;
-  if (state.recalled === 0)
+  if (state.recalled === 0) {
     return { ...state, text: state.draft, cursor: state.draft.length, recalled: null };
+  }
   return recall(state, state.recalled - 1, history);
 }
 
@@ -336,8 +341,9 @@ function editSearch(
   key: LineEditorInputEvent,
   history: readonly string[],
 ): LineEditorResult {
-  if (key.type !== 'key')
+  if (key.type !== 'key') {
     return withoutEffect(seek(state, search.query + stripControls(key.text), 0, history));
+  }
   const query = editAtEnd(search.query, key);
   if (query !== null) return withoutEffect(seek(state, query, 0, history));
   switch (key.name) {
@@ -372,7 +378,7 @@ function seek(
   for (let age = from; query !== '' && age < history.length; age += 1) {
     const text = history[history.length - 1 - age] ?? '';
     const at = text.indexOf(query);
-    if (at >= 0)
+    if (at >= 0) {
       return {
         ...state,
         text,
@@ -380,6 +386,7 @@ function seek(
         recalled: null,
         search: { query, found: age, before },
       };
+    }
   }
   return {
     ...state,

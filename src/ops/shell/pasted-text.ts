@@ -35,14 +35,16 @@ export function fitPasteToCommand(before: string, pasted: string): string {
   const command = splitCommands(before).at(-1) ?? '';
   if (wordsOf(command) === null) {
     if (wordsOf(`${command}"`) !== null) return quoteConsoleShellWord(text).slice(1, -1);
-    if (wordsOf(`${command}'`) !== null)
+    if (wordsOf(`${command}'`) !== null) {
       return /['\\]/.test(text) ? `'${quoteConsoleShellWord(text)}'` : text;
+    }
     return text;
   }
   const trimmed = text.replace(/[\r\n]+$/, '');
   const isArgument = /\S[ \t]+$/.test(before);
-  if (!isArgument || !(splitCommands(trimmed).length > 1 || hasStrayQuotes(trimmed)))
+  if (!isArgument || !(splitCommands(trimmed).length > 1 || hasStrayQuotes(trimmed))) {
     return trimmed;
+  }
   return quoteConsoleShellWord(trimmed.includes('\n') ? text : trimmed);
 }
 
@@ -95,8 +97,9 @@ export function toSingleLine(command: string): string {
   if (!/\p{Cc}/u.test(command)) return command;
   let line = command;
   for (const { text, start, end } of wordsOf(command)?.toReversed() ?? []) {
-    if (/\p{Cc}/u.test(line.slice(start, end)))
+    if (/\p{Cc}/u.test(line.slice(start, end))) {
       line = line.slice(0, start) + quoteConsoleShellWord(text) + line.slice(end);
+    }
   }
   return line.replace(/\p{Cc}/gu, ' ');
 }

@@ -90,11 +90,13 @@ function parseLine(line: string, context: CommandContext): ParsedLine {
   try {
     const words = splitCommandLine(line);
     const [first] = words;
-    if (first === undefined || first.text.startsWith('#'))
+    if (first === undefined || first.text.startsWith('#')) {
       return fixedCommand({ lines: [], json: null, exit: 0 });
+    }
     const specs = listAvailableCommands(surface, capabilitiesOf(context.driver));
-    if (first.text === 'help' || first.text === '?')
+    if (first.text === 'help' || first.text === '?') {
       return fixedCommand(helpResult(words, specs, context));
+    }
     const typed = extractOutputFormatFlag(words, context);
     format = typed.format;
     const parsed = parseWords(typed, specs, context);
@@ -155,8 +157,9 @@ function refuseGuessedNode(words: readonly CommandLineWord[], specs: readonly Co
     guess === null ||
     spec?.group !== 'keys and values' ||
     findCommand(AT_COMMAND.name, specs) === null
-  )
+  ) {
     return;
+  }
   // In `put b @n4`, the word is a value.
   if (words[0] === name && acceptsWords(spec, words.slice(1))) return;
   const line = [
@@ -182,11 +185,12 @@ function refuseGuessedArgument(
   if (argument === undefined || (!argument.quoted && argument.text.startsWith('--'))) return;
   const command = name.text.toLowerCase();
   const next = answerArgumentGuess(command, argument.text, context);
-  if (next !== null)
+  if (next !== null) {
     throw new UsageError(`${command} cannot take "${argument.text}"`, {
       column: argument.start,
       next,
     });
+  }
 }
 
 function adviseHelp(line: string, surface: CommandSurface): string {
@@ -220,8 +224,9 @@ function withoutGroup(
   }
   // The caller explains a fault that this cluster lacks.
   const allFaults = COMMAND_REGISTRY.filter((spec) => spec.group === 'faults');
-  if (findCommand(second.text, allFaults) === null)
+  if (findCommand(second.text, allFaults) === null) {
     throw unknownCommandError(second.text, faults, second.start);
+  }
   return [second, ...words.slice(2)];
 }
 
@@ -235,30 +240,37 @@ function unavailableError(
   const [{ text, start }] = words;
   const spec = findCommand(text, listAvailableCommands(surface, null));
   // The driver of a past moment has no capabilities, whatever its cluster can do.
-  if (spec !== null && wall !== undefined && readOnlyReason !== undefined)
+  if (spec !== null && wall !== undefined && readOnlyReason !== undefined) {
     return new UsageError(`${spec.name} needs the live cluster. ${readOnlyReason}`);
-  if (spec?.needs === 'virtual-time')
+  }
+  if (spec?.needs === 'virtual-time') {
     return new UsageError(`${spec.name} works in virtual time only`, { next: 'raftkv-tui debug' });
-  if (spec?.name === 'undo')
+  }
+  if (spec?.name === 'undo') {
     return new UsageError(explainMissingCapability(spec.name, spec.needs), {
       next: 'to take back a change to keys, use revert',
     });
+  }
   const limit = spec && driver.faultLimits?.explainKind(spec.name);
   if (limit) return new UsageError(limit, { next: OTHER_COMMANDS });
-  if (spec !== null)
+  if (spec !== null) {
     return new UsageError(explainMissingCapability(spec.name, spec.needs), {
       next: OTHER_COMMANDS,
     });
+  }
   const line = words.map((word) => (word.quoted ? word.text : expandHome(word.text)));
   const other = findCommand(text, COMMAND_REGISTRY);
   // The shell reads `-d` as an argument, but the command line as a flag.
   const hasShortFlag = words.some((word) => /^-[a-z]/i.test(word.text));
   // A command in capitals, such as `CONFIG GET`, has the arguments of redis-cli.
   const isForeign = hasShortFlag || text !== text.toLowerCase();
-  if (other === null || (!isForeign && acceptsWords(other, words.slice(1))))
+  if (other === null || (!isForeign && acceptsWords(other, words.slice(1)))) {
     rejectCliOnlyCommand(context, text, line);
-  else if (other.surfaces.includes('argv')) rejectCliOnlyCommand({}, text, `${other.name} --help`);
-  else rejectCliOnlyCommand(context, text, `help ${other.name}`);
+  } else if (other.surfaces.includes('argv')) {
+    rejectCliOnlyCommand({}, text, `${other.name} --help`);
+  } else {
+    rejectCliOnlyCommand(context, text, `help ${other.name}`);
+  }
   return unknownCommandError(
     text,
     listAvailableCommands(surface, capabilitiesOf(driver)),
@@ -273,20 +285,23 @@ function helpResult(
   context: CommandContext,
 ): CommandResult {
   const about = words[1];
-  if (about === undefined)
+  if (about === undefined) {
     return {
       lines: formatCommandList(specs),
       json: { help: formatCommandList(specs) },
       exit: 0,
       prose: true,
     };
+  }
   const spec = findCommand(about.text === 'fault' ? (words[2]?.text ?? '') : about.text, specs);
   if (spec === null) {
-    if (findCommand(about.text, PROGRAM_COMMANDS) !== null)
+    if (findCommand(about.text, PROGRAM_COMMANDS) !== null) {
       rejectCliOnlyCommand({}, about.text, `${about.text} --help`);
+    }
     const next = answerCommandGuess(about.text, undefined, context);
-    if (next !== null)
+    if (next !== null) {
       throw new UsageError(`there is no command "${about.text}"`, { column: about.start, next });
+    }
     throw unknownCommandError(about.text, specs, about.start);
   }
   return {

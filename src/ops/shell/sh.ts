@@ -44,8 +44,9 @@ export async function runClusterShellCommand(
     const left = driver
       .status()
       .faults.filter(({ id, until }) => until === null && !before.has(id));
-    if (left.length > 0 && !globals.quiet)
+    if (left.length > 0 && !globals.quiet) {
       io.err.write(`${escapeForTerminal(activeFaultsNotice(left, globals.clusterFlags))}\n`);
+    }
     return exit;
   } finally {
     await driver.close();

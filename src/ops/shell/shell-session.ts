@@ -163,8 +163,9 @@ export class ShellSession {
   }
 
   #flushPending(): void {
-    for (const text of this.#pendingLines.splice(0))
+    for (const text of this.#pendingLines.splice(0)) {
       this.#write(`\r\x1b[K${escapeForTerminal(text)}\n`);
+    }
   }
 
   #setRawMode(on: boolean): void {
@@ -178,12 +179,16 @@ export class ShellSession {
 
   #press(key: LineEditorInputEvent): void {
     const name = key.type === 'key' ? key.name : '';
-    if (this.#answer !== null) this.#answer(key);
-    else if (this.#running !== null) {
+    if (this.#answer !== null) {
+      this.#answer(key);
+    } else if (this.#running !== null) {
       if (name === 'ctrl-c') this.#stopRunning(this.#running);
       else if (this.#typedAhead.length < MAX_TYPED_AHEAD) this.#typedAhead.push(key);
-    } else if (name === 'ctrl-z') this.#suspend();
-    else this.#edit(key);
+    } else if (name === 'ctrl-z') {
+      this.#suspend();
+    } else {
+      this.#edit(key);
+    }
   }
 
   #edit(key: LineEditorInputEvent): void {
@@ -194,11 +199,15 @@ export class ShellSession {
       this.#history.lines,
     );
     this.#line = state;
-    if (effect === 'submit') void this.#submit();
-    else if (effect === 'complete') void this.#complete();
-    else if (effect === 'cancel') this.#cancel();
-    else if (effect === 'end-of-input') this.#leave();
-    else {
+    if (effect === 'submit') {
+      void this.#submit();
+    } else if (effect === 'complete') {
+      void this.#complete();
+    } else if (effect === 'cancel') {
+      this.#cancel();
+    } else if (effect === 'end-of-input') {
+      this.#leave();
+    } else {
       if (effect === 'redraw') this.#write('\x1b[H\x1b[2J');
       if (key.type === 'paste') this.#listCommands();
       if (!this.#echo(before)) this.#draw();
@@ -206,8 +215,9 @@ export class ShellSession {
   }
 
   #listCommands(): void {
-    for (const row of listCommands(this.#line.text, MAX_PENDING_LINES))
+    for (const row of listCommands(this.#line.text, MAX_PENDING_LINES)) {
       this.#write(`\r\x1b[K${escapeForTerminal(row)}\n`);
+    }
   }
 
   /**
@@ -261,10 +271,11 @@ export class ShellSession {
       const word = text.trim();
       if (word === 'quit' || word === 'exit') return this.#ended.resolve(0);
       const answer = this.#answerLine?.(word) ?? null;
-      if (word === 'clear') this.#write('\x1b[H\x1b[2J');
-      else if (answer !== null)
+      if (word === 'clear') {
+        this.#write('\x1b[H\x1b[2J');
+      } else if (answer !== null) {
         this.#write(answer.map((line) => `${escapeForTerminal(line)}\n`).join(''));
-      else if (!(await this.#execute(text)) && i < commands.length - 1) {
+      } else if (!(await this.#execute(text)) && i < commands.length - 1) {
         this.#write(`${describeSkipped(commands.length - i - 1)}\n`);
         break;
       }
@@ -321,8 +332,9 @@ export class ShellSession {
         isMembershipChangeAction(action) &&
         question === null &&
         consequence !== null
-      )
+      ) {
         this.#write(`${escapeForTerminal(consequence.text)}\n`);
+      }
       const result = await run();
       observed?.onResult(prepared.command, result);
       this.#journal = updateJournal(this.#journal, labelOfLine(text), result);
@@ -382,8 +394,9 @@ export class ShellSession {
       breaks(line) ? wrapWithHangingIndent(line, cells, '') : [line],
     );
     for (const line of lines) this.#write(`${line}\n`);
-    if (result.trailer !== undefined)
+    if (result.trailer !== undefined) {
       this.#write(styleDimText(`${escapeForTerminal(result.trailer)}\n`, this.#color));
+    }
   }
 
   async #complete(): Promise<void> {
@@ -399,8 +412,9 @@ export class ShellSession {
       this.#endLine('');
       const words = found.candidates.map((candidate) => candidate.text);
       const isPart = found.candidates.some(({ isOneOfMore }) => isOneOfMore);
-      for (const row of arrangeWordsInColumns(words, this.#columns(), 8, isPart))
+      for (const row of arrangeWordsInColumns(words, this.#columns(), 8, isPart)) {
         this.#write(`${row}\n`);
+      }
     } else {
       const hint = remainingArgumentsHint(text);
       if (hint !== '') {
@@ -418,8 +432,9 @@ export class ShellSession {
   #onStatus(): void {
     // The shell's prompt is not redrawn in screen-reader mode: each new prompt would be read aloud.
     if (this.#spoken) return;
-    if (this.#running === null && this.#answer === null && this.#prompt() !== this.#shownPrompt)
+    if (this.#running === null && this.#answer === null && this.#prompt() !== this.#shownPrompt) {
       this.#draw();
+    }
   }
 
   #prompt(): string {
@@ -478,8 +493,9 @@ export class ShellSession {
     this.#setRawMode(false);
     void suspendProcessGroup().then((wasStopped) => {
       this.#setRawMode(true);
-      if (!wasStopped)
+      if (!wasStopped) {
         this.#write(`\r\x1b[K${styleDimText(NO_PARENT_SHELL_MESSAGE, this.#color)}\n`);
+      }
       this.#draw();
     });
   }

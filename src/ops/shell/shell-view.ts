@@ -11,8 +11,9 @@ import type { LineEditorState } from './line-editor.ts';
  */
 export function formatClusterPrompt(status: ClusterStatus): string {
   const name = escapeForTerminal(status.name);
-  if (status.nodes.every((node) => node.state === 'down' && node.unknown === undefined))
+  if (status.nodes.every((node) => node.state === 'down' && node.unknown === undefined)) {
     return `${name} (no node runs)> `;
+  }
   return status.leader === null ? `${name} (no leader)> ` : `${name} ${status.leader}*> `;
 }
 

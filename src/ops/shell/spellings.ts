@@ -202,21 +202,24 @@ function putOfSet(
     value === undefined ||
     option === undefined ||
     options.some(({ quoted }) => quoted)
-  )
+  ) {
     return null;
-  if (options.some(({ text }) => text.toLowerCase() === 'xx'))
+  }
+  if (options.some(({ text }) => text.toLowerCase() === 'xx')) {
     throw new UsageError(`${first.text} has no XX`, {
       column: option.start,
       next: 'to replace only a value that exists, write cas KEY OLD NEW',
     });
+  }
   const parsed = /^(nx ?)?(?:(ex|px) (\d+) ?)?(nx)?$/i.exec(
     options.map(({ text }) => text).join(' '),
   );
   if (parsed === null) return null;
   const [, before, unit, time, after] = parsed;
   const isNew = before !== undefined || after !== undefined;
-  if (unit === undefined)
+  if (unit === undefined) {
     return [replaceWord(first, 'cas'), key, value, replaceWord(first, '--absent')];
+  }
   if (!isNew) {
     const ttl = `${time}${unit.toLowerCase() === 'ex' ? 's' : 'ms'}`;
     return [
@@ -241,11 +244,12 @@ function putOfSetex(
   first: CommandLineWord,
   unit: 's' | 'ms',
 ): readonly CommandLineWord[] {
-  if (key === undefined || time === undefined || value === undefined || more.length > 0)
+  if (key === undefined || time === undefined || value === undefined || more.length > 0) {
     throw new UsageError(`${first.text} takes a key, a time and a value`, {
       column: first.start,
       next: 'write put KEY VALUE --ttl 30s',
     });
+  }
   return [
     replaceWord(first, 'put'),
     key,
@@ -278,8 +282,9 @@ function claimOfElect(
   );
   const [name, value, ...more] = rest.filter((word) => !listens.includes(word));
   if (name === undefined || more.length > 0 || /^n\d+$/.test(name.text)) return null;
-  if (listens.length > 0 && value === undefined)
+  if (listens.length > 0 && value === undefined) {
     return [replaceWord(first, 'claim'), name, replaceWord(first, '--listen')];
+  }
   return listens.length === 0 && value !== undefined
     ? [replaceWord(first, 'claim'), name, value]
     : null;
@@ -311,10 +316,11 @@ function rangeOfGet(
     ...word,
     text: RANGE_FLAGS[word.text] ?? word.text,
   });
-  if (key === undefined)
+  if (key === undefined) {
     return typed.some(({ text }) => /^--prefix(=|$)/.test(text))
       ? [replaceWord(first, 'range'), ...typed.map(inOurs)]
       : null;
+  }
   // etcdctl's switches may be written `--prefix=true`.
   const flags = typed
     .filter(({ text }) => !/^--.*=false$/.test(text))
@@ -333,8 +339,9 @@ function rangeOfGet(
       ...prefix,
     ];
   }
-  if (more.length > 0 || has('--') || (end !== undefined && flags.some(isUnknownToRange)))
+  if (more.length > 0 || has('--') || (end !== undefined && flags.some(isUnknownToRange))) {
     return null;
+  }
   if (end !== undefined || flags.some(({ text }) => LIST_FLAG.test(text))) {
     const after = end ?? { ...key, text: smallestKeyAfter(key.text), quoted: true };
     return [replaceWord(first, 'range'), key, after, ...others.map(inOurs)];
@@ -380,8 +387,9 @@ function scanOf(
     const name = rest[i];
     const value = rest[i + 1];
     const option = name?.text.toLowerCase();
-    if (name === undefined || value === undefined || (option !== 'match' && option !== 'count'))
+    if (name === undefined || value === undefined || (option !== 'match' && option !== 'count')) {
       return null;
+    }
     if (option === 'match') words.push(...plainPrefix(value));
     else words.push(replaceWord(name, '--limit'), value);
   }

@@ -46,8 +46,9 @@ export async function confirm(
 ): Promise<boolean> {
   if (signal?.aborted) return false;
   for (const line of details) io.err.write(`${escapeForTerminal(line)}\n`);
-  if (level === 2)
+  if (level === 2) {
     return (await promptForLine(io, `${text}. Type ${name} to confirm: `, signal))?.trim() === name;
+  }
   return /^y(es)?$/i.test(
     (await promptForLine(io, `${text}. Continue? y/N `, signal))?.trim() ?? '',
   );

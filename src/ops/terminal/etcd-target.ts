@@ -67,10 +67,11 @@ export function completeEtcdUrls(
   return urls.map((given) => {
     if (/^wss?:/.test(given)) return given;
     // The URL is not quoted, since it holds a password.
-    if (given.includes('@'))
+    if (given.includes('@')) {
       throw new UsageError('an etcd URL cannot contain a user or password', {
         next: 'give --user NAME --password-file FILE',
       });
+    }
     const url = HOST_AND_PORT.test(given) ? `${hasTls ? 'https' : 'http'}://${given}` : given;
     if (isEtcdUrl(url) && URL.canParse(url)) return url;
     throw new UsageError(`${given} is not an endpoint`, {
@@ -90,22 +91,24 @@ export async function readEtcdCredentials(
     readPem(options?.certFile ?? env['ETCDCTL_CERT'] ?? null, '--cert'),
     readPem(options?.keyFile ?? env['ETCDCTL_KEY'] ?? null, '--key'),
   ]);
-  if ((cert === null) !== (key === null))
+  if ((cert === null) !== (key === null)) {
     throw new UsageError(
       `${cert === null ? '--key' : '--cert'} needs ${cert === null ? '--cert' : '--key'}`,
       {
         next: 'a client certificate needs both files: --cert FILE --key FILE',
       },
     );
+  }
   const secret =
     password ??
     (await readPassword(options?.passwordFile ?? null)) ??
     env['ETCDCTL_PASSWORD'] ??
     null;
-  if (user !== null && secret === null)
+  if (user !== null && secret === null) {
     throw new UsageError(`the password of ${user} is missing`, {
       next: 'give --password-file FILE, or set ETCDCTL_PASSWORD',
     });
+  }
   return {
     ca,
     cert,

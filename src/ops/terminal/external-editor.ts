@@ -44,17 +44,20 @@ export async function editInExternalEditor(
         ? spawn(`${editor} "${file}"`, { ...options, shell: true })
         : spawn(POSIX_SHELL, ['-c', `${editor} "$@"`, 'sh', file], options);
     const [code, killedBy] = await once(child, 'exit');
-    if (code === NOT_FOUND)
+    if (code === NOT_FOUND) {
       return { problem: `The editor "${editor}" was not found: set VISUAL or EDITOR.` };
-    if (code !== 0)
+    }
+    if (code !== 0) {
       return { problem: `The editor "${editor}" ended with ${killedBy ?? `exit code ${code}`}.` };
+    }
     const edited = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(
       await readFile(file),
     );
-    if (edited === text && performance.now() - startedAt < AT_ONCE_MS)
+    if (edited === text && performance.now() - startedAt < AT_ONCE_MS) {
       return {
         problem: 'The editor returned at once. If it opens a window, add --wait to VISUAL.',
       };
+    }
     // Editors end the last line, which must not change a value without a final newline.
     return { text: text.endsWith('\n') ? edited : edited.replace(/\r?\n$/, '') };
   } catch (error) {

@@ -118,23 +118,26 @@ async function openUnprotected(
   const { mayBeSilent, readsNode, watch } = options;
   if (target.urls.length > 0) {
     const { UsageError } = await import('../../base/usage-error.ts');
-    if (target.tokenFile === null)
+    if (target.tokenFile === null) {
       throw new UsageError('a token is required to connect by URL', {
         next: 'add --token-file FILE',
       });
+    }
     const caFile = target.caFile === null ? {} : { caFile: target.caFile };
     return connectByUrls(target.urls, target.tokenFile, { watch, readsNode, ...caFile });
   }
-  if (isPath(target.cluster))
+  if (isPath(target.cluster)) {
     return connectByFolder(target.cluster, { watch, mayBeSilent, readsNode });
+  }
   const home = target.home === null ? {} : { home: target.home };
   const { isInNodeFolder } = await import('../cluster/files/find-cluster.ts');
   if (
     options.ownsNodes !== true &&
     target.named?.cluster === null &&
     isInNodeFolder({ ...home, name: target.cluster })
-  )
+  ) {
     return connectByFolder('.', { watch, mayBeSilent, readsNode });
+  }
   const { openAnyLocalCluster } = await import('./open-local.ts');
   return openAnyLocalCluster(target.cluster, {
     ...home,

@@ -24,18 +24,23 @@ export async function printCommandResult(
   result: CommandResult,
 ): Promise<number> {
   // An empty result means that the command printed its lines while it ran.
-  if (result.json === null && result.lines.length === 0 && result.exit === 0)
+  if (result.json === null && result.lines.length === 0 && result.exit === 0) {
     return result.programExit ?? 0;
-  if (style.json) await writeWithBackpressure(io.out, formatAsJson(result));
-  else if (isFailedCommandResult(result)) printFailure(io, result);
-  else if (io.out.isTTY === true)
+  }
+  if (style.json) {
+    await writeWithBackpressure(io.out, formatAsJson(result));
+  } else if (isFailedCommandResult(result)) {
+    printFailure(io, result);
+  } else if (io.out.isTTY === true) {
     await writeWithBackpressure(io.out, terminalText(result, style.color));
-  else {
+  } else {
     await writeWithBackpressure(io.out, toOutputBytes(formatForPipe(result)));
-    if (result.raw === '' && result.exit !== 0)
+    if (result.raw === '' && result.exit !== 0) {
       io.err.write(`${formatForTerminal(result).join('\n')}\n`);
-    if (result.notice !== undefined)
+    }
+    if (result.notice !== undefined) {
       io.err.write(`raftkv-tui: ${escapeForTerminal(result.notice)}\n`);
+    }
   }
   return result.exit;
 }
@@ -46,12 +51,14 @@ export async function printPartialResult(
   { lines, json, notice, raw }: PartialCommandResult,
 ): Promise<void> {
   const isForPeople = io.out.isTTY === true && !style.json;
-  if (notice !== undefined && !isForPeople && style.quiet !== true)
+  if (notice !== undefined && !isForPeople && style.quiet !== true) {
     io.err.write(`raftkv-tui: ${escapeForTerminal(notice)}\n`);
-  if (style.json)
+  }
+  if (style.json) {
     return json === null
       ? undefined
       : writeWithBackpressure(io.out, `${stringifyTerminalSafeJson(json)}\n`);
+  }
   await writeWithBackpressure(
     io.out,
     isForPeople ? lines.map((line) => `${escapeForTerminal(line)}\n`).join('') : toOutputBytes(raw),
@@ -90,8 +97,9 @@ export async function printCommandError(
   error: unknown,
   argv: readonly string[] = [],
 ): Promise<number> {
-  if (io.env['RAFTKV_DEBUG'] === '1' && error instanceof Error)
+  if (io.env['RAFTKV_DEBUG'] === '1' && error instanceof Error) {
     io.err.write(`${error.stack ?? error.message}\n`);
+  }
   return printCommandResult(
     io,
     style,

@@ -18,8 +18,9 @@ export function repeatLine(
     .filter((word) => !Object.hasOwn(changes, nameOf(word)))
     .map((word) => word.replace(/^(--[\w-]+)=(?!'?-)/, '$1 '));
   // Flags cannot follow `--`, or the arguments of another program.
-  if (args.length > 1 || args.some((arg) => /^-./s.test(arg)))
+  if (args.length > 1 || args.some((arg) => /^-./s.test(arg))) {
     return formatLine('argv', [command, ...kept].join(' '), args, changes);
+  }
   return formatLine(
     'argv',
     [formatLine('argv', command, args).replace(/^\S+ /, ''), ...kept].join(' '),

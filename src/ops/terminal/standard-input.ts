@@ -12,10 +12,11 @@ export async function readStdinValue(input: AsyncIterable<unknown>): Promise<str
   for await (const chunk of input) {
     const piece = Buffer.from(chunk instanceof Uint8Array ? chunk : String(chunk));
     bytes += piece.length;
-    if (bytes > LIMITS.valueBytes)
+    if (bytes > LIMITS.valueBytes) {
       throw new UsageError(`standard input holds more than ${LIMITS.valueBytes} bytes`, {
         next: 'split the value',
       });
+    }
     chunks.push(piece);
   }
   return bytesToText(Buffer.concat(chunks));
@@ -71,8 +72,9 @@ export async function* readLines(
     input.off('data', count).off('end', validate);
     lines.close();
   }
-  if (pending > MAX_COMMAND_BYTES)
+  if (pending > MAX_COMMAND_BYTES) {
     throw tooLarge(`a line of standard input has more than ${MAX_COMMAND_BYTES} bytes`);
+  }
 }
 
 const notUtf8 = (line: number): UsageError =>
@@ -108,13 +110,17 @@ export async function readStdinTransaction({
   let length = 0;
   for await (const line of readLines(input)) {
     length += line.length;
-    if (length > MAX_COMMAND_BYTES)
+    if (length > MAX_COMMAND_BYTES) {
       throw tooLarge(`the transaction has more than ${MAX_COMMAND_BYTES} bytes`);
-    if (parts.flat().length > MAX_STATEMENTS)
+    }
+    if (parts.flat().length > MAX_STATEMENTS) {
       throw tooLarge(`the transaction has more than ${MAX_STATEMENTS} statements`);
-    if (line.trim() !== '') parts.at(-1)?.push(line);
-    else if (parts.length === TRANSACTION_PARTS.length) break;
-    else {
+    }
+    if (line.trim() !== '') {
+      parts.at(-1)?.push(line);
+    } else if (parts.length === TRANSACTION_PARTS.length) {
+      break;
+    } else {
       parts.push([]);
       prompt();
     }

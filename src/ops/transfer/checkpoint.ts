@@ -71,8 +71,9 @@ export function readImportCheckpoint(file: string): ImportCheckpoint | null {
     const parsed: Record<string, unknown> = JSON.parse(readFileSync(file, 'utf8'));
     const number = (name: string): number => {
       const value = parsed[name];
-      if (typeof value !== 'number' || !Number.isSafeInteger(value) || value < 0)
+      if (typeof value !== 'number' || !Number.isSafeInteger(value) || value < 0) {
         throw new RangeError(name);
+      }
       return value;
     };
     const { witness, reading } = parsed;
@@ -89,8 +90,9 @@ export function readImportCheckpoint(file: string): ImportCheckpoint | null {
 }
 
 function isWitness(value: unknown): value is VerificationKey {
-  if (typeof value !== 'object' || value === null || !('key' in value) || !('revision' in value))
+  if (typeof value !== 'object' || value === null || !('key' in value) || !('revision' in value)) {
     return false;
+  }
   return typeof value.key === 'string' && value.key !== '' && Number.isSafeInteger(value.revision);
 }
 

@@ -100,10 +100,11 @@ export async function dryRun(
     ...(warnings.length > 0 && { warnings }),
   });
   printWarnings(invocation, warnings);
-  if (start.records > 0)
+  if (start.records > 0) {
     io.err.write(
       `the import would continue after line ${formatWithCommas(start.line)}; these counts are those of --restart\n`,
     );
+  }
   if (complete) return 0;
   const skip = tally.canSkip ? '; --skip-bad skips bad records' : '';
   const why =

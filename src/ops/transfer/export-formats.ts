@@ -77,13 +77,14 @@ function jsonRecordOf({ key, value }: KeyValue): string {
  * not UTF-8.
  */
 function textOf({ key, value }: KeyValue, format: string): string {
-  if (isNonUtf8ByteText(key))
+  if (isNonUtf8ByteText(key)) {
     throw new UsageError(
       `the key ${quoteConsoleShellWord(key)} is not text, and ${format} holds only text`,
       {
         next: 'add --format ndjson, which holds any key',
       },
     );
+  }
   if (!isNonUtf8ByteText(value)) return value;
   throw new UsageError(
     `the value of ${quoteConsoleShellWord(key)} is not text (${describeStoredBinaryValue(value)}), and ${format} holds only text`,

@@ -46,10 +46,11 @@ export async function openExportTarget(
   signal: AbortSignal,
 ): Promise<ExportTarget> {
   if (isStandardOutputPath(path)) {
-    if (POSIX_SHELL === null && out.isTTY !== true)
+    if (POSIX_SHELL === null && out.isTTY !== true) {
       err.write(
         'warning: PowerShell can damage data that passes through > or a pipe. Name a file instead of -.\n',
       );
+    }
     return {
       write: (data) => writeWithBackpressure(out, data),
       restart: null,

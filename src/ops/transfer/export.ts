@@ -77,10 +77,11 @@ export async function runExportCommand(
       },
     );
     if (warning !== null) io.err.write(`warning: ${escapeForTerminal(warning)}\n`);
-    if (kept !== null)
+    if (kept !== null) {
       io.err.write(
         `warning: ${escapeForTerminal(`the previous ${path} was kept as ${kept}`)}\n  ${SECRETS_NOTICE}\n`,
       );
+    }
     const elapsedMs = performance.now() - startedAt;
     const rate = Math.round((keys / elapsedMs) * 1_000);
     const moment =
@@ -104,9 +105,11 @@ export async function runExportCommand(
       ...(limited === null ? {} : { limited }),
       ...(kept === null ? {} : { kept }),
     };
-    if (!toOutput)
+    if (!toOutput) {
       await printLinesOrJson(io, globals, [`${summary} to ${path}, as ${format}`, ...notes], json);
-    else if (!globals.quiet) io.err.write([summary, ...notes].map((line) => `${line}\n`).join(''));
+    } else if (!globals.quiet) {
+      io.err.write([summary, ...notes].map((line) => `${line}\n`).join(''));
+    }
     return 0;
   } finally {
     interrupt.done();
@@ -139,16 +142,18 @@ async function writeNewFile(
   signal: AbortSignal,
 ): Promise<void> {
   const format = formatFor(path, null);
-  if (lstatSync(path, { throwIfNoEntry: false }) !== undefined)
+  if (lstatSync(path, { throwIfNoEntry: false }) !== undefined) {
     throw new UsageError(`${path} exists`, { next: 'choose another name' });
+  }
   async function* pages(): ReturnType<Pages> {
-    for (let at = 0; at < kvs.length; at += LIMITS.rangeRows)
+    for (let at = 0; at < kvs.length; at += LIMITS.rangeRows) {
       yield {
         kvs: kvs.slice(at, at + LIMITS.rangeRows),
         count: kvs.length,
         more: at + LIMITS.rangeRows < kvs.length,
         revision: asRevision(0),
       };
+    }
   }
   const target = await openExportFile(path);
   try {
@@ -241,8 +246,9 @@ async function copy(
     await markAsFailed(work);
     await target.discard();
     const lost = target.restart === null ? describeLostRevision(error) : null;
-    if (lost !== null)
+    if (lost !== null) {
       throw new Error(`the output is incomplete: ${lost}; export to a file, or add --any-revision`);
+    }
     const isOfSystem = error instanceof Error && 'syscall' in error;
     throw isOfSystem
       ? new Error(`cannot write ${invocation.args[0] ?? '-'}: ${error.message}`)
@@ -307,7 +313,8 @@ async function hasSpecialKey(
   pages: Pages,
   isWanted: (kv: KeyValue) => boolean,
 ): Promise<boolean> {
-  for await (const { kvs } of pages())
+  for await (const { kvs } of pages()) {
     if (kvs.some((kv) => isWanted(kv) && needsEscaping(format, kv))) return true;
+  }
   return false;
 }

@@ -121,8 +121,9 @@ export async function openReader(
   const encoding = markBytes > 0 ? detected : (options.encoding ?? detected);
   const given = options.format ?? (isBackup(head) ? 'backup' : null);
   const binary = given === 'backup' ? null : identifyBinary(head, encoding);
-  if (binary !== null)
+  if (binary !== null) {
     throw new UsageError(`${name} is not text: it is ${binary[0]}`, { next: advise(binary[1]) });
+  }
   const sample = { text: new TextDecoder(encoding).decode(head, { stream: true }), isComplete };
   const baseName = source.isGzipped ? unpackedName(path) : basename(path);
   const format = given ?? detectFormat({ name, baseName }, sample, advise);
@@ -136,8 +137,9 @@ export async function openReader(
   // Without these two flags, the settings equal those that 0.2.0 stores.
   const extra = prefix === '' && headerRows === null ? [] : [prefix, headerRows];
   // Release 0.3.0 counted such a header as a record, so its checkpoints do not apply.
-  if (parser.hasPlainHeader === true && headerRows === null && !hasNames(columns))
+  if (parser.hasPlainHeader === true && headerRows === null && !hasNames(columns)) {
     extra.push('header');
+  }
   if (options.flatten) extra.push('flatten');
   if (options.document !== null) extra.push(`document ${options.document}`);
   return {
@@ -164,10 +166,11 @@ function refuseUnusedOptions(format: ImportFormat, options: ReadOptions): void {
     [separator !== null, ['csv'], '--separator is for CSV'],
   ];
   const violated = rules.find(([isGiven, formats]) => isGiven && !formats.includes(format));
-  if (violated !== undefined)
+  if (violated !== undefined) {
     throw new UsageError(violated[2], {
       next: `the file is read as ${format}; use --format to change that`,
     });
+  }
 }
 
 interface Input extends TextEncoding {
@@ -265,10 +268,13 @@ async function* finish(
       yield prefix === '' ? batch : batch.map((item) => withPrefix(item, prefix, hasByteKeys));
     }
   } catch (error) {
-    if (error instanceof UnreadableError) yield [stopAt(error)];
-    else if (error instanceof GzipError)
+    if (error instanceof UnreadableError) {
+      yield [stopAt(error)];
+    } else if (error instanceof GzipError) {
       yield [stopAt({ line: lastLine + 1, message: error.message })];
-    else throw error;
+    } else {
+      throw error;
+    }
   }
 }
 

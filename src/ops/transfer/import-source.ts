@@ -70,10 +70,16 @@ export async function openImportSource(
   const chunks = untilDestroyed(unpacked.chunks, signal);
   const { head, pending } = await readHead(chunks, file === null).catch(refuse);
   async function* bytes(from: number): AsyncGenerator<Uint8Array> {
-    for (let at = from; at < head.length; at += PIECE_BYTES)
+    for (let at = from; at < head.length; at += PIECE_BYTES) {
       yield head.subarray(at, at + PIECE_BYTES);
-    for (let next = await pending; next !== null && next.done !== true; next = await chunks.next())
+    }
+    for (
+      let next = await pending;
+      next !== null && next.done !== true;
+      next = await chunks.next()
+    ) {
       yield next.value;
+    }
   }
   return {
     file,
@@ -100,8 +106,9 @@ async function readHead(
       pending.catch(() => {});
       const next =
         length > MAX_RECORD_LENGTH ? null : await Promise.race([timeout ?? pending, pending]);
-      if (next === null || next.done === true)
+      if (next === null || next.done === true) {
         return { head: Buffer.concat(pieces), pending: next === null ? pending : null };
+      }
       const piece = next.value;
       pieces.push(piece);
       length += piece.length;

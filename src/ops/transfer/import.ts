@@ -48,13 +48,14 @@ export async function runImportCommand(
       flags.restart ? null : checkpoint,
       reader,
     );
-    if (flags.dryRun)
+    if (flags.dryRun) {
       return await dryRun(
         invocation,
         driver,
         { reader, tally, start: resume.start },
         interrupt.signal,
       );
+    }
     if (flags.restart && checkpoint !== null) removeImportCheckpoint(checkpoint);
     if (resume.remark !== null) io.err.write(`${resume.remark}\n`);
     const { start, witness } = resume;

@@ -158,8 +158,9 @@ export class Importer {
     while (
       this.#inFlight + writes > this.#maxInFlight ||
       this.#inFlightUnits >= this.#pace.windowUnits
-    )
+    ) {
       await this.#waitForSlot();
+    }
     if (!this.stopped) void this.#write(group, writes);
   }
 
@@ -192,7 +193,9 @@ export class Importer {
         slot.written = { key: record.key, revision: outcome.value.revision };
         slot.done = true;
         this.#imported += 1;
-      } else this.#noteFailure(record, outcome?.reason);
+      } else {
+        this.#noteFailure(record, outcome?.reason);
+      }
     }
     if (!this.stopped) this.#pace.acknowledged(this.#kv.runtime.clock.now(), units);
     this.#advance();
@@ -239,8 +242,9 @@ export class Importer {
     attached: { readonly lease?: GrantedLease },
   ): Promise<{ readonly revision: number }> {
     const { deadlineMs, signal } = this.#options;
-    if (records.size === 1)
+    if (records.size === 1) {
       return this.#kv.put(first.key, first.value, { deadlineMs, signal, ...attached });
+    }
     const success = [...records].map(([put, { record }]) => ({
       put,
       value: record.value,
@@ -264,8 +268,13 @@ export class Importer {
         return await this.#send(group, { lease: await granted });
       } catch (error) {
         // The lease of an earlier key may have expired during the import.
-        if (known === undefined || !(error instanceof RpcError) || error.kind !== 'LEASE_NOT_FOUND')
+        if (
+          known === undefined ||
+          !(error instanceof RpcError) ||
+          error.kind !== 'LEASE_NOT_FOUND'
+        ) {
           throw error;
+        }
         if (this.#leases.get(lease.id) === known) this.#leases.delete(lease.id);
       }
     }

@@ -67,10 +67,11 @@ export function warnOfMismatch(
   const deleted = deletedKeysOf(plan);
   const warnings: string[] = [];
   const addedCount = plan.changes.filter((change) => effectOf(change) === 'new').length;
-  if (deleted.length > 0 && addedCount === records.size)
+  if (deleted.length > 0 && addedCount === records.size) {
     warnings.push(
       `the file has none of the keys under ${excerpt(flags.prefix ?? '')}, so check that the file and the prefix are right`,
     );
+  }
   const folders = [...new Set(deleted.flatMap((key) => findReplacedFolder(key, records) ?? []))];
   if (folders.length > 0) {
     const hint = flags.flatten ? '' : '; with --flatten, each member of an object becomes a key';
@@ -112,9 +113,11 @@ export function warnOfZeros(
 }
 
 function findReplacedFolder(deletedKey: string, records: Records): string | null {
-  for (const { index } of deletedKey.matchAll(/[/.:]/g))
-    if (records.get(deletedKey.slice(0, index))?.startsWith('{') === true)
+  for (const { index } of deletedKey.matchAll(/[/.:]/g)) {
+    if (records.get(deletedKey.slice(0, index))?.startsWith('{') === true) {
       return deletedKey.slice(0, index + 1);
+    }
+  }
   return null;
 }
 
@@ -127,13 +130,15 @@ export async function warnOfOtherWriters(
   run: Run,
   planAgain: () => Promise<PrunePlan>,
 ): Promise<readonly string[]> {
-  if (run.stop !== null || lastRevisionOf(run) - run.plan.revision === run.applied.length)
+  if (run.stop !== null || lastRevisionOf(run) - run.plan.revision === run.applied.length) {
     return [];
+  }
   const remaining = await planAgain().catch(() => null);
-  if (remaining === null)
+  if (remaining === null) {
     return [
       'other clients wrote meanwhile, and the prefix could not be read again; check it with --dry-run',
     ];
+  }
   if (remaining.changes.length === 0) return [];
   const keys = listSome(remaining.changes.map(({ key }) => key));
   return [

@@ -46,38 +46,43 @@ export async function readPruneRecords(
       // An interruption cuts the last record short.
       if (signal.aborted) break;
       refuseIfIncomplete(item, tally);
-      if (item.type === 'note')
+      if (item.type === 'note') {
         for (const key of item.otherKeys ?? []) otherKeys.add(addedPrefix + key);
+      }
       if (item.type !== 'record') continue;
       first ??= item;
       checkRecord(invocation, item);
       bytes += item.key.length + item.value.length + RECORD_OVERHEAD_BYTES;
-      if (bytes > MAX_PLAN_BYTES)
+      if (bytes > MAX_PLAN_BYTES) {
         throw new UsageError(
           `the records need more than ${formatByteSize(MAX_PLAN_BYTES)} of memory, which is the limit of --prune`,
           {
             next: 'split the file by prefix, or import it without --prune',
           },
         );
+      }
       records.set(item.key, item.value);
     }
   }
   if (signal.aborted) throw new Error('interrupted; nothing was written');
-  if (first === null)
+  if (first === null) {
     throw new Error(
       'the file holds no records, so nothing was written; to delete all keys of a prefix, use del --prefix',
     );
+  }
   // With --flatten, one section among others may have the name of the prefix.
-  if ([...records.keys()].every((key) => repeatsPrefix(invocation, key)))
+  if ([...records.keys()].every((key) => repeatsPrefix(invocation, key))) {
     throw repeatedPrefixError(invocation, first);
+  }
   return { records, otherKeys, tally };
 }
 
 function refuseIfIncomplete(item: Item, { stoppedBy }: Tally): void {
   const result = '--prune needs every record, so nothing was written';
   if (stoppedBy !== null) throw new Error(`${describeBad(stoppedBy)}; ${result}`);
-  if (item.type === 'note' && item.remarks.some(({ kind }) => kind === 'partial'))
+  if (item.type === 'note' && item.remarks.some(({ kind }) => kind === 'partial')) {
     throw new Error(`${REMARKS.partial}; ${result}`);
+  }
 }
 
 /** The reader has added the prefix, unless --full-keys is given. */
@@ -96,22 +101,25 @@ function recordError(
 function checkRecord(invocation: Invocation, record: ImportRecord & Place): void {
   const { fullKeys, flatten } = invocation.flags;
   const prefix = invocation.flags.prefix ?? '';
-  if (fullKeys && !record.key.startsWith(prefix))
+  if (fullKeys && !record.key.startsWith(prefix)) {
     throw recordError(
       invocation,
       record,
       `does not begin with ${excerpt(prefix)}`,
       'with --full-keys, write the prefix before every key of the file',
     );
-  if (!flatten && repeatsPrefix(invocation, record.key))
+  }
+  if (!flatten && repeatsPrefix(invocation, record.key)) {
     throw repeatedPrefixError(invocation, record);
-  if (record.lease !== undefined)
+  }
+  if (record.lease !== undefined) {
     throw recordError(
       invocation,
       record,
       'has a lease, and --prune writes no such keys',
       'import the file without --prune',
     );
+  }
 }
 
 function repeatsPrefix({ flags: { fullKeys, prefix } }: Invocation, key: string): boolean {

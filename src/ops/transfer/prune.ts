@@ -70,19 +70,22 @@ export function checkPruneFlags({
   prefix,
   maxDeletes,
 }: Invocation['flags']): void {
-  if (maxDeletes !== null && !prune)
+  if (maxDeletes !== null && !prune) {
     throw new UsageError('--max-deletes needs --prune', {
       next: 'an import without --prune deletes nothing',
     });
-  if (fullKeys && !prune)
+  }
+  if (fullKeys && !prune) {
     throw new UsageError('--full-keys needs --prune', {
       next: 'to import keys as they are, leave out --prefix',
     });
+  }
   // A script with an empty variable would delete every other key of the store.
-  if (prune && !prefix)
+  if (prune && !prefix) {
     throw new UsageError('--prune needs a --prefix that is not empty', {
       next: 'name the keys that the file describes, such as --prefix app/',
     });
+  }
 }
 
 export async function prune(
@@ -103,10 +106,11 @@ export async function prune(
   };
   const options = { deadlineMs: flags.deadline, signal };
   const limited = describeReadablePart(driver.status().limitedToken, prefix);
-  if (limited !== null)
+  if (limited !== null) {
     throw new UsageError(`--prune needs all keys of the prefix, but ${limited}`, {
       next: 'use a longer prefix, or another token',
     });
+  }
   const { records, otherKeys, tally } = await readPruneRecords(
     invocation,
     reader,
@@ -186,10 +190,11 @@ function noticeIfSlow<T>(
 ): Promise<T> {
   const timer = setTimeout(() => {
     progress?.end();
-    if (!globals.quiet)
+    if (!globals.quiet) {
       io.err.write(
         'The import is waiting for the cluster, and keeps trying until its --deadline.\n',
       );
+    }
   }, SLOW_MS);
   return step.finally(() => clearTimeout(timer));
 }
@@ -271,8 +276,9 @@ async function findRevert(
   const check = await checkRevert(context, outcome, scope, options);
   if ('problem' in check) return { revert: null, warning: check.problem };
   const revert = formatRevert(context, scope, { to: check.to, until: check.until });
-  if (outcome.stop?.type === 'unknown')
+  if (outcome.stop?.type === 'unknown') {
     return { revert, warning: 'The revert leaves out the keys whose outcome is unknown.' };
+  }
   if (check.hasOnlyOwnWrites) return { revert };
   return {
     revert,

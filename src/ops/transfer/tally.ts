@@ -60,16 +60,20 @@ export class Tally {
     const { line } = item;
     if (item.type !== 'note') this.read += 1;
     if (item.type === 'record') this.firstKey ??= item.key;
-    if (item.type === 'record' && this.#keys.swap(item.key, 1) !== 0)
+    if (item.type === 'record' && this.#keys.swap(item.key, 1) !== 0) {
       this.#remark({ kind: 'duplicate', names: [item.key] }, line);
-    if (item.type !== 'problem')
+    }
+    if (item.type !== 'problem') {
       for (const remark of item.remarks ?? []) this.#remark(remark, line);
-    else if (!isDone || item.isFatal === true) this.#addBad(item);
+    } else if (!isDone || item.isFatal === true) {
+      this.#addBad(item);
+    }
   }
 
   end(isComplete: boolean): void {
-    if (this.bad > MAX_REPORTED)
+    if (this.bad > MAX_REPORTED) {
       this.#report(`and ${formatWithCommas(this.bad - MAX_REPORTED)} more bad records`);
+    }
     if (isComplete && this.read === 0) this.#remark({ kind: 'empty', names: [] }, 1);
   }
 

@@ -56,9 +56,11 @@ function fromWire(name: MessageName, wire: Fields): Fields {
     const value = wire[field.name];
     if (!Object.hasOwn(wire, field.name)) {
       if (field.absent !== undefined) message[field.name] = field.absent;
-    } else if (field.isRepeated)
+    } else if (field.isRepeated) {
       message[field.name] = (value as unknown[]).map((item) => valueFromWire(field, item));
-    else message[field.name] = valueFromWire(field, value);
+    } else {
+      message[field.name] = valueFromWire(field, value);
+    }
   }
   return message;
 }

@@ -82,19 +82,24 @@ export function messageFromJson<Name extends MessageName>(
 }
 
 function fromJson(name: MessageName, json: unknown, depth: number): Fields {
-  if (typeof json !== 'object' || json === null || Array.isArray(json))
+  if (typeof json !== 'object' || json === null || Array.isArray(json)) {
     throw new MalformedJsonError(`${name} must be an object`);
-  if (depth > MAX_DEPTH)
+  }
+  if (depth > MAX_DEPTH) {
     throw new MalformedJsonError(`messages are nested more than ${MAX_DEPTH} deep`);
+  }
   const message: Fields = {};
   for (const field of schemaOf(name).fields) {
     const value = (json as Fields)[camelCase(field.name)] ?? (json as Fields)[field.name] ?? null;
     if (value === null) {
       if (field.absent !== undefined) message[field.name] = field.absent;
-    } else if (!field.isRepeated) message[field.name] = valueFromJson(field, value, depth);
-    else if (Array.isArray(value))
+    } else if (!field.isRepeated) {
+      message[field.name] = valueFromJson(field, value, depth);
+    } else if (Array.isArray(value)) {
       message[field.name] = value.map((item) => valueFromJson(field, item, depth));
-    else throw malformed(field, 'an array');
+    } else {
+      throw malformed(field, 'an array');
+    }
   }
   return message;
 }
@@ -111,8 +116,9 @@ function valueFromJson(field: Field, value: unknown, depth: number): unknown {
       throw malformed(field, 'a string');
     case 'bytes':
       if (typeof value === 'string' && isBase64(value)) return Buffer.from(value, 'base64');
-      if (Array.isArray(value) && value.every(isByte))
+      if (Array.isArray(value) && value.every(isByte)) {
         return Buffer.from(value.map((byte) => byte ?? 0));
+      }
       throw malformed(field, 'base64');
     case 'enum':
       if (Number.isInteger(value)) return field.enumNames[value as number] ?? value;

@@ -82,8 +82,9 @@ export class ClientFilter {
         rule.effect !== 'delay' ||
         rule.direction !== direction ||
         !appliesTo(rule, client, connection)
-      )
+      ) {
         return sum;
+      }
       const [least, most] = rule.delayMs;
       return sum + least + this.#draw(rule) * (most - least);
     }, 0);
@@ -93,8 +94,9 @@ export class ClientFilter {
   losesReply(client: string, write: ClientWrite): boolean {
     let isLost = false;
     for (const rule of this.#rules) {
-      if (rule.effect !== 'lose-reply' || !appliesTo(rule, client) || !selects(rule, write))
+      if (rule.effect !== 'lose-reply' || !appliesTo(rule, client) || !selects(rule, write)) {
         continue;
+      }
       // A write that is already lost still counts for `nth`, so that one fault does not shift the
       // target of another.
       if (isLost && rule.nth === undefined) continue;
@@ -118,8 +120,9 @@ export class ClientFilter {
 }
 
 function appliesTo(rule: ClientFault, client: string, connection?: number): boolean {
-  if ('connection' in rule && rule.connection !== undefined && rule.connection !== connection)
+  if ('connection' in rule && rule.connection !== undefined && rule.connection !== connection) {
     return false;
+  }
   return rule.client === null || rule.client === client;
 }
 

@@ -117,11 +117,12 @@ export function buildFaultRules(
       clients: effects.map((effect) => ({ id, client, nodes, ...effect, until })),
     };
   }
-  if (!isNodeFaultAction(action))
+  if (!isNodeFaultAction(action)) {
     return {
       ...NO_ACTIVE_FAULT_RULES,
       links: descriptorOf(action).linkRules?.(action, all, until) ?? [],
     };
+  }
   const each = <T extends object>(
     effect: T,
   ): readonly (T & { readonly node: NodeId; readonly until: number | null })[] =>

@@ -13,7 +13,7 @@ export function formatFaultLabel(
   action: LastingFaultAction,
   command = formatFaultCommand(action),
 ): string {
-  if (action.type === 'link')
+  if (action.type === 'link') {
     return (
       cutCommandOf(action) ??
       command.replace(
@@ -21,8 +21,10 @@ export function formatFaultLabel(
         (share) => `${Number((100 * Number(share)).toPrecision(12))}%`,
       )
     );
-  if (action.type === 'clock')
+  }
+  if (action.type === 'clock') {
     return command.replace(/(?<=--jump -?)\d+s/, formatDuration(Math.abs(action.effect.offsetMs)));
+  }
   const layout = action.type === 'partition' ? nameLayout(action.groups) : null;
   return layout === null ? command : `partition ${layout}`;
 }
@@ -31,8 +33,9 @@ export function formatFaultLabel(
 export function nameLayout(groups: readonly (readonly NodeId[])[]): string | null {
   const nodes = [...new Set(groups.flat())].sort((a, b) => a.length - b.length || (a < b ? -1 : 1));
   if (nodes.length === groups.flat().length) return null;
-  if (formatGroups(groups) === formatGroups(ringPartitionGroups(nodes)))
+  if (formatGroups(groups) === formatGroups(ringPartitionGroups(nodes))) {
     return nodes.length < 4 ? null : 'ring';
+  }
   const bridge = nodes.find(
     (id) => formatGroups(groups) === formatGroups(bridgePartitionGroups(nodes, id)),
   );

@@ -67,10 +67,11 @@ function parseValue(option: NodeFaultOption, text: string): unknown {
   switch (option.type) {
     case 'delay': {
       const range = parseDurationRange(text);
-      if (range[1] > option.maxMs)
+      if (range[1] > option.maxMs) {
         throw new UsageError(`--${option.flag} is too long`, {
           next: `at most ${option.maxMs / 1_000}s`,
         });
+      }
       return range[1] === 0 ? null : range;
     }
     case 'switch':

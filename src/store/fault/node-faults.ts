@@ -180,9 +180,11 @@ function describeClockRate(rate: number, { leader, nodes }: FaultedNodes): strin
   const parts = [
     `${isOne ? 'the clock' : 'the clocks'} of ${joinNodes(nodes)} run${isOne ? 's' : ''} at ${rate} times the speed`,
   ];
-  if (rate > 1 && (leader === null || nodes.some((node) => node !== leader)))
+  if (rate > 1 && (leader === null || nodes.some((node) => node !== leader))) {
     parts.push('election timeouts end sooner');
-  if (rate < 1 && leader !== null && nodes.includes(leader))
+  }
+  if (rate < 1 && leader !== null && nodes.includes(leader)) {
     parts.push(`${leader} leads: its heartbeats come later`);
+  }
   return parts.join(', ');
 }

@@ -97,7 +97,7 @@ function parseClientFault(
     forMs: null,
     ...defined({ seed }),
   };
-  if (type === 'lose-reply')
+  if (type === 'lose-reply') {
     return {
       type,
       ...scope,
@@ -109,6 +109,7 @@ function parseClientFault(
         method: WRITE_METHODS.find((method) => method === flags.get('method')),
       }),
     };
+  }
   const delayMs =
     verb === 'cut'
       ? null

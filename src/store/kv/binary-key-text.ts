@@ -33,8 +33,9 @@ export function wrapBinaryKeys(command: string): string {
 export function unwrapBinaryKeys(entry: string): string | null {
   const fields = new CommandFields(entry);
   const gaps: number[] = [];
-  for (let left = fields.number(); left > 0 && !fields.hasFailed; left -= 1)
+  for (let left = fields.number(); left > 0 && !fields.hasFailed; left -= 1) {
     gaps.push(fields.number());
+  }
   const command = fields.rest();
   if (command === null || gaps.length === 0) return null;
   const units = Buffer.from(command, 'utf16le');

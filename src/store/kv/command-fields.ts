@@ -58,8 +58,9 @@ export class CommandFields {
     }
     const canonical = at === first + 1 || (at > first && this.#text.charCodeAt(first) !== ZERO);
     this.#at = at + 1;
-    if (canonical && this.#text.charCodeAt(at) === SPACE && Number.isSafeInteger(value))
+    if (canonical && this.#text.charCodeAt(at) === SPACE && Number.isSafeInteger(value)) {
       return value;
+    }
     this.#failed = true;
     return -1;
   }
@@ -67,8 +68,9 @@ export class CommandFields {
   /** Reads a signed 64-bit integer, followed by a space, and returns its text. */
   int64(): string {
     const text = /^(?:0|-?[1-9]\d{0,18})(?= )/.exec(this.#text.slice(this.#at, this.#at + 21))?.[0];
-    if (text === undefined || BigInt.asIntN(64, BigInt(text)) !== BigInt(text))
+    if (text === undefined || BigInt.asIntN(64, BigInt(text)) !== BigInt(text)) {
       return this.#fail() ?? '0';
+    }
     this.#at += text.length + 1;
     return text;
   }

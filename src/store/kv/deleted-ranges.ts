@@ -97,8 +97,9 @@ function joinNeighbours(
   const joined: DeletedRange[] = [];
   for (const next of sorted) {
     const last = joined.at(-1);
-    if (last === undefined || !joins(last, next)) joined.push(next);
-    else {
+    if (last === undefined || !joins(last, next)) {
+      joined.push(next);
+    } else {
       const end = minBound(last.end, next.end) === last.end ? next.end : last.end;
       joined[joined.length - 1] = {
         start: last.start,

@@ -210,25 +210,29 @@ export class HistoryRestorer {
   add(chunk: Buffer): void {
     for (const fields = new FieldReader(chunk); fields.hasMore; ) {
       const kind = fields.byte();
-      if (kind === START) this.#start(fields);
-      else if (kind === ALIAS)
+      if (kind === START) {
+        this.#start(fields);
+      } else if (kind === ALIAS) {
         this.#endedLeases.push({
           id: fields.number(),
           revision: fields.number(),
           alias: fields.int64(),
         });
-      else if (kind === DELETED)
+      } else if (kind === DELETED) {
         this.#addDeletedRanges(new FieldReader(fields.sized().subarray(PADDING_BYTES)));
-      else if (kind % HAS_MORE === CHANGE && this.#history !== null) {
+      } else if (kind % HAS_MORE === CHANGE && this.#history !== null) {
         const record = fields.sized();
         const values =
           kind & HAS_VALUES
             ? this.#copyValues(keyOfRecord(record), fields.sized(), fields.sized())
             : undefined;
         this.#history.restore({ record, values }, (kind & HAS_MORE) !== 0);
-        if (this.#limits !== undefined && (kind & HAS_MORE) === 0)
+        if (this.#limits !== undefined && (kind & HAS_MORE) === 0) {
           this.#history.limit(this.#limits);
-      } else throw new RangeError(`unexpected record of kind ${kind}`);
+        }
+      } else {
+        throw new RangeError(`unexpected record of kind ${kind}`);
+      }
     }
   }
 
@@ -237,8 +241,9 @@ export class HistoryRestorer {
    * if it is of another one.
    */
   finish(machine: KvMachine): void {
-    if (this.#history?.newest !== machine.revision)
+    if (this.#history?.newest !== machine.revision) {
       throw new RangeError('the history does not end at the revision of the snapshot');
+    }
     machine.restoreHistory(this.#history, this.#endedLeases);
   }
 

@@ -184,8 +184,9 @@ export class KvHistory {
   /** Iterates over the key changes, the newest first. Their values may be empty. */
   *recentChanges(): IterableIterator<KeyChange> {
     for (let at: number = this.newest; at > this.compactedBelow; at -= 1) {
-      for (let which = this.countOf(at) - 1; which >= 0; which -= 1)
+      for (let which = this.countOf(at) - 1; which >= 0; which -= 1) {
         yield this.changeOf(at, which, true);
+      }
     }
   }
 
@@ -223,8 +224,9 @@ export class KvHistory {
     const most = Math.max(1, this.#limits.changes);
     while (this.#floor < ring.newest && this.#changes + changes.length > most) this.#raiseFloor();
     ring.push(changes);
-    if (deleted !== undefined && changes.length > LIMITS.changesPerRevision)
+    if (deleted !== undefined && changes.length > LIMITS.changesPerRevision) {
       this.#largeDeletes.set(ring.newest, deleted);
+    }
     for (const change of changes) this.#count(change);
     while (this.#units > this.#limits.units || this.bytes > this.#maxBytes) this.#raiseFloor();
     if (this.#floor < ring.newest) for (const change of changes) this.#lifetimes.added(change);
@@ -342,8 +344,9 @@ export class KvHistory {
       return;
     }
     for (let which = 0; which < count; which += 1) {
-      if (this.#ring.effectOf(at, which) === 'deleted')
+      if (this.#ring.effectOf(at, which) === 'deleted') {
         this.deletedRanges.add(singleKeyRange(this.#ring.keyOf(at, which)), at);
+      }
     }
   }
 

@@ -45,8 +45,9 @@ export class KeyLifetimes {
   }
 
   added(change: KeyChange): void {
-    if (change.type === 'delete') this.#noteDeleted(change.key, change.revision);
-    else if (change.previous === null) {
+    if (change.type === 'delete') {
+      this.#noteDeleted(change.key, change.revision);
+    } else if (change.previous === null) {
       if (this.#deletions.size > 0) this.#deletions.delete(change.kv.key);
       this.#created.add(change.kv.key, change.revision);
     }
@@ -57,9 +58,11 @@ export class KeyLifetimes {
     const ring = this.#ring;
     for (let which = 0, count = ring.countOf(at); which < count; which += 1) {
       const effect = ring.effectOf(at, which);
-      if (effect === 'deleted') this.#noteDeleted(ring.keyOf(at, which), at);
-      else if (effect === 'created' && this.#deletions.size > 0)
+      if (effect === 'deleted') {
+        this.#noteDeleted(ring.keyOf(at, which), at);
+      } else if (effect === 'created' && this.#deletions.size > 0) {
         this.#deletions.delete(ring.keyOf(at, which));
+      }
     }
     this.#unlistedTo = at;
   }
@@ -70,8 +73,9 @@ export class KeyLifetimes {
   }
 
   readonly dropDeletion = (key: string, revision: Revision): void => {
-    if (this.#deletions.size > 0 && this.#deletions.get(key) === revision)
+    if (this.#deletions.size > 0 && this.#deletions.get(key) === revision) {
       this.#deletions.delete(key);
+    }
   };
 
   #noteDeleted(key: string, revision: Revision): void {
@@ -84,9 +88,11 @@ export class KeyLifetimes {
     const ring = this.#ring;
     const earlier = new KeyLog();
     for (let revision = Math.max(at, ring.base) + 1; revision <= this.#unlistedTo; revision += 1) {
-      for (let which = 0, count = ring.countOf(revision); which < count; which += 1)
-        if (ring.effectOf(revision, which) === 'created')
+      for (let which = 0, count = ring.countOf(revision); which < count; which += 1) {
+        if (ring.effectOf(revision, which) === 'created') {
           earlier.add(ring.keyOf(revision, which), revision);
+        }
+      }
     }
     this.#created.prepend(earlier);
     this.#unlistedTo = at;

@@ -33,8 +33,9 @@ export class KeyLog {
 
   /** Drops the blocks that have no key after `revision`. */
   compact(revision: number): void {
-    while ((this.#blocks[0]?.revisions.at(-1) ?? Number.POSITIVE_INFINITY) <= revision)
+    while ((this.#blocks[0]?.revisions.at(-1) ?? Number.POSITIVE_INFINITY) <= revision) {
       this.#blocks.shift();
+    }
   }
 
   /** The keys after `revision`, as sorted runs. A key occurs as often as it was added. */

@@ -27,8 +27,9 @@ const LONG_KEY_UNITS = 32;
 export function compareKeys(a: string, b: string): number {
   if (a === b) return 0;
   const shared = Math.min(a.length, b.length);
-  if (shared > LONG_KEY_UNITS && canCompareAsUtf16(a) && canCompareAsUtf16(b))
+  if (shared > LONG_KEY_UNITS && canCompareAsUtf16(a) && canCompareAsUtf16(b)) {
     return a < b ? -1 : 1;
+  }
   return compareKeysFrom(a, b, 0);
 }
 
@@ -41,8 +42,9 @@ export function compareKeysFrom(a: string, b: string, offset: number): number {
     if (left === right) continue;
     // A single byte may equal the first byte of the other key's character. The bytes after it then
     // decide.
-    if (left >= 0x80 && right >= 0x80 && isEscapedByteAt(a, i) !== isEscapedByteAt(b, i))
+    if (left >= 0x80 && right >= 0x80 && isEscapedByteAt(a, i) !== isEscapedByteAt(b, i)) {
       return Buffer.compare(bytesNear(a, i), bytesNear(b, i));
+    }
     return rankOfUnit(left) - rankOfUnit(right);
   }
   return a.length - b.length;
@@ -68,8 +70,9 @@ function rankOfUnit(unit: number): number {
  */
 export function canCompareAsUtf16(key: string): boolean {
   if (key.length > LONG_KEY_UNITS) return !DISPUTED_UNIT.test(key);
-  for (let i = 0; i < key.length; i += 1)
+  for (let i = 0; i < key.length; i += 1) {
     if (key.charCodeAt(i) >= FIRST_DISPUTED_UNIT) return false;
+  }
   return true;
 }
 
@@ -157,8 +160,9 @@ function textProblem(what: string, text: string, limit: number): KeyOrValueProbl
   // it.
   if (text.length > limit) return tooLarge;
   // Lone surrogates become replacement characters on disk, so different keys could become equal.
-  if (!text.isWellFormed())
+  if (!text.isWellFormed()) {
     return { kind: 'INVALID_PARAMS', detail: `the ${what} contains a lone surrogate` };
+  }
   return text.length * 3 > limit && utf8ByteLength(text) > limit ? tooLarge : null;
 }
 

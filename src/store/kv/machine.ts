@@ -113,8 +113,9 @@ export class KvMachine extends KvReader {
     this.finishRevision();
     const command = decodeKvCommand(data);
     if (command === null) return UNREADABLE;
-    if (command.type === 'open-session')
+    if (command.type === 'open-session') {
       return { reply: this.#state.sessions.open(index), changes: NO_CHANGES };
+    }
     this.#state.marks.noteFeatures(command, data);
     const { request } = command;
     const origin = { index, time, session: request?.session ?? null };
@@ -204,8 +205,9 @@ export class KvMachine extends KvReader {
     { alias, ttlMs }: Extract<Write, { type: 'grant-lease' }>,
     origin: KeyChangeOrigin,
   ): AppliedCommandResult {
-    if (alias !== undefined && this.#state.leases.find(alias) !== null)
+    if (alias !== undefined && this.#state.leases.find(alias) !== null) {
       return this.#refuse('lease-exists');
+    }
     if (this.leases.size >= LIMITS.leases) return this.#refuse('too-many-leases');
     const lease = this.#state.leases.grant(origin.index, ttlMs, alias);
     return { reply: { type: 'lease', lease, ttlMs }, changes: NO_CHANGES };

@@ -148,8 +148,9 @@ export class PastVersions {
       const { at } = scan;
       const count = this.#history.countOf(at);
       for (; left > 0 && scan.which < count; left -= 1, scan.which += 1) {
-        if ((this.#ring.earlierOf(at, scan.which) ?? at) <= after)
+        if ((this.#ring.earlierOf(at, scan.which) ?? at) <= after) {
           scan.found.set(this.#ring.keyOf(at, scan.which), [at, scan.which]);
+        }
       }
       if (scan.which < count) return;
       scan.at += 1;

@@ -81,8 +81,9 @@ export class PositionCache {
   }
 
   #settle(gathered: Int32Array, size: number): void {
-    for (let at = 0; at < this.#gatheredEnd; at += 2)
+    for (let at = 0; at < this.#gatheredEnd; at += 2) {
       this.#put(gathered[at] ?? 0, gathered[at + 1] ?? NOWHERE, size);
+    }
     this.#gatheredEnd = 0;
   }
 

@@ -85,15 +85,17 @@ export class KvReader {
    * revision may count in part.
    */
   estimateReplyUnits(command: KvCommand): number {
-    if (command.type === 'cas')
+    if (command.type === 'cas') {
       return Math.max(
         command.value.length,
         this.#state.versions.get(command.key)?.value.length ?? 0,
       );
+    }
     if (!('compares' in command)) return 0;
     const estimate = (steps: readonly EtcdStep[]): number => {
-      if (steps.every(({ type }) => type === 'put' || type === 'delete'))
+      if (steps.every(({ type }) => type === 'put' || type === 'delete')) {
         return steps.length * UNITS_PER_RESULT;
+      }
       const evaluated = this.#state.evaluate({
         ...command,
         compares: [],
@@ -197,8 +199,9 @@ export class KvReader {
   readTransaction(command: TransactionCommand | EtcdTransactionCommand): KvCommandReply {
     this.finishRevision();
     const evaluated = this.#state.evaluate(command);
-    if (typeof evaluated === 'string')
+    if (typeof evaluated === 'string') {
       return { type: 'refused', reason: evaluated, revision: this.revision };
+    }
     const { succeeded, results, nested } = evaluated;
     return {
       type: 'transaction',

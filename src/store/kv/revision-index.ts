@@ -63,8 +63,9 @@ export class RevisionIndex {
     if (known !== undefined) return known;
     const count = this.#countOf(at);
     const keys = { which: new Map<string, number>(), sorted: null };
-    for (let which = 0; which < count; which += 1)
+    for (let which = 0; which < count; which += 1) {
       keys.which.set(this.#ring.keyOf(at, which), which);
+    }
     if (count > MAX_UNINDEXED) this.#indexes.set(at, keys);
     return keys;
   }

@@ -67,11 +67,12 @@ export class RevisionView implements Disposable {
     const { compactedBelow } = this.#history;
     for (let left = STEP_CHANGES; left > 0 && !this.isLoaded; left -= 1) {
       const { revision, which } = this.#next;
-      if (revision <= compactedBelow)
+      if (revision <= compactedBelow) {
         throw new RpcError('COMPACTED', {
           compactedBelow,
           detail: `revision ${this.revision} was compacted while its view opened`,
         });
+      }
       const count = this.#history.countOf(revision);
       const kv =
         count === 0

@@ -134,8 +134,9 @@ export class SessionTable {
     const session = this.#sessions.get(id);
     if (session === undefined || session.replyUnits === 0 || upTo <= after) return 0;
     let units = 0;
-    for (const [sequence, reply] of session.replies)
+    for (const [sequence, reply] of session.replies) {
       if (sequence > after && sequence <= upTo) units += estimateReplyUtf16Units(reply);
+    }
     return units;
   }
 
@@ -297,11 +298,13 @@ export class SessionTable {
     // A client usually acknowledges only one or two more replies. After a large jump, it is faster
     // to check each kept reply than each sequence number.
     if (upTo - forgotten <= replies.size) {
-      for (let sequence = forgotten + 1; sequence <= upTo; sequence += 1)
+      for (let sequence = forgotten + 1; sequence <= upTo; sequence += 1) {
         this.#dropReply(session, sequence);
+      }
     } else {
-      for (const sequence of replies.keys())
+      for (const sequence of replies.keys()) {
         if (sequence <= upTo) this.#dropReply(session, sequence);
+      }
     }
   }
 

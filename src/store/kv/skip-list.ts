@@ -295,8 +295,9 @@ export class SkipList<T extends object> {
     const offset = firstDifference(last, key, 0);
     assert(isBeforeAt(last, key, offset), 'appended keys ascend');
     const code = keyCodeAt(key, offset);
-    for (let level = 0; level < this.#height && (this.#codes[level] ?? 0) < code; level += 1)
+    for (let level = 0; level < this.#height && (this.#codes[level] ?? 0) < code; level += 1) {
       this.#codes[level] = code;
+    }
   }
 
   /**
@@ -349,8 +350,9 @@ export class SkipList<T extends object> {
     records.release(position);
     this.#size -= 1;
     this.#edits += 1;
-    while (this.#height > 1 && records.next(SKIP_LIST_HEAD, this.#height - 1) === NONE)
+    while (this.#height > 1 && records.next(SKIP_LIST_HEAD, this.#height - 1) === NONE) {
       this.#height -= 1;
+    }
   }
 
   /**
@@ -358,8 +360,9 @@ export class SkipList<T extends object> {
    * key.
    */
   #changeWidthsAbove(height: number, by: number): void {
-    for (let level = height; level < this.#height; level += 1)
+    for (let level = height; level < this.#height; level += 1) {
       this.#records.addWidth(this.#path[level] ?? SKIP_LIST_HEAD, level, by);
+    }
   }
 
   #setPrevious(position: SkipListPosition, previous: SkipListPosition): void {

@@ -242,8 +242,9 @@ function replyParts(reply: KvCommandReply): readonly (string | Buffer)[] {
 }
 
 function mapValues(reply: KvCommandReply, map: (value: StoredValue) => string): KvCommandReply {
-  if (reply.type === 'cas')
+  if (reply.type === 'cas') {
     return { ...reply, current: reply.current === null ? null : map(reply.current) };
+  }
   if (reply.type !== 'transaction') return reply;
   const results = reply.results.map((result) =>
     result.type === 'range'

@@ -62,8 +62,9 @@ export class SnapshotSummarizer {
       },
       reply: (sequence, reply) => this.#sum.add(hashSessionReply(this.#session, sequence, reply)),
       key: (key, record, { view }) => {
-        if (this.#lastKey !== null && compareKeys(this.#lastKey, key) >= 0)
+        if (this.#lastKey !== null && compareKeys(this.#lastKey, key) >= 0) {
           throw new RangeError('the keys are out of order');
+        }
         this.#lastKey = key;
         if (this.#hasBinaryKeysRecord && !key.isWellFormed()) this.#sum.add(hashKeyBytes(key));
         this.#keys += 1;

@@ -138,8 +138,9 @@ class PinnedChunkSource implements SnapshotChunkSource {
     while (this.#writer.size < this.#chunkBytes && this.#nextKey !== null) {
       if (!this.#writeKey(this.#nextKey)) return EMPTY_CHUNK;
     }
-    while (this.#writer.size < this.#chunkBytes && this.#leasesDone < this.#leases.length)
+    while (this.#writer.size < this.#chunkBytes && this.#leasesDone < this.#leases.length) {
       this.#writeLease();
+    }
     return this.#writer.size === 0 ? null : this.#writer.take();
   }
 
@@ -241,14 +242,16 @@ export class SnapshotRestorer {
       },
       transactions: (below) => {
         this.#checkState();
-        if (this.#userCompactedBelow !== null)
+        if (this.#userCompactedBelow !== null) {
           throw new RangeError('the transactions record occurs twice');
+        }
         this.#userCompactedBelow = asRevision(below);
         sum.add(hashTransactionMarker(below));
       },
       lease: (id, ttlMs) => {
-        if (this.#userCompactedBelow === null)
+        if (this.#userCompactedBelow === null) {
           throw new RangeError('leases come after the use of transactions');
+        }
         leases.restore(id, ttlMs);
       },
       binaryKeys: () => {
@@ -271,8 +274,9 @@ export class SnapshotRestorer {
     this.#parts.versions.restored();
     const lost = this.#parts.leases.findUnrestored();
     if (lost !== null) throw new RangeError(`a key is attached to lease ${lost}, which is missing`);
-    if (this.#hasExtendedKeys && this.#userCompactedBelow === null)
+    if (this.#hasExtendedKeys && this.#userCompactedBelow === null) {
       throw new RangeError('the transactions record is missing');
+    }
     const state = {
       revision: this.#revision,
       userCompactedBelow: this.#userCompactedBelow,

@@ -53,8 +53,9 @@ export class StateHasher {
     this.#high = high;
     if (alignedEnd === from + count) return;
     let rest = 0;
-    for (let at = from + count - 1; at >= alignedEnd; at -= 1)
+    for (let at = from + count - 1; at >= alignedEnd; at -= 1) {
       rest = (rest << 8) | view.getUint8(at);
+    }
     this.#mix(rest);
   }
 

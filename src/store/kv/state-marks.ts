@@ -37,8 +37,9 @@ export class StateMarks {
 
   /** Marks the features that a command uses. `data` is its text in the log. */
   noteFeatures(command: KvCommand, data: string): void {
-    if (this.#userCompactedBelow === null && needsTransactionFeature(command))
+    if (this.#userCompactedBelow === null && needsTransactionFeature(command)) {
       this.setCompactedBelow(asRevision(0));
+    }
     if (!this.#usesEtcd && needsEtcdFeature(command)) {
       this.#usesEtcd = true;
       this.#sum.add(hashEtcdMarker());
@@ -50,8 +51,9 @@ export class StateMarks {
   }
 
   setCompactedBelow(revision: Revision): void {
-    if (this.#userCompactedBelow !== null)
+    if (this.#userCompactedBelow !== null) {
       this.#sum.remove(hashTransactionMarker(this.#userCompactedBelow));
+    }
     this.#userCompactedBelow = revision;
     this.#sum.add(hashTransactionMarker(revision));
   }

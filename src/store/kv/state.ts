@@ -200,7 +200,7 @@ export class KvState {
     const { kv, previous } = this.versions.put(key, value, revision, lease);
     if (previous?.lease !== undefined) this.leases.detach(previous.lease, kv.key);
     if (lease !== 0) this.leases.attach(lease, kv.key);
-    if (previous !== null)
+    if (previous !== null) {
       return {
         type: 'put',
         revision,
@@ -209,6 +209,7 @@ export class KvState {
         previous: this.#history.shared(previous),
         deletedAt: null,
       };
+    }
     if (this.#isBinary(key)) this.#sum.add(hashKeyBytes(key));
     return {
       type: 'put',

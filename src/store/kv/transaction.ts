@@ -348,8 +348,9 @@ class TransactionEvaluation {
   ): readonly StoredKeyValue[] {
     const rows: StoredKeyValue[] = [];
     for (const [from, to] of query.reverse ? spans.toReversed() : spans) {
-      if (rows.length < wanted)
+      if (rows.length < wanted) {
         rows.push(...this.#state.versions.slice(from, to, wanted - rows.length, query));
+      }
     }
     if (written.length === 0) return rows;
     rows.push(...written.map((kv) => (query.keysOnly ? { ...kv, value: '' } : kv)));

@@ -403,8 +403,9 @@ export class VersionedKeyStore {
         const key = minBound(newest.key, past.key);
         if (key === null || (end !== null && compareKeys(key, end) >= 0)) return null;
         const slot = newest.key === key ? newest.slot : null;
-        if (slot !== null && this.#values.modRevision(slot) <= pin.revision)
+        if (slot !== null && this.#values.modRevision(slot) <= pin.revision) {
           return ofNewest(slot, key);
+        }
         const former = past.key === key ? versionAt(past.payload, pin.revision) : null;
         if (former !== null) return ofPast(former);
         from = smallestKeyAfter(key);
@@ -503,8 +504,9 @@ class Walker<T extends object> {
       this.#place = this.#list.seek(from);
       this.#edits = this.#list.edits;
     }
-    while (this.#place !== 0 && compareKeys(this.#list.keyAt(this.#place), from) < 0)
+    while (this.#place !== 0 && compareKeys(this.#list.keyAt(this.#place), from) < 0) {
       this.#place = this.#list.next(this.#place);
+    }
   }
 
   get key(): string | null {

@@ -38,14 +38,16 @@ export class AddressProbes {
     if (
       signal.aborted ||
       ['not-listening', 'no-such-host'].includes(classifyConnectFailure(failure))
-    )
+    ) {
       return;
+    }
     const known = this.#probes.get(node);
     if (
       known?.running ||
       (known?.failure === failure && performance.now() - known.startedAt < REPEAT_MS)
-    )
+    ) {
       return;
+    }
     const isSame =
       known !== undefined &&
       (known.failure === failure || [known.failure, failure].every(isGivenUp));

@@ -44,10 +44,12 @@ export function describeConnectError(url: string, error: unknown): string {
   if (!isError(error)) return String(error);
   const code = systemErrorCodeOf(error) ?? '';
   const isSecure = url.startsWith('wss:');
-  if (UNKNOWN_AUTHORITY.has(code))
+  if (UNKNOWN_AUTHORITY.has(code)) {
     return `its certificate is from an authority that is not trusted here (${code}); use the CA certificate of the cluster`;
-  if (isSecure && NO_TLS.test(error.message))
+  }
+  if (isSecure && NO_TLS.test(error.message)) {
     return 'it does not speak TLS: write ws:// instead of wss://';
+  }
   if (ABRUPT_END.has(code)) {
     const hint = isSecure
       ? 'if it speaks no TLS, write ws:// instead of wss://'

@@ -133,15 +133,18 @@ export function dialWebSocket<Taken>(
             refusalError(url, status, limit, reason),
         );
       };
-      if (status !== FORBIDDEN) end();
-      else if (onRefused !== undefined)
+      if (status !== FORBIDDEN) {
+        end();
+      } else if (onRefused !== undefined) {
         readReason(response, (reason) => {
           onRefused(reason, response.headers);
           end();
         });
-      else if (response.headers['content-type']?.startsWith('text/plain'))
+      } else if (response.headers['content-type']?.startsWith('text/plain')) {
         readReason(response, (reason) => end(escapeForTerminal(reason.trim()) || undefined));
-      else end();
+      } else {
+        end();
+      }
     });
     socket.on('error', (error) => {
       settled();
@@ -194,11 +197,12 @@ export function relayError(
 ): RpcError | null {
   if (parseRelayPath(/\/members\/[^/]*$/.exec(url)?.[0]) === null) return null;
   const failure = headers[RELAY_FAILURE_HEADER]?.toString().slice(0, MAX_REASON_LENGTH);
-  if (failure !== undefined)
+  if (failure !== undefined) {
     return new RpcError('NO_QUORUM', {
       detail: `cannot reach ${url}: ${failure}`,
       reason: RELAY_FAILED,
     });
+  }
   return statusCode === NOT_FOUND
     ? new RpcError('NO_QUORUM', { detail: `${url} is not relayed`, reason: NO_RELAY })
     : null;

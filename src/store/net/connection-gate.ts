@@ -126,8 +126,9 @@ export class ConnectionGate {
         headers: { ...refusal.headers, [REFUSAL_KIND_HEADER]: 'other' },
       };
     }
-    if (verdict.reported !== undefined)
+    if (verdict.reported !== undefined) {
       this.#options.onPeerMembers?.(verdict.reported.peer, verdict.reported.list);
+    }
     if (!verdict.ok) {
       if (!verdict.isTokenCheck) this.#noteRefusal(request, verdict);
       const ownCluster = verdict.isOtherCluster && this.#options.onOtherCluster?.(request.headers);
@@ -138,13 +139,14 @@ export class ConnectionGate {
         headers: { ...this.#refusalHeaders(verdict), ...ownCluster },
       };
     }
-    if (isClosing)
+    if (isClosing) {
       return {
         ok: false,
         status: 503,
         hint: 'the node is shutting down',
         headers: { 'Retry-After': '1' },
       };
+    }
     return this.#admit(request, verdict.identity, takePlace);
   }
 
@@ -156,13 +158,14 @@ export class ConnectionGate {
     const { authenticator } = this;
     // A client that was connected to two clusters would refuse both. Clients of every release pass
     // over a node after a 503.
-    if (identity.role === 'client' && this.#options.isReplaced?.() === true)
+    if (identity.role === 'client' && this.#options.isReplaced?.() === true) {
       return {
         ok: false,
         status: 503,
         hint: describeReplacedNode(this.#options.clusterId),
         headers: this.#clusterHeaders,
       };
+    }
     const isForwarder =
       authenticator.roleOf(`Bearer ${request.headers[FORWARDER_HEADER] ?? ''}`) === 'peer';
     const isOperator =

@@ -58,8 +58,12 @@ export class ConnectionTable {
       this.#removePending(socket);
       if (this.#counted.delete(socket)) this.limit.used -= 1;
     });
-    if (this.#pending.size <= this.#pendingPlaces + Math.max(0, this.limit.limit - this.limit.used))
+    if (
+      this.#pending.size <=
+      this.#pendingPlaces + Math.max(0, this.limit.limit - this.limit.used)
+    ) {
       return;
+    }
     const [oldest = socket] = this.#pending.keys();
     this.#removePending(oldest);
     oldest.destroy();
@@ -73,8 +77,9 @@ export class ConnectionTable {
   admit(socket: Duplex, role: AccessToken['role']): RpcError | null {
     if (!this.#pending.has(socket)) return null;
     if (role !== 'peer') {
-      if (this.limit.used >= this.limit.limit + (role === 'admin' ? LIMITS.adminConnections : 0))
+      if (this.limit.used >= this.limit.limit + (role === 'admin' ? LIMITS.adminConnections : 0)) {
         return this.limit.refuse();
+      }
       this.#counted.add(socket);
       this.limit.used += 1;
     }

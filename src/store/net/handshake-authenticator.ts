@@ -206,8 +206,9 @@ export class HandshakeAuthenticator {
     const refusal = this.#checkMisuse(request);
     if (refusal !== null) return refusal;
     const token = this.#tokenOf(request.headers.authorization);
-    if (token === null)
+    if (token === null) {
       return refuse(401, 'send the token of this cluster as "Authorization: Bearer TOKEN"');
+    }
     const { limits, role } = token;
     if (role === 'peer') return this.#checkPeer(request);
     const name = nameClient(token, request.headers[CLIENT_NAME_HEADER]);
@@ -235,10 +236,12 @@ export class HandshakeAuthenticator {
     const isBareProbe = headers.host === undefined && PROBE_PATH.test(url);
     // Requests for plain HTTP pages may name this node by any IP address. Monitors do so, and
     // unlike a name it cannot be redirected by DNS rebinding.
-    if (!isBareProbe && !this.#hostNames.has(name) && isIP(name.replace(/^\[|\]$/g, '')) === 0)
+    if (!isBareProbe && !this.#hostNames.has(name) && isIP(name.replace(/^\[|\]$/g, '')) === 0) {
       return refuse(403, UNKNOWN_HOST);
-    if (isCrossOrigin(headers))
+    }
+    if (isCrossOrigin(headers)) {
       return refuse(403, 'requests from pages of another origin are not allowed');
+    }
     return { ok: true, role: this.roleOf(headers.authorization) };
   }
 
@@ -253,14 +256,16 @@ export class HandshakeAuthenticator {
     if (!this.#hostNames.has(hostName(headers.host ?? ''))) return refuse(403, UNKNOWN_HOST);
     // Rejects web pages of other origins: any page may open a WebSocket to this machine, and
     // browsers send its origin.
-    if (!isOwnPage(headers))
+    if (!isOwnPage(headers)) {
       return refuse(403, 'requests from pages of another origin are not allowed');
+    }
     if (method !== 'GET') return refuse(405, 'a WebSocket handshake is a GET');
-    if (url !== '/')
+    if (url !== '/') {
       return refuse(
         404,
         'the only path is "/", without a query; the token belongs in the Authorization header',
       );
+    }
     if (headers['content-length'] !== undefined || headers['transfer-encoding'] !== undefined) {
       return refuse(400, 'a WebSocket handshake has no body');
     }
@@ -273,8 +278,9 @@ export class HandshakeAuthenticator {
     if (text === undefined) return null;
     const presented = digestOf(text);
     let found: AccessToken | null = null;
-    for (const { token, digest } of this.#digests)
+    for (const { token, digest } of this.#digests) {
       if (timingSafeEqual(digest, presented)) found = token;
+    }
     return found;
   }
 
@@ -289,29 +295,35 @@ export class HandshakeAuthenticator {
     } = this.#rules;
     const members = this.#members;
     const name = headers[PEER_HANDSHAKE_HEADERS.node] ?? headers[DISK_HEADERS.haltedNode];
-    if (name === undefined && headers[PEER_HANDSHAKE_HEADERS.cluster] === undefined)
+    if (name === undefined && headers[PEER_HANDSHAKE_HEADERS.cluster] === undefined) {
       return {
         ...refuse(403, 'the peer token is only for nodes; use the client or admin token'),
         isTokenCheck: true,
       };
+    }
     const flaw = peerCertificates ? findCertificateFlaw(String(name), socket as TLSSocket) : null;
-    if (headers[PEER_HANDSHAKE_HEADERS.cluster] !== clusterId)
+    if (headers[PEER_HANDSHAKE_HEADERS.cluster] !== clusterId) {
       return {
         ...refuse(403, 'a peer of another cluster'),
         kind: 'other-cluster',
         isOtherCluster: flaw === null,
       };
-    if (headers[PEER_HANDSHAKE_HEADERS.target] !== self)
+    }
+    if (headers[PEER_HANDSHAKE_HEADERS.target] !== self) {
       return {
         ...refuse(403, 'the connection is meant for a different node'),
         kind: 'other-member',
       };
-    if ((headers[PEER_HANDSHAKE_HEADERS.leases] === 'on') !== leases)
+    }
+    if ((headers[PEER_HANDSHAKE_HEADERS.leases] === 'on') !== leases) {
       return { ...refuse(403, 'leaseReads must be the same at all members'), kind: 'lease-reads' };
-    if (typeof name !== 'string' || name === self || !VISIBLE.test(name))
+    }
+    if (typeof name !== 'string' || name === self || !VISIBLE.test(name)) {
       return refuse(403, 'invalid peer name');
-    if (flaw !== null)
+    }
+    if (flaw !== null) {
       return { ...refuse(403, `no certificate of that member: ${flaw}`), kind: 'certificate' };
+    }
     const peer = asNodeId(name);
     const reported = { peer, list: decodeMemberListHttpHeader(headers[MEMBER_LIST_HTTP_HEADER]) };
     const scheme = peerCertificates ? 'wss://' : 'ws://';
@@ -351,8 +363,9 @@ function digestOf(token: string): Buffer {
  */
 function isOwnPage(headers: IncomingHttpHeaders): boolean {
   const { host = '', origin } = headers;
-  if (origin === undefined)
+  if (origin === undefined) {
     return !Object.keys(headers).some((name) => name.startsWith('sec-fetch-'));
+  }
   return (
     URL.canParse(origin) &&
     URL.canParse(`http://${host}`) &&
@@ -391,10 +404,11 @@ function hostName(host: string): string {
  */
 function findCertificateFlaw(name: string, socket: TLSSocket): string | null {
   const { raw, subjectaltname = '' } = socket.getPeerCertificate() ?? {};
-  if (socket.authorized === true)
+  if (socket.authorized === true) {
     return subjectaltname.split(', ').includes(`DNS:${name}`)
       ? null
       : `it lacks the name DNS:${name}`;
+  }
   // OpenSSL's code itself would be taken for a verdict on the certificate of this node.
   return raw === undefined
     ? 'none has arrived'

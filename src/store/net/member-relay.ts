@@ -102,9 +102,11 @@ export class MemberRelay {
     });
     upstream.on('error', (error) => fail(describeConnectError(url, error)));
     upstream.once('response', ({ headers: answered, statusCode = 0 }) => {
-      if ([401, 403, 503].includes(statusCode))
+      if ([401, 403, 503].includes(statusCode)) {
         refuseOnce(statusCode, `${member} refuses`, passedHeadersOf(answered));
-      else fail(`it refused the connection (HTTP ${statusCode})`);
+      } else {
+        fail(`it refused the connection (HTTP ${statusCode})`);
+      }
     });
     upstream.once('upgrade', (response: IncomingMessage, far: Duplex, farHead: Buffer) => {
       clearTimeout(timer);

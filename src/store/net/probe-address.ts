@@ -37,46 +37,54 @@ export async function probeAddress(
     exchange(address, false, signal),
   ]);
   if (signal.aborted) return null;
-  if (secure.certificate !== null)
+  if (secure.certificate !== null) {
     return {
       ...describeReply(secure, `, with ${describeCertificate(secure.certificate)}`),
       certificate: summarize(secure.certificate),
     };
-  if (plain.reply !== '')
+  }
+  if (plain.reply !== '') {
     return describeReply(plain, address.protocol === 'wss:' ? ', without TLS' : '');
-  if (!plain.isAccepted)
+  }
+  if (!plain.isAccepted) {
     return plain.isClosed
       ? null
       : { kind: 'nothing', text: 'nothing accepts or refuses a TCP connection' };
+  }
   // Every TLS server closes the plain connection. That request fits into a small packet, which a
   // handshake does not.
-  if (plain.isClosed && secure.isAccepted && !secure.isClosed)
+  if (plain.isClosed && secure.isAccepted && !secure.isClosed) {
     return {
       kind: 'closed',
       text: 'a program reacts to a short request, but the TLS handshake stalls, as when large packets are lost (check the MTU)',
     };
-  if (plain.isClosed)
+  }
+  if (plain.isClosed) {
     return {
       kind: 'closed',
       text: 'a program accepts connections, and closes them without an answer',
     };
+  }
   return { kind: 'mute', text: 'a program accepts connections, but does not respond' };
 }
 
 function describeReply({ isClosed, reply }: Exchange, security: string): AddressAnswer {
-  if (NODE_REPLY.test(reply))
+  if (NODE_REPLY.test(reply)) {
     return { kind: 'node', text: `a node of raftkv-tui answers${security}` };
-  if (reply === '')
+  }
+  if (reply === '') {
     return {
       kind: isClosed ? 'closed' : 'mute',
       text: `a program speaks TLS, but does not respond to HTTP${security}`,
     };
+  }
   const [firstLine = ''] = reply.split(/\r?\n/);
-  if (!firstLine.startsWith('HTTP/'))
+  if (!firstLine.startsWith('HTTP/')) {
     return {
       kind: 'other-program',
       text: `a program that is not a node answers ${quote(firstLine)}${security}`,
     };
+  }
   const server = /^server: *(.+)$/im.exec(reply)?.[1];
   const name = server === undefined ? '' : ` (${quote(server)})`;
   return {

@@ -217,8 +217,9 @@ export class NodeWebSocketServer {
     }
     this.#relay.close((authorization, role) => this.#handshake.roleOf(authorization) !== role);
     this.#authority = tls?.ca ?? this.#authority;
-    if (tls !== null && 'setSecureContext' in this.#http)
+    if (tls !== null && 'setSecureContext' in this.#http) {
       (this.#http as HttpsServer).setSecureContext({ ...tls, minVersion: 'TLSv1.3' });
+    }
   }
 
   /**
@@ -293,8 +294,9 @@ export class NodeWebSocketServer {
   async #serveHttp(request: IncomingMessage, response: ServerResponse): Promise<void> {
     noteClientWork();
     const access = this.#handshake.judgePage(request);
-    if (!access.ok)
+    if (!access.ok) {
       return sendHttpPage(response, createTextHttpPage(access.status, `${access.hint}\n`));
+    }
     const { pathname } = new URL(request.url ?? '/', 'http://node');
     const isRead = request.method === 'GET' || request.method === 'HEAD';
     const page = isRead
@@ -302,12 +304,13 @@ export class NodeWebSocketServer {
           .pages?.(pathname, access.role)
           .catch(() => createTextHttpPage(500, 'internal error\n'))) ?? null)
       : null;
-    if (page !== null)
+    if (page !== null) {
       return sendHttpPage(
         response,
         page,
         page.status === 401 ? { 'WWW-Authenticate': 'Bearer' } : {},
       );
+    }
     const hint =
       'this port speaks JSON-RPC 2.0 over WebSocket: connect with ws:// or wss:// (docs/reference/protocol.md)\n';
     sendHttpPage(response, createTextHttpPage(426, hint), { Upgrade: 'websocket' });

@@ -194,8 +194,9 @@ export class ClientSide {
         check: () =>
           this.#context.hooks.check?.([...this.#peerSide.replica.members.addresses.values()]),
         noteFailedStart: (peer, error) => {
-          if (this.#peerSide.replica.members.addresses.has(peer))
+          if (this.#peerSide.replica.members.addresses.has(peer)) {
             this.#context.health?.links.noteFailedStart(peer, error);
+          }
         },
         credentials,
         etcdCalls: host.etcdApi,

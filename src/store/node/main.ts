@@ -67,10 +67,11 @@ export async function runNodeUntilSignal(
   process.on('SIGHUP', () => void credentials.promise.then((watch) => watch.reload()));
   if (!HAS_SIGNALS) obeyRequestFiles(dirname(configFile), realClock);
   const clusterFile = process.env[CLUSTER_FILE_ENV_VARIABLE];
-  if (clusterFile !== undefined)
+  if (clusterFile !== undefined) {
     watchForDeletedCluster(clusterFile, realClock, () =>
       fatal(new Error('the folder of the cluster was deleted')),
     );
+  }
   try {
     const onServing = createReadyNotifier(process.env[NODE_READY_FD_ENV_VARIABLE]);
     const config = await loadNodeConfig(configFile);
@@ -79,8 +80,9 @@ export async function runNodeUntilSignal(
     problems = (await checkLoaded(config, listPorts(config.config))).filter(
       ({ level }) => level !== 'note',
     );
-    for (const { remedy, text } of problems)
+    for (const { remedy, text } of problems) {
       log('warn', `the check before the start found that ${text}`, { remedy });
+    }
     const hooks = {
       ...confirmed,
       ...createCheckHooks(configFile, config),

@@ -122,19 +122,22 @@ export class NodeParts {
       log: wireLog,
       pages,
       onConnection: (socket, identity, isInternal) => {
-        if (identity.role !== 'peer')
+        if (identity.role !== 'peer') {
           return this.#clientSide.serveClient(socket, identity, isInternal, admission);
+        }
         this.#peerSide.accept(socket, identity);
       },
     });
-    if (config.etcdApi !== undefined)
+    if (config.etcdApi !== undefined) {
       await this.#clientSide.openEtcdPort(config.etcdApi, this.#server, { admission, pages });
+    }
     health?.start();
     this.#peerSide.start();
-    if (host.hasMetrics)
+    if (host.hasMetrics) {
       void this.#context.metrics
         .load()
         .then((metrics) => opened.observeSyncs((ms) => metrics.observeSync(ms)));
+    }
     // A single-node cluster has elected its leader before the port is open, so whether the node can
     // serve is checked again after opening it.
     this.#peerSide.reportServing();

@@ -48,8 +48,9 @@ export async function stopInOrder(parts: OrderlyStopParts): Promise<boolean> {
   await handOver(parts, startedAt + LIMITS.stopMs / 2);
   for (const port of ports) port.announceStop();
   const isDrained = (): boolean => ports.every((port) => port.isDrained);
-  while (!isDrained() && reachesMajority(parts) && clock.now() < startedAt + LIMITS.stopMs)
+  while (!isDrained() && reachesMajority(parts) && clock.now() < startedAt + LIMITS.stopMs) {
     await sleep(clock, POLL_MS);
+  }
   return isDrained();
 }
 

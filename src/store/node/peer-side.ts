@@ -169,8 +169,9 @@ export class PeerSide {
     const links = this.#context.health?.links;
     if (links === undefined) return;
     socket.on('close', links.noteIncoming(identity.node, identity.route.ip));
-    if (identity.route.claim !== null)
+    if (identity.route.claim !== null) {
       links.noteProcess(identity.node, identity.route.claim.process);
+    }
   }
 
   start(): void {
@@ -288,8 +289,9 @@ export class PeerSide {
       hooks.campaignsAtOnce === false ||
       members[0]?.id !== id ||
       1 + reached <= members.length / 2
-    )
+    ) {
       return;
+    }
     this.#hasCampaigned = true;
     this.replica.campaign();
   }
@@ -304,8 +306,9 @@ export class PeerSide {
     const { config } = loaded;
     const { files, probe, randomHex } = host;
     const divergence = readDivergenceFile(files, loaded.dataDir);
-    if (divergence !== null)
+    if (divergence !== null) {
       log('error', describeStateDivergence(this.#context.id, divergence), { ...divergence });
+    }
     const { electionMs = LIMITS.electionMs } = config;
     const voters = config.members.map(({ id }) => asNodeId(id));
     const options: ReplicaOptions = {

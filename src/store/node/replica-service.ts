@@ -203,15 +203,18 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
     return new Promise((resolve, reject) => {
       const proposal = toProposal(command);
       const done = (outcome: ProposalOutcome): void => {
-        if (outcome.ok) resolve(outcome);
-        else if (outcome.detail !== undefined || outcome.retryAfterMs !== undefined)
+        if (outcome.ok) {
+          resolve(outcome);
+        } else if (outcome.detail !== undefined || outcome.retryAfterMs !== undefined) {
           reject(
             new RpcError(
               outcome.error,
               defined({ detail: outcome.detail, retryAfterMs: outcome.retryAfterMs }),
             ),
           );
-        else reject(this.#refusal(outcome.error));
+        } else {
+          reject(this.#refusal(outcome.error));
+        }
       };
       this.#options.replica.propose(
         proposal.data,
@@ -310,8 +313,9 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
 
   nameSession(session: number, name: string): void {
     this.#sessionNames.set(session, name);
-    if (this.#sessionNames.size > LIMITS.sessions)
+    if (this.#sessionNames.size > LIMITS.sessions) {
       this.#sessionNames.delete(this.#sessionNames.keys().next().value ?? 0);
+    }
   }
 
   servingError(): RpcError | null {
@@ -346,10 +350,11 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
 
   logRows(from: LogIndex, limit: number): readonly LogRow[] {
     const { compactedIndex } = this.#options.replica.coreStatus();
-    if (from <= compactedIndex)
+    if (from <= compactedIndex) {
       throw new RpcError('COMPACTED', {
         detail: `the log is compacted up to entry ${compactedIndex}`,
       });
+    }
     const rows: LogRow[] = [];
     for (
       let units = 0, writes = 0;
@@ -440,15 +445,18 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
   ): Promise<MembershipChangeReply> {
     return new Promise((resolve, reject) => {
       const done = (outcome: MembershipChangeOutcome): void => {
-        if (outcome.ok) resolve({ configuration: outcome.configuration, index: outcome.at.index });
-        else if (outcome.refusal === null) reject(this.#refusal(outcome.error));
-        else
+        if (outcome.ok) {
+          resolve({ configuration: outcome.configuration, index: outcome.at.index });
+        } else if (outcome.refusal === null) {
+          reject(this.#refusal(outcome.error));
+        } else {
           reject(
             new RpcError(outcome.error, {
               detail: outcome.refusal.detail,
               reason: outcome.refusal.reason,
             }),
           );
+        }
       };
       this.#options.replica.members.change({
         change,
@@ -488,13 +496,15 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
       kind === 'STORAGE_FULL'
         ? this.#options.growth.shortage(this.#options.replica.machine.dataBytes)
         : null;
-    if (shortage?.refusesWrites === true)
+    if (shortage?.refusesWrites === true) {
       return new RpcError(kind, {
         detail: `${shortage.detail}. Reads and deletes continue.`,
         reason: 'over-limit',
       });
-    if (disk !== '' && kind === 'STORAGE_FULL')
+    }
+    if (disk !== '' && kind === 'STORAGE_FULL') {
       return new RpcError(kind, { detail: `${disk} Reads and deletes continue.` });
+    }
     const full = kind === 'STORAGE_FULL' ? this.#options.replica.fullDisk.neededFullPeers : [];
     if (full.length > 0) {
       const disks =
@@ -505,8 +515,9 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
         detail: `${disks}, and the nodes with free space are not a majority. Reads and deletes continue.`,
       });
     }
-    if (disk !== '' && kind === 'NO_QUORUM')
+    if (disk !== '' && kind === 'NO_QUORUM') {
       return new RpcError(kind, { detail: `${RPC_ERRORS[kind].message} ${disk}` });
+    }
     return kind === 'OVERLOADED' ? new RpcError(kind, OVERLOADS.queue.data) : new RpcError(kind);
   }
 

@@ -65,8 +65,9 @@ export async function startNode(
   const close = async (isOutdated: boolean): Promise<string> => {
     let keptIn = '';
     await node?.stop(async (folder) => {
-      if (isOutdated)
+      if (isOutdated) {
         keptIn = await setDataAside(host, await folder.stopRecording(), config.dataDir);
+      }
     });
     node = null;
     return keptIn;
@@ -85,10 +86,11 @@ export async function startNode(
   const start = async (changes: Partial<PartsOptions>): Promise<void> => {
     let isRequested = false;
     const request = (isOutdated: boolean) => (): void => {
-      if (!isRequested)
+      if (!isRequested) {
         started = started
           .then(() => restart(isOutdated))
           .catch((error) => hooks.onFatal(toError(error)));
+      }
       isRequested = true;
     };
     const used = config;
@@ -144,8 +146,9 @@ async function startParts(
   const record = stored.steps === undefined ? stored : await finishSwitch(host, given, log);
   const loaded = withRecoveredId(given, record);
   for (const warning of loaded.warnings ?? []) log('warn', warning);
-  if (hooks.outdatedDisk !== undefined)
+  if (hooks.outdatedDisk !== undefined) {
     log('warn', 'the disk was outdated: starting again with an empty one', hooks.outdatedDisk);
+  }
   const memory = host.monitorMemory(loaded.config);
   const { opened, recovered } = await openNodeStorage(
     host,
@@ -171,8 +174,9 @@ async function startParts(
     );
     await node.open();
     const { entries, hardState, snapshot, tornBytes } = recovered;
-    for (const file of recovered.damagedSnapshots ?? [])
+    for (const file of recovered.damagedSnapshots ?? []) {
       log('warn', 'a damaged snapshot was moved to quarantine', { file });
+    }
     const from = snapshot?.snapshot.last.index ?? 0;
     log('info', 'serving', {
       port: node.port,

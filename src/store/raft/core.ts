@@ -182,8 +182,9 @@ export class RaftCore {
       if (isGrantedVote(message)) state.timer.onLateVote();
       // An old leader must learn of the newer term. Otherwise this node, which keeps that term,
       // would never be led again.
-      if (message.type === 'append-request' || message.type === 'install-snapshot')
+      if (message.type === 'append-request' || message.type === 'install-snapshot') {
         state.sendTerm(message.from);
+      }
       // A refused pre-vote names the voter's own term, which may be older than this node's. It
       // still counts as an answer.
       if (message.type !== 'vote-reply' || !message.preVote) return;
@@ -346,8 +347,9 @@ export class RaftCore {
     }
     const { hardState } = durability;
     const handedAt = durability.oldestHandedAt ?? now;
-    if (input.type === 'no-room') durability.refuse(input.seq, now);
-    else {
+    if (input.type === 'no-room') {
+      durability.refuse(input.seq, now);
+    } else {
       durability.confirm(input.seq, now);
       emptyDisk.onPersisted();
     }
@@ -355,8 +357,9 @@ export class RaftCore {
     // voters must write theirs too. The time of a write that was stalled says nothing about their
     // disks.
     const wasStalled = this.#stalledAt > handedAt;
-    if (durability.hardState !== hardState && leaderHint === null && !wasStalled)
+    if (durability.hardState !== hardState && leaderHint === null && !wasStalled) {
       timer.allowForDisks(now, now - handedAt);
+    }
     // A full disk still stores the term and the vote, so the role hears of a refused write too.
     this.#role.onPersisted();
   }
@@ -471,9 +474,11 @@ export class RaftCore {
     const mayAnswer = role instanceof RaftLeader || canAskLeader;
     if (!mayAnswer) return { ok: false, leader: this.#state.leaderHint };
     this.#lastTicket += 1;
-    if (path === 'lease' && role instanceof RaftLeader && role.holdsLease)
+    if (path === 'lease' && role instanceof RaftLeader && role.holdsLease) {
       role.grantByLease(this.#lastTicket);
-    else role.readIndex(this.#lastTicket);
+    } else {
+      role.readIndex(this.#lastTicket);
+    }
     return { ok: true, ticket: this.#lastTicket };
   }
 
@@ -510,13 +515,15 @@ export class RaftCore {
   snapshotHead(index: LogIndex): SnapshotMetadata | null {
     const { commitIndex, hasKnownLeader, id, log, membership, repairing, snapshot } = this.#state;
     // A damaged snapshot is written again, although its last entry may have been compacted.
-    if (snapshot?.last.index === index)
+    if (snapshot?.last.index === index) {
       return { last: snapshot.last, time: snapshot.time, ...membership.at(index) };
+    }
     const entry = index > commitIndex ? null : log.entry(index);
     // No snapshot is taken while the list of members is uncertain: the snapshot would keep a wrong
     // list after its correction.
-    if (entry === null || !membership.isProven(index, hasKnownLeader && !repairing ? id : null))
+    if (entry === null || !membership.isProven(index, hasKnownLeader && !repairing ? id : null)) {
       return null;
+    }
     return { last: { index, term: entry.term }, time: entry.time, ...membership.at(index) };
   }
 

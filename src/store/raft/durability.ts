@@ -104,9 +104,11 @@ export class Durability {
    * earlier ones does not count.
    */
   get stalledFrom(): Millis {
-    for (const { allowedMs, handedAt } of this.#pendingWrites)
-      if (allowedMs !== null)
+    for (const { allowedMs, handedAt } of this.#pendingWrites) {
+      if (allowedMs !== null) {
         return asMillis(Math.max(handedAt, this.#completedAt, this.#progressAt) + allowedMs);
+      }
+    }
     return NEVER;
   }
 
@@ -174,8 +176,9 @@ export class Durability {
       () => [oldest?.seq, seq],
     );
     this.#pendingBytes -= oldest.bytes;
-    if (oldest.allowedMs !== null && this.#pendingBytes <= MAX_BACKLOG_BYTES)
+    if (oldest.allowedMs !== null && this.#pendingBytes <= MAX_BACKLOG_BYTES) {
       this.#completedAt = now;
+    }
     if (oldest.hardState !== null) this.#hardState = oldest.hardState;
     if (oldest.through <= this.#durableIndex) return;
     this.#durableIndex = oldest.through;
@@ -193,8 +196,9 @@ export class Durability {
     this.#lacksRoom = true;
     this.#holdsBack = true;
     this.#handedIndex = this.#durableIndex;
-    for (const each of this.#pendingWrites)
+    for (const each of this.#pendingWrites) {
       if (each.through > this.#durableIndex) each.through = this.#durableIndex;
+    }
     this.onRefused(this.#durableIndex);
   }
 

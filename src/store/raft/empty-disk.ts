@@ -197,8 +197,9 @@ export class EmptyDisk {
     const { hellos, id } = this.#state;
     const configuration = this.#configurationOf(hellos.answers);
     if (!isVoter(configuration, id)) {
-      if (newestConfiguration(hellos.answers) === null)
+      if (newestConfiguration(hellos.answers) === null) {
         return { kind: 'awaits-addition', node: id };
+      }
       return {
         kind: configuration.learners.includes(id) ? 'awaits-leader' : 'not-a-member',
         node: id,
@@ -232,8 +233,9 @@ export class EmptyDisk {
     const { hellos, id, now, origin, timer } = this.#state;
     const configuration = this.#configurationOf(hellos.answers);
     const isAnswer = hellos.lastAnswerFrom(hello.from) === hello;
-    if (isAnswer && hello.leads && !this.#leaderAnswers.has(hello.term))
+    if (isAnswer && hello.leads && !this.#leaderAnswers.has(hello.term)) {
       this.#leaderAnswers.set(hello.term, hello);
+    }
     this.#noteContacts();
     if (!this.#isConfirmed && !isVoter(configuration, id)) {
       // A learner that never had a vote gave no promise with a former disk, so it need not ask the
@@ -246,13 +248,15 @@ export class EmptyDisk {
     this.#lookForEntries();
     if (hellos.answers.length > 0 && this.#unanswered(configuration).length === 0) {
       const highest = Math.max(...hellos.answers.map(({ term }) => term));
-      if (this.#hasSeenNoEntries && highest <= origin.term) this.#isConfirmed = true;
-      else if (
+      if (this.#hasSeenNoEntries && highest <= origin.term) {
+        this.#isConfirmed = true;
+      } else if (
         this.#hasSeenNoEntries ||
         (this.#processesWithoutEntries === null &&
           meetsEveryMajority(configuration, this.#wholeDiskAnswers))
-      )
+      ) {
         this.#beginRepair(highest);
+      }
     }
     if (this.#isConfirmed) timer.restart(now);
     else this.#reportReason();
@@ -261,8 +265,9 @@ export class EmptyDisk {
   onPersisted(): void {
     // A node that is held back stores a term only to begin a repair, so a stored term shows that
     // the decision is on disk.
-    if (this.#state.durability.hardState.term > this.#state.origin.term)
+    if (this.#state.durability.hardState.term > this.#state.origin.term) {
       this.#isRepairUnwritten = false;
+    }
   }
 
   /**

@@ -142,8 +142,9 @@ export class HelloExchange {
   onFirstReleaseMember(member: NodeId): void {
     this.#firstReleaseMembers.add(member);
     this.#lastHellos.delete(member);
-    if (this.#known.has(member))
+    if (this.#known.has(member)) {
       this.#known = new Map([...this.#known].filter(([id]) => id !== member));
+    }
     this.#dropAnswer(member);
   }
 
@@ -199,8 +200,9 @@ export class HelloExchange {
    * is told, because a later one may have had a vote since.
    */
   confirmFirstStart(learner: NodeId, incarnation: number): void {
-    if (this.#lastHellos.get(learner)?.incarnation === incarnation)
+    if (this.#lastHellos.get(learner)?.incarnation === incarnation) {
       this.#send(learner, { wantsAnswer: false, isFirstStart: true });
+    }
   }
 
   /** Forgets that `peer` sends no hello, since its next process may run another release. */
@@ -301,8 +303,10 @@ export class HelloExchange {
     };
     // A node that repairs its log relies on this member to acknowledge no more entries of earlier
     // terms. The term must therefore be on disk before the hello names it.
-    if (question?.disk === 'repairing' && durability.hardState.term < term)
+    if (question?.disk === 'repairing' && durability.hardState.term < term) {
       outbox.sendAfterPersist(hello);
-    else outbox.send(hello);
+    } else {
+      outbox.send(hello);
+    }
   }
 }

@@ -29,8 +29,9 @@ export class ReplacedProposals {
    * undecided from now on.
    */
   truncated(dropped: readonly LogEntryId[]): void {
-    for (const { index, term } of dropped)
+    for (const { index, term } of dropped) {
       if (this.#termsLed.has(term)) this.#open.push({ index, term });
+    }
   }
 
   /**

@@ -168,8 +168,9 @@ export class RaftState {
     // process of this node are not taken for answers to this one.
     this.#lastReadNumber = options.random.fork('reads').integer(0, 2 ** 32) * 2 ** 16;
     this.#repairFrom = hardState.repairFrom;
-    if (this.#repairFrom !== null)
+    if (this.#repairFrom !== null) {
       this.outbox.emit({ type: 'repair', since: this.#repairFrom, state: 'begun' });
+    }
     this.emptyDisk = new EmptyDisk(this, isConfirmed);
     assert(this.log.last.term <= hardState.term, 'the recovered term covers the log', () => [
       hardState,

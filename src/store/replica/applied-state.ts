@@ -119,11 +119,13 @@ export class ReplicaAppliedState {
   applySome(onApplied: OnApplied): void {
     // The turn that finishes a large revision begins no other, so that reads and snapshots get
     // their turn in between.
-    if (this.#unfinished !== null) this.#continue(this.#unfinished, onApplied);
-    else
+    if (this.#unfinished !== null) {
+      this.#continue(this.#unfinished, onApplied);
+    } else {
       this.#backlog.slice(this.#slice, this.#options.clock, (entry) =>
         this.#begin(entry, onApplied),
       );
+    }
     this.progress.applied(this.#index);
   }
 
@@ -139,9 +141,11 @@ export class ReplicaAppliedState {
       entry.kind === 'command'
         ? this.#machine.beginEntry(entry.index, entry.data, entry.time, this.#slice)
         : [];
-    if (this.#machine.hasUnfinishedRevision)
+    if (this.#machine.hasUnfinishedRevision) {
       this.#unfinished = { entry, replies, hashBefore, countsBefore };
-    else this.#finish(entry, replies, onApplied);
+    } else {
+      this.#finish(entry, replies, onApplied);
+    }
     return this.#unfinished === null;
   }
 

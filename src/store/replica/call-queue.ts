@@ -122,9 +122,11 @@ export class CallQueue {
    */
   submitToCore(now: Millis): void {
     if (!this.#core.isLeader) this.#admission = null;
-    if (this.#heldUnits > 0 || this.#admission?.hasRoom === false)
+    if (this.#heldUnits > 0 || this.#admission?.hasRoom === false) {
       this.#fairOrder ??= new FairOrder();
-    else this.#fairOrder = null;
+    } else {
+      this.#fairOrder = null;
+    }
     this.#heldUnits = 0;
     if (this.proposals.length > 0) this.#propose(now);
     if (this.reads.length > 0) this.#read(now);
@@ -224,8 +226,9 @@ export class CallQueue {
    */
   #inOldestForm(call: QueuedProposal): QueuedProposal {
     const { needs, textForm } = call;
-    if (!textForm || needs === null || !this.#core.isLeader || this.#mayHaveBinaryKeys())
+    if (!textForm || needs === null || !this.#core.isLeader || this.#mayHaveBinaryKeys()) {
       return call;
+    }
     return { ...call, data: textForm.data, needs: { ...needs, feature: textForm.feature } };
   }
 
@@ -241,8 +244,9 @@ export class CallQueue {
       this.#core
         .entries(asLogIndex(checked + 1), lastIndex - checked)
         .some(({ data }) => hasBinaryKeys(data))
-    )
+    ) {
       return true;
+    }
     this.#textOnlyTo = { term, index: lastIndex };
     return false;
   }
@@ -255,8 +259,9 @@ export class CallQueue {
       this.#entryUnits + data.length > MAX_BATCH_UNITS ||
       !fitsInBatch(data) ||
       !fitsInBatch(first.data)
-    )
+    ) {
       return false;
+    }
     return this.#entry.length > 1 || this.#core.memberWithout(BATCH_FEATURE) === null;
   }
 
@@ -267,8 +272,9 @@ export class CallQueue {
     this.#entry = [];
     this.#entryUnits = 0;
     const data = writes.length === 1 ? first.data : encodeBatch(writes.map((write) => write.data));
-    if (this.#replyRoom?.term !== this.#core.term)
+    if (this.#replyRoom?.term !== this.#core.term) {
       this.#replyRoom = new ReplyRoom(this.#core.term, this.#applied);
+    }
     const result = this.#replyRoom.append(data, this.#core.isLeader ? writes : [], (entry) => {
       const proposed = this.#core.propose(now, time, entry);
       if (proposed.ok) this.#admission?.appended(now, entry.length);
@@ -281,12 +287,13 @@ export class CallQueue {
       return;
     }
     const { reason } = result;
-    for (const { done } of writes)
+    for (const { done } of writes) {
       done(
         reason === 'not-leader'
           ? { ok: false, error: 'NOT_LEADER' }
           : this.refuse(CORE_OVERLOADS[reason]),
       );
+    }
   }
 
   /**
@@ -297,13 +304,15 @@ export class CallQueue {
     const { done } = call;
     const member = needs === null ? null : this.#core.memberWithout(needs.feature);
     if (needs === null || member === null) return true;
-    if (member.isOlder || now >= needs.waitUntil)
+    if (member.isOlder || now >= needs.waitUntil) {
       done({
         ok: false,
         error: 'UPGRADE_NEEDED',
         detail: explainMemberBlockingFeatures(member, needs.feature),
       });
-    else this.proposals.push(call);
+    } else {
+      this.proposals.push(call);
+    }
     return false;
   }
 
@@ -317,20 +326,23 @@ export class CallQueue {
     const { appendBy, data, deadline, done } = call;
     const units = this.#entryUnits + data.length;
     const isTooLate = admission.isTooLate(now, deadline, units, this.#heldUnits);
-    if (!isTooLate && this.#heldUnits === 0 && admission.hasRoomAfter(this.#entryUnits))
+    if (!isTooLate && this.#heldUnits === 0 && admission.hasRoomAfter(this.#entryUnits)) {
       return true;
+    }
     const mayOvertake =
       call.client === 'housekeeping' || this.#fairOrder?.hasOneWrite(call.client) === true;
     if (
       mayOvertake &&
       !admission.isTooLate(now, deadline, units, 0) &&
       admission.takeFromReserve(data.length)
-    )
+    ) {
       return true;
-    if (isTooLate || now >= appendBy) done(this.refuse('links'));
-    else if (this.#heldUnits + data.length > (this.#core.backlog?.roomUnits ?? 0))
+    }
+    if (isTooLate || now >= appendBy) {
+      done(this.refuse('links'));
+    } else if (this.#heldUnits + data.length > (this.#core.backlog?.roomUnits ?? 0)) {
       done(this.refuse('uncommitted'));
-    else {
+    } else {
       this.proposals.push(call);
       this.#heldUnits += data.length;
     }

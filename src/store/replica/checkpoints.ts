@@ -26,8 +26,9 @@ export class Checkpoints {
    * STATE_HASH_INTERVAL_ENTRIES.
    */
   applied(index: LogIndex, hash: () => number): void {
-    if (index % STATE_HASH_INTERVAL_ENTRIES === 0)
+    if (index % STATE_HASH_INTERVAL_ENTRIES === 0) {
       this.#recent = [...this.#recent.slice(1 - MAX_HASHES), { index, hash: hash() }];
+    }
   }
 
   /** Returns the recent state hashes and the current one, ascending by index. */

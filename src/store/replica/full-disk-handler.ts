@@ -88,8 +88,9 @@ export class FullDiskHandler {
       .filter(({ heardAgoMs }) => (heardAgoMs ?? 0) < this.#options.electionMs)
       .map((peer) => peer.id);
     const withRoom = new Set([id, ...heard.filter((peer) => !this.#fullPeers.has(peer))]);
-    if (role !== 'leader' || tallyVotes(configuration, withRoom, new Set()) === 'won')
+    if (role !== 'leader' || tallyVotes(configuration, withRoom, new Set()) === 'won') {
       return NO_PEERS;
+    }
     return [...this.#fullPeers.keys()].filter((peer) => isVoter(configuration, peer)).toSorted();
   }
 
@@ -147,8 +148,9 @@ export class FullDiskHandler {
       return;
     }
     const successor = this.#findSuccessor(status);
-    if (successor !== undefined)
+    if (successor !== undefined) {
       this.#options.accept({ type: 'transfer-leadership', to: successor });
+    }
   }
 
   /**

@@ -43,13 +43,16 @@ export class LagTimer {
     appliedIndex: LogIndex,
   ): void {
     const { hasHeardLeader, heardForMs, leaderCommitIndex } = heard;
-    if (hasHeardLeader)
+    if (hasHeardLeader) {
       this.#firstCommitIndex = Math.min(this.#firstCommitIndex, leaderCommitIndex);
+    }
     if (isLeader || appliedIndex >= this.#firstCommitIndex) this.#isStarting = false;
     if (isLeader || commitIndex >= leaderCommitIndex) {
       this.#recent.length = 0;
       this.#dueIndex = 0;
-    } else this.#remember(leaderCommitIndex, heardForMs);
+    } else {
+      this.#remember(leaderCommitIndex, heardForMs);
+    }
     this.#isLagging = commitIndex < this.#dueIndex;
   }
 

@@ -126,8 +126,9 @@ export class LeaseKeeper {
     if (this.#isCounting) {
       if (reply?.type !== 'lease' || this.#expiresAt.has(reply.lease)) return;
       this.#restartTime(reply.lease, this.#options.now());
-      if (this.#expiresAt.size > 2 * this.#options.leases().size + MAX_OLD_TIMES)
+      if (this.#expiresAt.size > 2 * this.#options.leases().size + MAX_OLD_TIMES) {
         this.#dropOldTimes();
+      }
     } else if (term === this.#term) {
       this.#isCounting = true;
       this.#restartAllTimes();
@@ -145,10 +146,13 @@ export class LeaseKeeper {
   ): void {
     if (this.#isCounting) for (const id of leases) this.#extend(id);
     this.#options.confirmLeadership(deadline, (outcome) => {
-      if (!outcome.ok) done(outcome);
-      else if (!this.#isCounting) done({ ok: false, error: 'NOT_LEADER' });
-      else
+      if (!outcome.ok) {
+        done(outcome);
+      } else if (!this.#isCounting) {
+        done({ ok: false, error: 'NOT_LEADER' });
+      } else {
         done({ ok: true, leases: leases.map((lease) => ({ lease, ttlMs: this.#ttlOf(lease) })) });
+      }
     });
   }
 
@@ -166,8 +170,13 @@ export class LeaseKeeper {
   /** Milliseconds until a lease expires; null if it has ended or is about to. */
   remainingMs(lease: number): Millis | null {
     const expiresAt = this.#expiresAt.get(lease);
-    if (expiresAt === undefined || this.#revoking.has(lease) || !this.#options.leases().has(lease))
+    if (
+      expiresAt === undefined ||
+      this.#revoking.has(lease) ||
+      !this.#options.leases().has(lease)
+    ) {
       return null;
+    }
     return asMillis(Math.max(0, expiresAt - this.#options.now()));
   }
 
@@ -179,8 +188,9 @@ export class LeaseKeeper {
       this.#due.length > 0 &&
       this.#revocationsInFlight < MAX_REVOCATIONS &&
       now >= this.#pausedUntil
-    )
+    ) {
       this.#revokeNext(now);
+    }
   }
 
   #findDue(now: Millis): void {

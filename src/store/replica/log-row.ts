@@ -95,8 +95,9 @@ function fieldsOf(command: KvCommand, max: number): Fields {
  */
 function fieldsOfOnlyWrite({ compares, success }: EtcdTransaction, max: number): Fields | null {
   const step = compares.length === 0 && success.length === 1 ? success[0] : undefined;
-  if (step?.type === 'delete' && step.end === smallestKeyAfter(step.start))
+  if (step?.type === 'delete' && step.end === smallestKeyAfter(step.start)) {
     return { type: 'delete', key: cut(step.start, max) };
+  }
   if (step?.type !== 'put' || step.keepsValue === true) return null;
   const hasLease = step.keepsLease === true || (step.publicLease ?? step.lease) !== null;
   return { type: 'put', ...keyAndValue(step, max), ...(hasLease && { hasLease }) };

@@ -92,8 +92,9 @@ export class ReplicaMembership {
       configuration === last?.configuration &&
       contacts === last.contacts &&
       isCommitted === last.isCommitted
-    )
+    ) {
       return;
+    }
     this.#reported = { configuration, contacts, isCommitted };
     this.#addresses = this.#core.addresses;
     this.#ports.onMembers(this.#addresses, isCommitted);
@@ -121,8 +122,9 @@ export class ReplicaMembership {
     if (configuration === null) return;
     const isComplete = configuration.outgoing.length === 0;
     this.#settle((call) => {
-      if (call.at.index === entry.index && call.at.term !== entry.term)
+      if (call.at.index === entry.index && call.at.term !== entry.term) {
         return refusal('NOT_LEADER');
+      }
       if (call.at.index === entry.index) call.committed = configuration;
       return call.committed !== null && isComplete
         ? { ok: true, configuration, at: call.at }
@@ -164,12 +166,17 @@ export class ReplicaMembership {
       return;
     }
     const result = this.#core.changeMembers(now, call.change, call.isForced);
-    if (result.ok) this.#proposed.push({ ...call, at: result.at, committed: null });
-    else if (result.reason === 'not-leader') call.done(refusal('NOT_LEADER'));
-    else if ('detail' in result)
+    if (result.ok) {
+      this.#proposed.push({ ...call, at: result.at, committed: null });
+    } else if (result.reason === 'not-leader') {
+      call.done(refusal('NOT_LEADER'));
+    } else if ('detail' in result) {
       call.done({ ok: false, error: 'MEMBERSHIP_REFUSED', refusal: result });
-    else if (now >= call.deadline) call.done(refusal('NO_QUORUM'));
-    else this.#queued.push(call);
+    } else if (now >= call.deadline) {
+      call.done(refusal('NO_QUORUM'));
+    } else {
+      this.#queued.push(call);
+    }
   }
 
   #expire(now: Millis): void {

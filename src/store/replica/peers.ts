@@ -34,7 +34,9 @@ export class ReplicaPeers {
     if (message.type === 'state-hash') {
       this.#parts.tracer?.receiving(message, this.#parts.status)?.('accepted');
       this.#parts.stateExchange.received(message);
-    } else this.#parts.accept({ type: 'message', message });
+    } else {
+      this.#parts.accept({ type: 'message', message });
+    }
   }
 
   onOpened(peer: NodeId): void {
@@ -43,8 +45,9 @@ export class ReplicaPeers {
 
   /** Called with the voter list that `peer` has sent in its handshake, before its first message. */
   onMembers(peer: NodeId, list: VoterList | null): void {
-    if (list !== null && this.#parts.core.isOutgrownBy(peer, list))
+    if (list !== null && this.#parts.core.isOutgrownBy(peer, list)) {
       this.#parts.stateExchange.forkedFrom(peer);
+    }
     this.#parts.accept({ type: 'peer-members', peer, list });
   }
 

@@ -204,8 +204,9 @@ export class PendingReplies {
    * is unknown.
    */
   skippedTo(index: LogIndex): void {
-    for (const at of [...this.#proposals.keys()])
+    for (const at of [...this.#proposals.keys()]) {
       if (at <= index) this.#settle(at, { ok: false, error: 'UNKNOWN_OUTCOME' });
+    }
   }
 
   /**
@@ -213,8 +214,9 @@ export class PendingReplies {
    * did not happen.
    */
   truncated(at: LogEntryId): void {
-    if (this.#proposals.get(at.index)?.at.term === at.term)
+    if (this.#proposals.get(at.index)?.at.term === at.term) {
       this.#settle(at.index, { ok: false, error: 'NOT_LEADER' });
+    }
   }
 
   granted(ticket: ReadIndexTicket, index: LogIndex): void {
@@ -260,8 +262,9 @@ export class PendingReplies {
   }
 
   abandon(error: { readonly proposals: ErrorKind; readonly reads: ErrorKind }): void {
-    for (const index of [...this.#proposals.keys()])
+    for (const index of [...this.#proposals.keys()]) {
       this.#settle(index, { ok: false, error: error.proposals });
+    }
     const reads = [...this.#reads.values(), ...this.#granted];
     this.#reads.clear();
     this.#granted = [];

@@ -68,8 +68,9 @@ function textFormOf(command: KvCommand, sequence: number): Proposal['textForm'] 
 function newestFeatureOf(command: KvCommand, data: string, sequence: number): Feature | null {
   if (needsAnyKeysFeature(data)) return ANY_KEYS_FEATURE;
   if (needsEtcdFeature(command)) return ETCD_RAFT_FEATURE;
-  if (sequence > MAX_SHORT_COUNT || exceedsJsonBytes(data, LIMITS.entryJsonBytes))
+  if (sequence > MAX_SHORT_COUNT || exceedsJsonBytes(data, LIMITS.entryJsonBytes)) {
     return WIDE_RAFT_FEATURE;
+  }
   return needsTransactionFeature(command) ? TRANSACTIONS_RAFT_FEATURE : null;
 }
 

@@ -93,8 +93,13 @@ export class ReplyRoom {
     const { machine } = this.#applied;
     const kept = machine.keptReplies;
     const session = writes[0]?.request?.session;
-    if (session === undefined || kept.holderCount === 0 || kept.units < SPARE_SHARE * kept.maxUnits)
+    if (
+      session === undefined ||
+      kept.holderCount === 0 ||
+      kept.units < SPARE_SHARE * kept.maxUnits
+    ) {
       return null;
+    }
     const before = this.#newestOfSession.get(session)?.acknowledged ?? 0;
     let acknowledged = before;
     let units = 0;
@@ -150,8 +155,9 @@ export class ReplyRoom {
     for (const [index, claim] of this.#claims) {
       if (index > this.#applied.index) return;
       this.#claims.delete(index);
-      if (this.#newestOfSession.get(claim.session) === claim)
+      if (this.#newestOfSession.get(claim.session) === claim) {
         this.#newestOfSession.delete(claim.session);
+      }
       this.#claimedUnits -= claim.units;
     }
   }

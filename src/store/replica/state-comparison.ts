@@ -45,8 +45,9 @@ export function describeStateDivergence(
     return `${id} does not serve: ${cause}. Stop it, move its folder aside, and copy its current one from the operator's folder.`;
   }
   const next = `raftkv-tui refill ${id} shows what only ${id} has, and after confirmation replaces its data with the leader's`;
-  if (stopped)
+  if (stopped) {
     return `${id} does not serve: its data after entry ${index} differ from those of ${others}, a majority. ${next}.`;
+  }
   return `${id} has other data after entry ${index} than ${others}, and no majority agrees on either. ${next}.`;
 }
 
@@ -159,8 +160,9 @@ export class StateComparison {
       const majority = different.find(isMajority);
       if (majority !== undefined) return { index, from: majority.toSorted(), stopped: true };
       agreesWithMajority ||= undecided === null && isMajority([self, ...equal]);
-      if (different.length > 0 && !agreesWithMajority)
+      if (different.length > 0 && !agreesWithMajority) {
         undecided ??= { index, from: different.flat().toSorted(), stopped: false };
+      }
     }
     return undecided;
   }
@@ -174,8 +176,9 @@ export class StateComparison {
     for (const [node, reports] of this.#reported) {
       const report = reports.get(own.index);
       if (report === undefined) continue;
-      if (isSame(own, report)) equal.push(node);
-      else {
+      if (isSame(own, report)) {
+        equal.push(node);
+      } else {
         const state = `${report.term} ${report.hash}`;
         different.set(state, [...(different.get(state) ?? []), node]);
       }

@@ -145,8 +145,9 @@ export class StateExchange {
     const own = this.#comparison.addPeerHash(from, { index, term, hash }, current.index);
     if (asks && own !== null) this.#send(from, own, false);
     this.#considerDifference();
-    if (this.#awaitsAnswers || this.#divergence !== null)
+    if (this.#awaitsAnswers || this.#divergence !== null) {
       this.#compare({ hasWaitedForAnswers: false });
+    }
   }
 
   /**
@@ -204,8 +205,9 @@ export class StateExchange {
     if (verdict?.stopped === false && before === null && !hasWaitedForAnswers) return;
     if (verdict !== null || hasWaitedForAnswers) this.#awaitsAnswers = false;
     this.#divergence = verdict;
-    if (verdict?.stopped !== before?.stopped || verdict?.from.join() !== before?.from.join())
+    if (verdict?.stopped !== before?.stopped || verdict?.from.join() !== before?.from.join()) {
       this.#options.onDivergence?.(verdict);
+    }
     if (verdict?.stopped === true) this.#onStopped();
   }
 
@@ -238,8 +240,9 @@ export class StateExchange {
 
   #broadcast(report: StateHashReport, asks: boolean): void {
     const { configuration } = this.#core.status();
-    for (const member of listMemberIds(configuration))
+    for (const member of listMemberIds(configuration)) {
       if (member !== this.#options.id) this.#send(member, report, asks);
+    }
   }
 
   #currentReport(): StateHashReport {

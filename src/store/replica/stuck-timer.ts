@@ -51,8 +51,9 @@ export class StuckTimer {
     if (term < this.#leaderTerm) return;
     // After disks have gone back in time, a new leader may never reach the commit index of the old
     // one.
-    if (term > this.#leaderTerm || commit > this.#leaderCommitIndex)
+    if (term > this.#leaderTerm || commit > this.#leaderCommitIndex) {
       this.#leaderCommitIndex = commit;
+    }
     this.#leaderTerm = term;
     const passedMs = Math.min(now - this.#heardAt, this.#electionMs);
     this.#heardForMs += passedMs;
@@ -65,9 +66,11 @@ export class StuckTimer {
    * disk or a snapshot.
    */
   afterTurn(appliedIndex: LogIndex, hasWorked: boolean): void {
-    if (appliedIndex >= this.#leaderCommitIndex) this.#waitedMs = null;
-    else if (this.#waitedMs === null || hasWorked || appliedIndex > this.#appliedIndex)
+    if (appliedIndex >= this.#leaderCommitIndex) {
+      this.#waitedMs = null;
+    } else if (this.#waitedMs === null || hasWorked || appliedIndex > this.#appliedIndex) {
       this.#waitedMs = 0;
+    }
     this.#appliedIndex = appliedIndex;
   }
 }

@@ -103,8 +103,9 @@ export class WriteAdmission {
     if (this.hasRoom) this.#reserveLeftUnits = RESERVE_UNITS;
     if (this.#timed !== null) return;
     if (this.#slow !== null && now - this.#slow.endedAt > BACKLOG_MS) this.#endCongestion();
-    if (backlogUnits >= IDLE_UNITS)
+    if (backlogUnits >= IDLE_UNITS) {
       this.#timed = { since: now, units: backlogUnits, leftUnits: backlogUnits };
+    }
   }
 
   #time(now: number, receivedUnits: number): void {

@@ -39,8 +39,9 @@ export function isAllZeros(bytes: Buffer, from: number, to: number): boolean {
 export function findEndOfNonZeroBytes(bytes: Buffer): number {
   let end = bytes.length;
   for (let step = ZEROS.length; step > 0; step >>= 4) {
-    while (end > 0 && isAllZeros(bytes, Math.max(0, end - step), end))
+    while (end > 0 && isAllZeros(bytes, Math.max(0, end - step), end)) {
       end = Math.max(0, end - step);
+    }
   }
   return end;
 }

@@ -73,8 +73,9 @@ export function readHardStateOwner(bytes: Buffer): StorageOwner | null {
   if (
     bytes.length !== HARD_STATE_FILE_BYTES ||
     seededCrc32(bytes.subarray(8), 0) !== bytes.readUInt32LE(4)
-  )
+  ) {
     return null;
+  }
   const { clusterId, nodeId } = decodeStorageOwner(bytes, 40);
   return { clusterId, nodeId: asNodeId(nodeId) };
 }

@@ -100,8 +100,9 @@ function stateAfter(code: unknown): DirectoryLockHolderState {
 function holderOf(text: string): DirectoryLockHolder {
   const [, id, namespace, host] = ANSWER.exec(text) ?? [];
   if (id === undefined) return UNRESPONSIVE_HOLDER;
-  if (namespace === undefined || namespace === processNamespace())
+  if (namespace === undefined || namespace === processNamespace()) {
     return { pid: Number(id), description: `process ${id}` };
+  }
   return {
     pid: null,
     description: `process ${id} of another container, host name ${JSON.stringify(host)}`,

@@ -158,8 +158,9 @@ function* judgeLikeStart(
 
 function judge(context: DirectoryContext, found: DirectoryContents): JudgedLog {
   const asMember = planStorageRecovery(context, found, { alone: false, acceptLoss: false });
-  if (!(asMember instanceof StorageError))
+  if (!(asMember instanceof StorageError)) {
     return { plan: asMember, lostVote: null, skippedDamage: null };
+  }
   if (asMember.kind !== 'vote') throw asMember;
   const withoutVote = planStorageRecovery(context, found, { alone: true, acceptLoss: true });
   if (withoutVote instanceof StorageError) throw withoutVote;
@@ -329,8 +330,9 @@ function logOf(
   if (resetsLog && snapshot !== null) return { offset: snapshot, entries: [], last: snapshot };
   const { offset, salvaged } = scanned;
   const entries = mergeSalvaged(scanned, salvaged);
-  if (entries === null)
+  if (entries === null) {
     return { offset, entries: scanned.entries, last: lastScannedLogEntryId(scanned) };
+  }
   const { index, term } = salvaged.at(-1) ?? offset;
   return { offset, entries, last: { index, term } };
 }

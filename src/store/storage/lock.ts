@@ -78,8 +78,9 @@ const MAX_TRIES = 5;
  * inaccessible.
  */
 export async function acquireDirectoryLock(dir: string, purpose: string): Promise<DirectoryLock> {
-  if (LOCK_KIND === 'sockets')
+  if (LOCK_KIND === 'sockets') {
     return lockBothSockets(abstractName(hashOf(dir, purpose)), dir, purpose);
+  }
   if (LOCK_KIND === 'file') return lockFile(dir, purpose);
   throw new StorageError({
     kind: 'io',
@@ -133,8 +134,9 @@ async function lockAbstractName(
 ): Promise<DirectoryLock> {
   for (let tries = 1; ; tries += 1) {
     const server = await listenOnSocketPath(name, lockHolderPidResponse());
-    if (server !== null)
+    if (server !== null) {
       return { release: lazyValue(() => closeServer(server)), coversContainers: true };
+    }
     const state = await queryDirectoryLockHolder(name);
     if (typeof state === 'object') throw heldBy(state, dir, purpose);
     // The lock's holder ended during the query, so the lock is free and the next attempt may take

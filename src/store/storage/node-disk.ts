@@ -46,9 +46,11 @@ class NodeFile implements DiskFile {
    * processor time.
    */
   writeDurably(bytes: Buffer, position: number, done: ErrorFirstCallback): void {
-    if (this.#durable !== null) this.#write(this.#durable, bytes, position, done);
-    else if (this.#reopenPath === null) writeAndSyncFile(this, bytes, position, done);
-    else {
+    if (this.#durable !== null) {
+      this.#write(this.#durable, bytes, position, done);
+    } else if (this.#reopenPath === null) {
+      writeAndSyncFile(this, bytes, position, done);
+    } else {
       fs.open(this.#reopenPath, O_WRONLY | O_DSYNC, (error, descriptor) => {
         if (error === null) this.#durable = descriptor;
         else this.#reopenPath = null;
@@ -67,8 +69,9 @@ class NodeFile implements DiskFile {
         position + offset,
         (error, written) => {
           if (error !== null) return done(error);
-          if (written === 0 && bytes.length > offset)
+          if (written === 0 && bytes.length > offset) {
             return done(new Error(`${this.path}: the write made no progress`));
+          }
           if (offset + written < bytes.length) writeFrom(offset + written);
           else done(null);
         },
@@ -148,8 +151,9 @@ function syncParents(path: string, first: string, done: ErrorFirstCallback): voi
     // Whether the sync of the parent directory failed. It is not an error if this user may not open
     // that directory.
     const refused = error !== null && !['EACCES', 'EPERM'].includes(systemErrorCodeOf(error) ?? '');
-    if (refused || path.length <= first.length || parent === path)
+    if (refused || path.length <= first.length || parent === path) {
       return done(refused ? error : null);
+    }
     syncParents(parent, first, done);
   });
 }
@@ -169,12 +173,14 @@ export const nodeFsDisk: Disk = {
     fs.statfs(path, (error, found) => {
       // Returns the free space of the disk in bytes. Some file systems do not report free blocks;
       // their free space counts as unlimited.
-      if (error === null)
+      if (error === null) {
         done(
           null,
           found.blocks === 0 ? Number.POSITIVE_INFINITY : blockBytesOf(found) * found.bavail,
         );
-      else done(error, null);
+      } else {
+        done(error, null);
+      }
     });
   },
   ...NAME_OPERATIONS,

@@ -128,12 +128,13 @@ function* open(
   };
   const { salvaged } = plan.scanned;
   const entries = mergeSalvaged(recovered, salvaged);
-  if (entries !== null)
+  if (entries !== null) {
     yield (done) =>
       opened.store.append(
         { hardState: null, entries: salvaged, commit: recovered.commitHint },
         done,
       );
+  }
   return { ...opened, recovered: { ...recovered, entries: entries ?? recovered.entries } };
 }
 

@@ -123,8 +123,9 @@ export function planStorageRecovery(
       ? lastScannedLogEntryId(scanned).term
       : highestTermInLogSegments(found.segments);
   const highestTerm = Math.max(logTerm, snapshot?.last.term ?? 0);
-  if (highestTerm > stored.hardState.term && !mayLoseVote)
+  if (highestTerm > stored.hardState.term && !mayLoseVote) {
     return lostVoteError(context, highestTerm, stored.hardState);
+  }
   const damage = scanned.damage ?? (vote instanceof StorageError ? vote : null);
   if (damage !== null && policy.alone && !policy.acceptLoss) return damage;
 
@@ -184,8 +185,9 @@ function selectSegments(
   snapshot: StoredSnapshot | null,
 ): Segments {
   let first = Math.max(0, segments.length - 1);
-  while (first > 0 && segments[first - 1]?.segment === (segments[first]?.segment ?? 0) - 1)
+  while (first > 0 && segments[first - 1]?.segment === (segments[first]?.segment ?? 0) - 1) {
     first -= 1;
+  }
   const head = segments[first];
   if (first === 0 || head === undefined || snapshot === null) return segments;
   const header = decodeLogSegmentHeader(head.bytes, head.file, identity);

@@ -51,8 +51,9 @@ export function* rewriteHardState(
   { disk, dir, identity }: DirectoryContext,
   copy: HardStateCopy,
 ): Procedure {
-  for (const name of HARD_STATE_FILE_NAMES)
+  for (const name of HARD_STATE_FILE_NAMES) {
     yield* replaceFile(disk, dir, name, encodeHardStateCopy(copy, identity));
+  }
 }
 
 export function resetMark({ disk, dir, identity }: DirectoryContext): Procedure {

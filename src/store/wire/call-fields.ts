@@ -60,10 +60,12 @@ export function writeParamsSchema<Fields extends z.ZodRawShape>(fields: Fields) 
 }
 
 function identityProblem({ session, sequence, acknowledged, after }: WriteIdentity): string | null {
-  if ((session === undefined) !== (sequence === undefined))
+  if ((session === undefined) !== (sequence === undefined)) {
     return '`session` and `sequence` belong together';
-  if (after !== undefined && sequence === undefined)
+  }
+  if (after !== undefined && sequence === undefined) {
     return '`after` needs `session` and `sequence`';
+  }
   if (acknowledged === undefined) return null;
   if (sequence === undefined) return '`acknowledged` needs `session` and `sequence`';
   return acknowledged < sequence ? null : '`acknowledged` must be below `sequence`';
@@ -132,8 +134,9 @@ interface KeyOrRangeFields {
 
 export function rejectKeyCombinedWithRange(context: z.core.ParsePayload<KeyOrRangeFields>): void {
   const { key, start, end, prefix } = context.value;
-  if (key === undefined || (start === undefined && end === undefined && prefix === undefined))
+  if (key === undefined || (start === undefined && end === undefined && prefix === undefined)) {
     return;
+  }
   context.issues.push({
     code: 'custom',
     input: context.value,

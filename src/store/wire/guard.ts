@@ -88,21 +88,25 @@ export type ParsedRpcFrame =
  * executed. The requests of a batch are accepted or refused one by one (JSON-RPC 2.0 §6).
  */
 export function parseRpcFrame(text: string, bounds: RpcFrameLimits): ParsedRpcFrame {
-  if (text.length > bounds.bytes)
+  if (text.length > bounds.bytes) {
     return refused('TOO_LARGE', `a frame may take ${bounds.bytes} bytes`, null, true);
+  }
   const shape = findJsonComplexityProblem(text, bounds);
-  if (shape === 'too-deep')
+  if (shape === 'too-deep') {
     return refused('INVALID_REQUEST', `nested deeper than ${bounds.depth}`, null, true);
-  if (shape === 'too-many-tokens')
+  }
+  if (shape === 'too-many-tokens') {
     return refused('INVALID_REQUEST', `more than ${bounds.tokens} tokens`, null, true);
+  }
   let parsed: unknown;
   try {
     parsed = JSON.parse(text);
   } catch {
     return refused('PARSE_ERROR', 'not JSON', null);
   }
-  if (!Array.isArray(parsed))
+  if (!Array.isArray(parsed)) {
     return isReply(parsed) ? guardReplies([parsed]) : guardCalls([parsed], false);
+  }
   const items: readonly unknown[] = parsed;
   if (items.length === 0) return refused('INVALID_REQUEST', 'an empty batch', null);
   if (items.length > LIMITS.batchCalls) {
@@ -125,8 +129,9 @@ function isObject(value: unknown): value is Record<string, unknown> {
 }
 
 function isJsonRpcId(value: unknown): value is JsonRpcId {
-  if (typeof value === 'string')
+  if (typeof value === 'string') {
     return value.length <= LIMITS.requestIdLength && value.isWellFormed();
+  }
   return Number.isSafeInteger(value);
 }
 
@@ -137,8 +142,9 @@ function guardCalls(items: readonly unknown[], batch: boolean): ParsedRpcFrame {
   const problems: InvalidJsonRpcRequest[] = [];
   for (const item of items) {
     const problem = callProblem(item);
-    if (problem === null) calls.push(item as JsonRpcRequest);
-    else if (!isNotification(item)) {
+    if (problem === null) {
+      calls.push(item as JsonRpcRequest);
+    } else if (!isNotification(item)) {
       const kind = problem === POSITIONAL_PARAMS ? 'INVALID_PARAMS' : 'INVALID_REQUEST';
       problems.push({
         kind,
@@ -176,8 +182,9 @@ function callProblem(item: unknown): string | null {
       case 'method':
         break;
       case 'id':
-        if (!isJsonRpcId(item[member]))
+        if (!isJsonRpcId(item[member])) {
           return `\`id\` must be a string of at most ${LIMITS.requestIdLength} or a safe integer`;
+        }
         break;
       case 'params':
         if (!isObject(item[member])) return POSITIONAL_PARAMS;
@@ -202,8 +209,9 @@ function isReply(item: unknown): boolean {
 function guardReplies(items: readonly unknown[]): ParsedRpcFrame {
   const replies: JsonRpcResponse[] = [];
   for (const item of items) {
-    if (!isWellFormedReply(item))
+    if (!isWellFormedReply(item)) {
       return refused('INVALID_REQUEST', 'not a JSON-RPC 2.0 answer', null);
+    }
     replies.push(item);
   }
   return { type: 'replies', replies };

@@ -91,8 +91,9 @@ function describeMethod(
  */
 function describeParams(schema: Readonly<Record<string, unknown>>): readonly object[] {
   const properties = schema['properties'];
-  if (typeof properties !== 'object' || properties === null)
+  if (typeof properties !== 'object' || properties === null) {
     return [{ name: 'params', required: true, schema }];
+  }
   const required = new Set(Array.isArray(schema['required']) ? schema['required'] : []);
   return Object.entries(properties).map(([name, member]) => ({
     name,

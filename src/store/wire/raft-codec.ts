@@ -183,8 +183,9 @@ export function decodeRaftMessage(
     ensure(message.to === to, '`to` is not this node');
     return { ok: true, message };
   } catch (error) {
-    if (error instanceof RpcError)
+    if (error instanceof RpcError) {
       return { ok: false, problem: `${method.slice(0, 32)}: ${error.message}` };
+    }
     throw error;
   }
 }

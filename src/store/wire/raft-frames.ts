@@ -22,8 +22,9 @@ export type RaftFrameDecodeResult =
   | { readonly ok: false; readonly problem: string };
 
 export function encodeRaftFrame(message: RaftMessage): string {
-  if (message.type === 'append-request' && message.entries.length > 0)
+  if (message.type === 'append-request' && message.entries.length > 0) {
     return encodeAppendFrame(message);
+  }
   return JSON.stringify({ jsonrpc: '2.0', ...encodeRaftMessage(message) });
 }
 

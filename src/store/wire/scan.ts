@@ -60,8 +60,9 @@ function closingQuote(text: string, from: number): number {
   let at = text.indexOf('"', from);
   while (at > 0 && text.charCodeAt(at - 1) === BACKSLASH) {
     let backslashes = 1;
-    while (at - 1 - backslashes >= from && text.charCodeAt(at - 1 - backslashes) === BACKSLASH)
+    while (at - 1 - backslashes >= from && text.charCodeAt(at - 1 - backslashes) === BACKSLASH) {
       backslashes += 1;
+    }
     if (backslashes % 2 === 0) return at;
     at = text.indexOf('"', at + 1);
   }

@@ -75,8 +75,9 @@ export class SessionNumbers {
       // Fast path: the oldest unfinished write nearly always ends first.
       if (sequence === session.acknowledged + 1) session.acknowledged = sequence;
       else settled.add(sequence);
-      while (settled.size > 0 && settled.delete(session.acknowledged + 1))
+      while (settled.size > 0 && settled.delete(session.acknowledged + 1)) {
         session.acknowledged += 1;
+      }
       onSettled?.();
     };
     return { request: { session: id, sequence, acknowledged }, settle };

@@ -75,8 +75,9 @@ describe('width in cells', () => {
   });
 
   it('knows its own glyphs as well as the library does', () => {
-    for (let code = 0x2500; code <= 0x25fc; code += 1)
+    for (let code = 0x2500; code <= 0x25fc; code += 1) {
       expect(stringWidth(String.fromCodePoint(code))).toBe(1);
+    }
     const glyphs = Object.values(UTF8_GLYPHS).flat().join('');
     expect(measureTextWidth(glyphs)).toBe(stringWidth(glyphs));
     expect([...glyphs]).toHaveLength(stringWidth(glyphs));
@@ -98,8 +99,9 @@ describe('width in cells', () => {
         const harmless = sanitizeUntrustedText(text, 400);
         const lines = wrapTextByGrapheme(harmless, width, 10_000);
         expect(lines.join('')).toBe(harmless);
-        for (const line of lines)
+        for (const line of lines) {
           expect(measureTextWidth(line)).toBeLessThanOrEqual(Math.max(width, 2));
+        }
       }),
     );
   });

@@ -24,8 +24,9 @@ async function untilClaims(service: FakeService, name: string, count: number): P
       keysOnly: true,
       countOnly: true,
     }).count;
-  while (claims() !== count)
+  while (claims() !== count) {
     await new Promise<void>((resolve) => void service.changeListeners.add(resolve));
+  }
 }
 
 describe('a lock', () => {

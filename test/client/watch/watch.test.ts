@@ -127,17 +127,21 @@ class Node {
 
   #answer(socket: Parameters<WatchRegistry['open']>[0], method: string, params: object): unknown {
     if (method === 'kv.watch') return this.watches.open(socket, parseRpcParams('kv.watch', params));
-    if (method === 'kv.unwatch')
+    if (method === 'kv.unwatch') {
       return { ended: this.watches.close(socket, parseRpcParams('kv.unwatch', params).watch) };
-    if (method === 'node.role')
+    }
+    if (method === 'node.role') {
       return { id: this.id, role: this.id === 'n1' ? 'leader' : 'follower', term: 1 };
-    if (this.id !== 'n1' && !isStale(params))
+    }
+    if (this.id !== 'n1' && !isStale(params)) {
       throw new RpcError('NOT_LEADER', { leader: 'n1', url: 'ws://127.0.0.1/n1' });
-    if (method === 'kv.get')
+    }
+    if (method === 'kv.get') {
       return {
         kv: this.machine.get(parseRpcParams(method, params).key),
         revision: this.machine.revision,
       };
+    }
     return { kvs: [], count: 0, more: false, revision: this.machine.revision };
   }
 }
@@ -302,8 +306,9 @@ describe('watching with a client', () => {
     world.put('k');
     const [first] = await take(iterator, 1);
     const total = LIMITS.watchBacklog + 3_000;
-    for (let i = 1; i < total; i += 1)
+    for (let i = 1; i < total; i += 1) {
       world.log.push(encodeKvCommand({ type: 'put', key: 'k', value: '', request: null }));
+    }
     for (const node of world.nodes) node.applyUpTo(total);
     while (world.watches > 0) await new Promise((resolve) => setImmediate(resolve));
     const rest = await take(iterator, total - 1);

@@ -42,8 +42,9 @@ describe('writes that leave a client together', () => {
         { value: { revision: 4, deleted: true } },
       ]);
       const seen: string[] = [];
-      for await (const { type, revision } of kv.watch({ key: 'a', fromRevision: 1 }))
+      for await (const { type, revision } of kv.watch({ key: 'a', fromRevision: 1 })) {
         if (seen.push(`${type} ${revision}`) === 3) break;
+      }
       expect(seen).toEqual(['put 1', 'put 3', 'delete 4']);
       expect(logOf(leader).map(formatRaftLogRow).slice(2)).toMatchObject([
         {

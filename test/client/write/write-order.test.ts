@@ -28,16 +28,18 @@ describe('under faults', () => {
       vi.spyOn(Math, 'random').mockImplementation(() => random.next());
       const { kv, store } = connect(async (serve, params) => {
         const fate = random.next();
-        if (seed % 4 === 0 && 'after' in params && random.next() < 0.01)
+        if (seed % 4 === 0 && 'after' in params && random.next() < 0.01) {
           throw new RpcError('INVALID_PARAMS');
+        }
         await pause(random.integer(0, 20));
         if (fate < 0.1) throw new RpcError('NOT_LEADER');
         if (fate < 0.2) throw new RpcError('OVERLOADED');
         if (fate >= 0.45) return serve();
         // The connection breaks. The call is lost, or arrives at once, or long after its caller has
         // given up.
-        if (fate >= 0.25)
+        if (fate >= 0.25) {
           void pause(fate < 0.3 ? 0 : random.integer(0, 1_500)).then(() => serve().catch(() => {}));
+        }
         throw new RpcError('UNKNOWN_OUTCOME');
       });
       const writes: {
@@ -171,8 +173,9 @@ describe('writes to one key', () => {
       if ('after' in params) refused += 1;
       return older(slow(10))(serve, params);
     });
-    for (let round = 0; round < 5; round += 1)
+    for (let round = 0; round < 5; round += 1) {
       await settle([kv.put('k', '#0'), kv.put('k', '#1')], 500);
+    }
     expect(refused).toBe(1);
   });
 });

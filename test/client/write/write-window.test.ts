@@ -9,8 +9,9 @@ it('starts writes in order as room is freed, and skips one that has stopped wait
   const large = LIMITS.inflightPerConnectionBytes;
   const places = [large, large, 1, large, 1].map((units) => window.enter(units));
   const started: number[] = [];
-  for (const [at, { turn }] of places.entries())
+  for (const [at, { turn }] of places.entries()) {
     void Promise.resolve(turn).then(() => started.push(at));
+  }
   const leave = async (at: number): Promise<number[]> => {
     await Promise.resolve(places[at]?.leave());
     return started.splice(0);

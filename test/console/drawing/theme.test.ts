@@ -132,10 +132,11 @@ describe('the row under the cursor', () => {
 
   it.each(['16', 'mono'] as const)('changes no colour in %s', (name) => {
     const theme = selectTheme(name, false);
-    for (const [style, own] of Object.entries(theme.styles))
+    for (const [style, own] of Object.entries(theme.styles)) {
       expect(paint(style as Style, theme).filter(({ length }) => length > 1)).toEqual(
         own.match(/\d\d/g) ?? [],
       );
+    }
   });
 });
 
@@ -179,9 +180,11 @@ describe.each(['dark', 'light'] as const)(
             matrix.map((row) => row[0] * red + row[1] * green + row[2] * blue) as unknown as Colour,
           );
         });
-        for (const [i, one] of seen.entries())
-          for (const other of seen.slice(i + 1))
+        for (const [i, one] of seen.entries()) {
+          for (const other of seen.slice(i + 1)) {
             expect(Math.hypot(...one.map((part, k) => part - (other[k] ?? 0)))).toBeGreaterThan(25);
+          }
+        }
       },
     );
   },

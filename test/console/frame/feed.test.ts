@@ -177,7 +177,7 @@ describe('the feed', () => {
           ),
         );
         clockwork.pass(100);
-        for (const task of tasks.splice(0).filter(({ name }) => name === 'recent-keys'))
+        for (const task of tasks.splice(0).filter(({ name }) => name === 'recent-keys')) {
           store.take({
             type: 'task-done',
             task,
@@ -185,6 +185,7 @@ describe('the feed', () => {
             now: store.state.now,
             wall: store.state.wall,
           });
+        }
       }
       return counts().drawn - before;
     };

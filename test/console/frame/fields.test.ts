@@ -62,8 +62,9 @@ describe.each([
       expected: null,
       yes: { type: 'redraw' },
     });
-    for (const state of [shell, await open(['4', 'e', 'X', 'ctrl-x'])])
+    for (const state of [shell, await open(['4', 'e', 'X', 'ctrl-x'])]) {
       expect(renderFrame(state, UTF8_GLYPHS).cursor).toBeNull();
+    }
   });
 });
 

@@ -44,8 +44,9 @@ function listOfferedKeys(state: State): readonly string[] {
     style === 'key' ? text.trim().split(' ') : [],
   );
   const names = labels.flatMap((label) => {
-    if (label === 'letter')
+    if (label === 'letter') {
       return buildFaultMenu(state, selectedNodes(state), undefined).map(({ key }) => key);
+    }
     return (
       { arrows: 'down', Esc: 'escape' }[label] ?? (label.length === 1 ? label : label.toLowerCase())
     );

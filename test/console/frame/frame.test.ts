@@ -220,8 +220,9 @@ describe('the frame', { timeout: 30_000 }, () => {
         }),
         (size, key, over, texts) => {
           const state = filled(consoleState(size, hostileStatus(texts)), texts);
-          for (const line of check(press(state, [key, ...over]).state))
+          for (const line of check(press(state, [key, ...over]).state)) {
             expect(unsafe.test(line), JSON.stringify(line)).toBe(false);
+          }
         },
       ),
       { numRuns: searchSize(100) },

@@ -41,10 +41,12 @@ export class ShortcutPlayer {
       await this.#awaitAnswer();
       const before = new Map(this.#store.rows);
       const result = await backend.call(...args);
-      for (const key of before.keys())
+      for (const key of before.keys()) {
         if (!this.#store.rows.has(key)) this.#changes.push(`deleted ${key}`);
-      for (const [key, kv] of this.#store.rows)
+      }
+      for (const [key, kv] of this.#store.rows) {
         if (kv !== before.get(key)) this.#changes.push(`wrote ${key}=${kv.value}`);
+      }
       return result;
     };
     const kv = new KvClient({ ...backend, call });
@@ -115,8 +117,9 @@ export class ShortcutPlayer {
     await new Promise((resolve) => setImmediate(resolve));
     const wasRunning =
       this.#changes.findLast((each) => each.startsWith('traffic')) === 'traffic on';
-    if (this.state.traffic.isRunning !== wasRunning)
+    if (this.state.traffic.isRunning !== wasRunning) {
       this.#changes.push(wasRunning ? 'traffic off' : 'traffic on');
+    }
   }
 
   #stamp(): { readonly now: number; readonly wall: number } {
@@ -145,9 +148,11 @@ export class ShortcutPlayer {
     const before = this.#cluster.status().faults;
     const result = this.#cluster.act(action);
     const healed = before.filter((fault) => !this.#cluster.status().faults.includes(fault));
-    if (action.type === 'heal' || action.type === 'undo')
+    if (action.type === 'heal' || action.type === 'undo') {
       this.#changes.push(...healed.map(({ command }) => `healed ${command}`));
-    else this.#changes.push((await result).text);
+    } else {
+      this.#changes.push((await result).text);
+    }
     setTimeout(() => this.#report(), FRAME_MS);
     return result;
   }

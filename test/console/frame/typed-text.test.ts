@@ -101,8 +101,9 @@ describe.each(['in one chunk', 'unevenly'])('text that arrives %s', (pace) => {
         await session.type([...line, 'enter'], gaps);
         expect(new Map(session.store.rows), line).toEqual(stored);
         if (session.effects.some(isHarm) || session.cluster.acted.length > 1) harmful.push(line);
-        if (session.state.traffic.isRunning)
+        if (session.state.traffic.isRunning) {
           await session.type(['escape', ':traffic off', 'enter'], null);
+        }
       }
       expect(harmful.filter((line) => !SHORTCUT_SEQUENCES.includes(line))).toEqual([]);
     },

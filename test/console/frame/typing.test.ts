@@ -355,10 +355,11 @@ it('keeps the function of an Alt key, and the case of a letter after Esc', () =>
 it('takes the habits of other programs: F1, :q!, :wq and a colon in the shell', () => {
   const f1 = { type: 'key', key: { type: 'key', name: 'f1' }, now: 0, wall: 0 } as const;
   expect(send(consoleState(), f1).state.overlay?.type).toBe('help');
-  for (const line of [':q!', ':wq'])
+  for (const line of [':q!', ':wq']) {
     expect(press(consoleState(), [line, 'enter']).state.overlay).toMatchObject({
       question: 'quit',
     });
+  }
   expect(press(consoleState(), ['8:get host', 'enter']).effects.at(-1)).toMatchObject({
     line: 'get host',
   });

@@ -445,8 +445,9 @@ describe('themes', () => {
 
   it('have a colour for everything, and no other sequence than those of SGR', () => {
     for (const theme of THEME_NAMES) {
-      for (const [style, sgr] of Object.entries(selectTheme(theme, false).styles))
+      for (const [style, sgr] of Object.entries(selectTheme(theme, false).styles)) {
         expect(`${style} ${sgr}`).toMatch(/^\w+ [\d;]*$/);
+      }
       const selected = toAnsi([{ ...span('x'), selected: true }], selectTheme(theme, false));
       expect(selected, theme).not.toBe('x');
       expect(toAnsi([span('x', 'bad')], selectTheme(theme, true))).toBe('\x1b[1mx\x1b[0m');
@@ -546,10 +547,11 @@ describe('events', () => {
     } as const;
     const before = send(finished(healthy(), 'cut n1 n2', cut), { ...data, events: [ledger] }).state;
     const after = finished(send(healthy(), { ...data, events: [ledger] }).state, 'cut n1 n2', cut);
-    for (const { events } of [before, after])
+    for (const { events } of [before, after]) {
       expect(events.items.map(({ kind, text }) => `${kind} ${text}`)).toEqual([
         'command cut n1 n2',
       ]);
+    }
     const restarted = finished(before, 'restart n2', done(['restarted n2']));
     expect(restarted.events.items.map(({ text }) => text)).toEqual(['cut n1 n2', 'restart n2']);
     expect(new Set(restarted.events.items.map(({ seq }) => seq)).size).toBe(2);

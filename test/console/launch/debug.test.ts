@@ -118,8 +118,9 @@ describe('the debugger', () => {
       'n3>n1 pre-vote',
       'n3>n1 pre-vote-reply',
       'n1>n3 pre-vote-reply',
-    ])
+    ]) {
       await flight(words, 'D');
+    }
     for (const words of ['n3>n1 vote', 'n1>n3 vote']) await flight(`${words} !reply`, 'D');
     expectScreen(await filter('!n2 election'), 'debug-split-vote-80x24');
     await filter('refused');
@@ -256,8 +257,9 @@ describe('the debugger', () => {
     const { move, on } = await open(
       await loadScenario(readScenarioScript('try-figure-8', null).script),
     );
-    for (const [key = '', node] of 'w1 r2 K1 e5 w5 K5 K1 e1 r3 K1 K5 e5 r2 r3'.split(' '))
+    for (const [key = '', node] of 'w1 r2 K1 e5 w5 K5 K1 e1 r3 K1 K5 e5 r2 r3'.split(' ')) {
       expect(await on(Number(node), key)).not.toContain('…');
+    }
     for (let back = 0; back < 5; back += 1) await move('z');
     expect(await on(2, 'r')).toMatch(/DIFFERENT OUTCOME.*\n│ This is case \(e\)/);
   });

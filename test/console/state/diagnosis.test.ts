@@ -206,8 +206,9 @@ describe('the diagnosis on the status line', () => {
           ...node,
           state: (['up', 'down', 'paused'] as const)[Math.floor(mask / 3 ** i) % 3] ?? 'up',
         }));
-        for (const leader of [null, asNodeId('n1')])
+        for (const leader of [null, asNodeId('n1')]) {
           expect(summarize({ ...fakeClusterStatus(count), nodes, leader }).text).not.toBe('');
+        }
       }
     }
   });

@@ -77,8 +77,9 @@ describe('keys over a slow line', () => {
   });
 
   it('takes no longer for bytes that are no key', async () => {
-    for (const noise of ['\x1b', '\x1b[\x01', '\x1b[1', '\x1b]1', '\x1bO;'])
+    for (const noise of ['\x1b', '\x1b[\x01', '\x1b[1', '\x1b]1', '\x1bO;']) {
       expect((await given(1_100, noise.repeat(30_000), 'x')).at(-1)).toBe('x');
+    }
   }, 5_000);
 
   it('hands on text, pastes and letters that are cut in two', async () => {

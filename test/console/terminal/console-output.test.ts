@@ -19,11 +19,12 @@ describe.each([
 ] as const)('at %d x %d', (columns, rows) => {
   it('keeps every row and column, however wide a terminal draws Hindi, Thai and emoji', async () => {
     const driver = new FakeDriver(fakeClusterStatus(3));
-    for (const [i, value] of VALUES.entries())
+    for (const [i, value] of VALUES.entries()) {
       driver.kv.set(
         `key${i} ${value.slice(0, 12).toWellFormed()}`,
         `${value} ${value} ${value} ${value} ${value}`,
       );
+    }
     const bench = new ConsoleBench(driver, columns, rows);
     await bench.output.until(has('3/3 up'));
     await bench.type('4', (text) => has('KEYS 1 of 5', 'key4')(text) && !text.includes('asking'));
@@ -46,8 +47,9 @@ describe.each([
     await bench.output.until(has('3/3 up'));
     expect(bench.output.written).toMatch(/\[\?1049h.*\[\?7l.*\[\?1000h/);
     await bench.detach();
-    for (const mode of ['7h', '1000l', '1006l'])
+    for (const mode of ['7h', '1000l', '1006l']) {
       expect(bench.output.written.split('[?1049h')[1]).toContain(`[?${mode}`);
+    }
   });
 });
 

@@ -75,12 +75,14 @@ describe('the keys of an action', () => {
   ])('cannot be %j', (text, why) => expect(() => parseKeys(text)).toThrow(why));
 
   it('wins over every default', () => {
-    for (const { keys } of DEFAULT_KEYMAP.filter(({ action }) => !FIXED_ACTIONS.includes(action)))
+    for (const { keys } of DEFAULT_KEYMAP.filter(({ action }) => !FIXED_ACTIONS.includes(action))) {
       for (const key of keys) {
         const state = withKeys(new Map([['undo', formatKeyForConfig(key)]]));
-        for (const { id } of VIEWS.filter(({ onKey }) => onKey === undefined))
+        for (const { id } of VIEWS.filter(({ onKey }) => onKey === undefined)) {
           expect(bindingOfKey({ ...state, view: id }, key)?.action, `${key} in ${id}`).toBe('undo');
+        }
       }
+    }
   });
 
   it('leaves the default in place where the two actions share no view', () => {
@@ -161,8 +163,9 @@ describe('with other keys for everything', () => {
         const always = ['command', 'help', 'quit'].includes(binding.action);
         if (always) expect(footer(here), binding.action).toContain(` ${key} ${binding.hint}`);
         const old = DEFAULT_KEYMAP.find(({ action }) => action === binding.action)?.keys[0] ?? '';
-        if (binding.hint !== null)
+        if (binding.hint !== null) {
           expect(footer(here), binding.action).not.toContain(` ${old} ${binding.hint} `);
+        }
       }
       const quit = press(here, [letterOf.get('quit') ?? '']);
       expect(quit.state.overlay?.type).toBe('confirm');

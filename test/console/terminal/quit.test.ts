@@ -41,10 +41,12 @@ describe.each([true, false])('d in a console that owns its nodes: %s', (ownsNode
     expect(screenText(press(state, ['4', 'd']).state)).toMatch(
       /quit: the nodes keep running.* y\/N/,
     );
-    for (const keys of ['dy', 'dyy'])
+    for (const keys of ['dy', 'dyy']) {
       expect(quits([keys])).toEqual([{ type: 'quit', detach: true }]);
-    for (const next of [[], ['d'], ['d', 'd'], ['enter'], ['escape', 'y'], ['n', 'y']])
+    }
+    for (const next of [[], ['d'], ['d', 'd'], ['enter'], ['escape', 'y'], ['n', 'y']]) {
       expect(quits(['d', ...next])).toEqual([]);
+    }
   });
 
   it.each(['dynamic', 'dying', 'del', 'today', 'lady', 'already'])(

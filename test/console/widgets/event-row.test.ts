@@ -68,6 +68,7 @@ it.each([
     events: { items, dropped: 0 },
   };
   const list = { ...state, view: 'events' };
-  for (const each of [state, list, press(list, ['enter']).state])
+  for (const each of [state, list, press(list, ['enter']).state]) {
     expect(screenText(each)).toMatch(shown);
+  }
 });

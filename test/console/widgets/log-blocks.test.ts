@@ -94,12 +94,13 @@ it('takes little from the block of a node that lacks few of its entries', () => 
 });
 
 it('shows the cursor at every index and width, and stays within the width', () => {
-  for (const width of [30, 70, 190])
+  for (const width of [30, 70, 190]) {
     for (const cursor of [1, 2, 600, 1_266, 1_267, 1_280, 1_286]) {
       const { ruler, rows } = draw(sceneStatus(), [], { width, cursor });
       expect(plainText(ruler)).toMatch(new RegExp(`▼${cursor}\\b`));
       expect(Math.max(...[ruler, ...rows].map(rowWidth))).toBeLessThanOrEqual(width);
     }
+  }
 });
 
 it('folds the terms on which all nodes agree, so that the newest entries keep their room', () => {

@@ -121,7 +121,7 @@ describe('the cards', () => {
   });
 
   it('show every node of one to nine, within the width and in ASCII', () => {
-    for (let count = 1; count <= 9; count += 1)
+    for (let count = 1; count <= 9; count += 1) {
       for (const width of [40, 80, 120, 200]) {
         const status = {
           ...fakeClusterStatus(count),
@@ -135,5 +135,6 @@ describe('the cards', () => {
         expect(drawn).toMatch(/^[ -~\n]+$/);
         for (const { id } of status.nodes) expect(drawn).toContain(id);
       }
+    }
   });
 });

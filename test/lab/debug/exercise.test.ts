@@ -30,13 +30,14 @@ async function open(script: ScenarioScript) {
   onTestFinished(() => session.close());
   const play = async (moves: string): Promise<string | null> => {
     for (const [verb, node] of moves.split(' ')) {
-      if (node === undefined)
+      if (node === undefined) {
         await session.request({ type: verb === 'n' ? 'next-change' : 'undo' });
-      else
+      } else {
         await session.request({
           type: VERBS[verb as keyof typeof VERBS],
           node: asNodeId(`n${node}`),
         });
+      }
     }
     return session.status().summary;
   };

@@ -73,10 +73,11 @@ const input = fc.oneof(
 
 async function play(inputs: readonly Input[]): Promise<Timeline> {
   const timeline = await Timeline.open('cluster 3 led by n1');
-  for (const each of inputs)
+  for (const each of inputs) {
     await each(timeline).catch((error: unknown) =>
       expect(String(error)).toMatch(/has no timer|leader|it first/),
     );
+  }
   expect(timeline.run.violation).toBeNull();
   return timeline;
 }

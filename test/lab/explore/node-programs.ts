@@ -44,8 +44,9 @@ export const NODE_PROGRAMS: Readonly<Record<string, (print: Print) => unknown>> 
   'Promise.any': () => Promise.any([failLater(), failLater()]),
   'a handler that is added after several ticks': async () => {
     const rejected = Promise.reject(new RangeError('early'));
-    for (let tick = 0; tick < 20; tick += 1)
+    for (let tick = 0; tick < 20; tick += 1) {
       await new Promise((resolve) => process.nextTick(resolve));
+    }
     return rejected;
   },
   'await using': async (print) => {
@@ -60,13 +61,15 @@ export const NODE_PROGRAMS: Readonly<Record<string, (print: Print) => unknown>> 
     }),
   'a long chain of ticks before an immediate': async (print) => {
     setImmediate(print, 'immediate');
-    for (let tick = 0; tick < 200; tick += 1)
+    for (let tick = 0; tick < 200; tick += 1) {
       await new Promise((resolve) => process.nextTick(resolve));
+    }
     print('ticks');
   },
   'promises between two timers': (print) => {
-    for (const name of ['a', 'b'])
+    for (const name of ['a', 'b']) {
       setTimeout(() => void Promise.resolve(print(name)).then(() => print(`after ${name}`)), 1);
+    }
   },
   'a timer that clears the next one': (print) => {
     setTimeout(() => clearTimeout(String(second)), 1);

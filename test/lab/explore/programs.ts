@@ -61,9 +61,11 @@ const twoWrites: Test = async (world, isCareful) => {
   await world.spawn('mover', async (client) => {
     const value = await read(client, 'todo/1');
     if (value === undefined) return;
-    if (isCareful)
+    if (isCareful) {
       await client.transaction({ success: [{ delete: 'todo/1' }, { put: 'doing/1', value }] });
-    else await client.delete('todo/1').then(() => client.put('doing/1', value));
+    } else {
+      await client.delete('todo/1').then(() => client.put('doing/1', value));
+    }
   });
   await world.heal();
   assert.equal((await world.client().range({})).count, 1, 'the job is lost');
@@ -201,8 +203,9 @@ const laggingMirror: Test = async (world, isCareful) => {
 
 const swallowedError: Test = async (world, isCareful) => {
   const isSaved = await world.spawn('saver', async (client) => {
-    for (let attempt = 0; attempt < 5; attempt += 1)
+    for (let attempt = 0; attempt < 5; attempt += 1) {
       if (await client.put('k', 'v').catch(() => null)) return true;
+    }
     return !isCareful;
   });
   if (isSaved === true) assert.equal(await read(world.client(), 'k'), 'v');

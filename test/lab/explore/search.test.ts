@@ -10,8 +10,9 @@ import { Search, type SearchedRun, type SearchHost } from '../../../src/lab/expl
 function runProgram(faults: readonly Fault[]): SearchedRun {
   const schedule: FaultSchedule = new FaultSchedule(faults, () => schedule.openings.length);
   const call = (place: string, number: number): void => {
-    for (const fault of schedule.due(['delay', 'lose-reply', 'pause'], place, number, place))
+    for (const fault of schedule.due(['delay', 'lose-reply', 'pause'], place, number, place)) {
       schedule.noteHit(fault);
+    }
   };
   for (const number of [1, 2, 3]) call('loop', number);
   call('last', 1);

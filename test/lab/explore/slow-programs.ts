@@ -94,12 +94,14 @@ const leasedClaim: Test = async (world, isCareful) => {
         success: [{ put: 'claim', value: name, lease }],
       });
       const isMine = isCareful ? [{ key: 'claim', modRevision: revision }] : [];
-      if (succeeded)
+      if (succeeded) {
         await client.transaction({
           compare: isMine,
           success: [{ put: `done/${name}`, value: '' }],
         });
-      else await world.sleep(20_000);
+      } else {
+        await world.sleep(20_000);
+      }
     }
   });
   await world.heal();
@@ -115,12 +117,14 @@ const timedClaim: Test = async (world, isCareful) => {
           : String(Date.now() + 2 * MINUTE_MS),
       );
       const success = ['job', `done/${name}`].map((key) => ({ put: key, value: 'done' }));
-      if (changed)
+      if (changed) {
         await client.transaction({
           compare: isCareful ? [{ key: 'job', modRevision: revision }] : [],
           success,
         });
-      else await world.sleep(10_000);
+      } else {
+        await world.sleep(10_000);
+      }
     }
   });
   await world.heal();

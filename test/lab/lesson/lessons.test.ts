@@ -80,10 +80,11 @@ describe.each(LESSONS)('the lesson $name', (lesson) => {
       const compared = steps.flatMap((step) => (step.type === 'compare' ? [step.of] : []));
       expect(compared.toSorted()).toEqual(asked.toSorted());
       for (const [i, step] of steps.entries()) {
-        if (step.type === 'compare')
+        if (step.type === 'compare') {
           expect(steps.slice(0, i).some((each) => isQuestion(each) && each.id === step.of)).toBe(
             true,
           );
+        }
       }
     }
     const ids = stepsOf(lesson)
@@ -100,13 +101,16 @@ describe.each(LESSONS)('the lesson $name', (lesson) => {
 
   it('is written in the language of scenarios', () => {
     for (const step of stepsOf(lesson)) {
-      if (step.type === 'do')
-        for (const statement of step.statements)
+      if (step.type === 'do') {
+        for (const statement of step.statements) {
           expect(['say', 'cluster']).not.toContain(parseScenarioStatement(statement).type);
+        }
+      }
       if (step.type !== 'observe') continue;
       for (const statement of step.statements ?? []) parseScenarioStatement(statement);
-      if (typeof step.until !== 'function')
+      if (typeof step.until !== 'function') {
         for (const condition of step.until) parseScenarioCondition(condition);
+      }
     }
   });
 

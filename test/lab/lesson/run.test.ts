@@ -189,8 +189,9 @@ it('starts a part with the required leader, even if the leader has changed', asy
       seen.push(kind);
       if (kind === 'ready') setImmediate(() => void meddle());
       if (kind === 'done' || kind === 'end') setImmediate(() => run.input({ type: 'next' }));
-      if (kind === 'trouble')
+      if (kind === 'trouble') {
         throw new Error('the deeds did not find the cluster as it was prepared');
+      }
     },
   });
   await run.run();

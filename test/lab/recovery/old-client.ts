@@ -59,8 +59,9 @@ export class OldClient {
   async expectRefusals(): Promise<void> {
     const kv = this.#kv;
     const lease = this.#lease;
-    if (lease !== null && lease.validUntil > kv.runtime.clock.now() + RENEWAL_MS)
+    if (lease !== null && lease.validUntil > kv.runtime.clock.now() + RENEWAL_MS) {
       this.#start({ renewal: () => untilAborted(lease.signal) });
+    }
     this.#start({
       'put behind an unknown outcome': () => kv.put('app/put', 'v'),
       'cas behind that put': () => kv.cas('app/put', 'v', 'w'),
@@ -117,8 +118,9 @@ export class OldClient {
 
   async #leaveUnknown(name: string, write: Promise<unknown>): Promise<void> {
     const error = await write.catch((thrown: unknown) => thrown);
-    if (!hasRetry(error))
+    if (!hasRetry(error)) {
       throw new Error(`the ${name} has an unknown outcome, but it gets: ${error}`);
+    }
     this.#later[`retry of ${name}`] = async () => {
       const retried = await error.retry().catch((thrown: unknown) => thrown);
       const isUnknown = retried instanceof RpcError && retried.outcome === 'unknown';
@@ -157,9 +159,10 @@ export class OldClient {
     const lines = wrong.map(
       ([name, call]) => `${name}: ${call === null ? 'has not ended' : call.ended}`,
     );
-    if (lines.length > 0)
+    if (lines.length > 0) {
       throw new Error(
         ['every call of an old client names the other cluster, except:', ...lines].join('\n'),
       );
+    }
   }
 }

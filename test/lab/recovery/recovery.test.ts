@@ -10,10 +10,11 @@ it('a recovery over the network leaves one cluster, with every surviving write',
   for (const seed of [
     ...TWO_SURVIVORS,
     ...Array.from({ length: searchSize(30, 16) }, (_, at) => at + 1),
-  ])
+  ]) {
     hasBegun.push(
       await new RecoveryRun(seed).run().catch((error) => expect.fail(`seed ${seed}: ${error}`)),
     );
+  }
   expect(hasBegun.filter(Boolean).length).toBeGreaterThan(hasBegun.length / 2);
 });
 
@@ -22,9 +23,10 @@ it('every call of a client that has lived through the change ends with the reaso
   for (const seed of Array.from(
     { length: searchSize(10, 3) },
     (_, at) => FIRST_SEED_WITH_OLD_CLIENT + at,
-  ))
+  )) {
     hasBegun.push(
       await new RecoveryRun(seed).run().catch((error) => expect.fail(`seed ${seed}: ${error}`)),
     );
+  }
   expect(hasBegun).toContain(true);
 });

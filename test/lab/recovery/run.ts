@@ -72,9 +72,11 @@ export class RecoveryRun {
     await oldClient?.begin();
     if (this.#command === 'recover') await this.#loseMost();
     else await (this.#command === 'restore' ? this.#loseAll() : this.#loseOne());
-    if (world.chance(0.25)) await this.#interruptEveryStep();
-    else
+    if (world.chance(0.25)) {
+      await this.#interruptEveryStep();
+    } else {
       for (let rounds = world.random.integer(1, 4); rounds > 0; rounds -= 1) await this.#struggle();
+    }
     await this.#finish();
     const isNew = this.#serving.some(isInNewCluster);
     if (isNew) await oldClient?.expectRefusals();
@@ -121,8 +123,9 @@ export class RecoveryRun {
         'no node has half a restore',
       );
       if (connection?.open !== true) connection = await world.connect(program).catch(() => null);
-      if (connection === null || (!isInNewCluster(machine) && world.queue.now < this.#writesFrom))
+      if (connection === null || (!isInNewCluster(machine) && world.queue.now < this.#writesFrom)) {
         continue;
+      }
       const key = `${machine.id}/${count}`;
       const before = this.#highestRevision;
       const keys = this.#keys;
@@ -209,7 +212,7 @@ export class RecoveryRun {
     else if (world.chance(0.6)) world.heal();
     for (const machine of this.#alive) {
       const { disk } = machine;
-      if (world.chance(0.4))
+      if (world.chance(0.4)) {
         machine.crashesAfter = world.pick([
           /format/,
           /data\/snap$/,
@@ -217,10 +220,13 @@ export class RecoveryRun {
           /draft\/wal$/,
           /draft\/meta/,
         ]);
-      if (world.chance(0.15))
+      }
+      if (world.chance(0.15)) {
         disk.armCrash(world.pick([/./, /recover/, /old-|meta|disk/]), random.integer(0, 70));
-      if (world.chance(0.1))
+      }
+      if (world.chance(0.1)) {
         disk.failNext(world.pick(['rename', 'syncDir', 'create']), random.integer(0, 12));
+      }
     }
     for (const place of [side, otherSide].filter(({ length }) => length > 0)) {
       const lifetimeMs = world.chance(0.3) ? random.integer(20, 700) : 7_000;
@@ -232,8 +238,9 @@ export class RecoveryRun {
   }
 
   async #interruptEveryStep(): Promise<void> {
-    for (let maxCalls = 1; maxCalls < ALL_CALLS; maxCalls += 1)
+    for (let maxCalls = 1; maxCalls < ALL_CALLS; maxCalls += 1) {
       if ((await this.#repeat(this.#command, maxCalls)) !== 'interrupted') return;
+    }
   }
 
   /**
@@ -251,8 +258,9 @@ export class RecoveryRun {
     this.#operators += 1;
     const onProgress = (text: string): void => {
       const founder = this.#alive.find((machine) => text.startsWith(`${machine.id} is writing`));
-      if (founder !== undefined && lifetimeMs < LAST_ATTEMPT_MS && world.chance(0.4))
+      if (founder !== undefined && lifetimeMs < LAST_ATTEMPT_MS && world.chance(0.4)) {
         world.queue.after(10, () => this.#cutOff(founder));
+      }
     };
     const said = await operate(world, {
       command,
@@ -334,8 +342,9 @@ export class RecoveryRun {
       () => holders().length > 0 && holders().every((each) => has(each, keys.at(-1) ?? '')),
     );
     const lost = keys.filter((key) => !holders().every((machine) => has(machine, key)));
-    if (lost.length > 0)
+    if (lost.length > 0) {
       throw new Error(`no acknowledged write is lost, but these are: ${lost.join(', ')}`);
+    }
   }
 
   /**
@@ -415,7 +424,8 @@ export class RecoveryRun {
       },
     );
     await this.world.until('a client has its answer', () => outcome !== undefined);
-    if (outcome !== 'written')
+    if (outcome !== 'written') {
       throw new Error(`a client reaches the serving cluster, but it gets: ${outcome}`);
+    }
   }
 }

@@ -71,8 +71,9 @@ export class World {
   }
 
   async until(what: string, isDone: () => boolean, timeoutMs = 60_000): Promise<void> {
-    if (!(await this.queue.advance(this.queue.now + timeoutMs, isDone)))
+    if (!(await this.queue.advance(this.queue.now + timeoutMs, isDone))) {
       throw new Error(`it takes too long until ${what}`);
+    }
   }
 
   add(id: string, members: readonly string[], joins: boolean): Machine {
@@ -123,9 +124,11 @@ export class World {
   partition(side: readonly Machine[]): void {
     this.heal();
     this.note(`partition ${side.map(({ id }) => id).join()}`);
-    for (const { id: a } of side)
-      for (const { id: b } of this.machines.filter((machine) => !side.includes(machine)))
+    for (const { id: a } of side) {
+      for (const { id: b } of this.machines.filter((machine) => !side.includes(machine))) {
         this.#cuts.push(this.network.sever(a, b), this.network.sever(b, a));
+      }
+    }
   }
 
   heal(): void {

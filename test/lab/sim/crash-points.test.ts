@@ -81,8 +81,9 @@ class Story {
     ).toBe(true);
     for (const node of cluster.nodes.values()) {
       cluster.referee.checkLast(node);
-      for (const [key, value] of this.#acknowledged)
+      for (const [key, value] of this.#acknowledged) {
         expect(node.replica?.machine.get(key)?.value).toBe(value);
+      }
       expect(node.replica?.machine.get('lost')).toBeNull();
     }
   }

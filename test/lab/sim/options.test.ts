@@ -14,6 +14,7 @@ it('changes the members of every seed when asked, and of a third otherwise', () 
   expect(changing.length / SEEDS.length).toBeGreaterThan(0.25);
   expect(changing.length / SEEDS.length).toBeLessThan(0.4);
   // A seed that changes them anyway is the same run.
-  for (const options of changing)
+  for (const options of changing) {
     expect(generateSimOptions(options.seed, { changeMembers: true })).toEqual(options);
+  }
 });

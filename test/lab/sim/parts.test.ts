@@ -219,10 +219,11 @@ describe('the durability check of a disk', () => {
       [entry(1), entry(2)],
       [entry(1), entry(2, 2)],
       [entry(1), entry(2, 2), entry(3, 2)],
-    ])
+    ]) {
       expect(() =>
         checkerAfter(history, 1).checkRecovered(recovered(entries, 1), false),
       ).not.toThrow();
+    }
   });
 
   it('detects a missing entry, replacement or vote', () => {
@@ -246,8 +247,9 @@ describe('the durability check of a disk', () => {
     });
     const check = (found: RecoveredNodeState, isCorrupted = true) =>
       checkerAfter(history, 3).checkRecovered(found, isCorrupted);
-    for (const entries of [[], [entry(1)], [entry(1), entry(2)], [entry(1), entry(2, 2)]])
+    for (const entries of [[], [entry(1)], [entry(1), entry(2)], [entry(1), entry(2, 2)]]) {
       expect(() => check(repairing(entries, 3))).not.toThrow();
+    }
     expect(() => check(repairing([entry(1)], 3), false)).toThrow(/only rot damages a log/);
     expect(() => check(repairing([entry(1)], 2))).toThrow(/a repair begins in a new term/);
     expect(() => check({ ...recovered([entry(1)], 3), damage })).toThrow(
@@ -282,8 +284,9 @@ function extendedCommand({ random, index, key, current, request }: ExtendedComma
   const lease = random.next() < 0.5 ? null : random.integer(1, index);
   if (kind < 0.2) return { type: 'grant-lease', ttlMs: random.integer(1, 9), request };
   if (kind < 0.3) return { type: 'revoke-lease', lease: lease ?? index, request };
-  if (kind < 0.35)
+  if (kind < 0.35) {
     return { type: 'compact', revision: asRevision(random.integer(0, index >> 1)), request };
+  }
   const operations = (list: number): TransactionOperation[] =>
     Array.from({ length: random.integer(0, 4) }, (_, place): TransactionOperation => {
       const start = `k${random.integer(0, 5)}`;
@@ -331,12 +334,17 @@ describe('the model of the store', () => {
         const current =
           random.next() < 0.6 ? (machine.get(key)?.value.toString() ?? null) : 'other';
         let data: string;
-        if (kind === 0) data = encodeKvCommand({ type: 'open-session' });
-        else if (kind < 4) data = encodeKvCommand({ type: 'put', key, value, request });
-        else if (kind < 6)
+        if (kind === 0) {
+          data = encodeKvCommand({ type: 'open-session' });
+        } else if (kind < 4) {
+          data = encodeKvCommand({ type: 'put', key, value, request });
+        } else if (kind < 6) {
           data = encodeKvCommand({ type: 'cas', key, expect: current, value, request });
-        else if (kind < 8) data = encodeKvCommand({ type: 'delete', key, request });
-        else data = encodeKvCommand(extendedCommand({ random, index, key, current, request }));
+        } else if (kind < 8) {
+          data = encodeKvCommand({ type: 'delete', key, request });
+        } else {
+          data = encodeKvCommand(extendedCommand({ random, index, key, current, request }));
+        }
         model.apply(entry(index, 1, data));
         expect(model.replyAt(index)).toEqual(machine.apply(asLogIndex(index), data).reply);
         expect(model.at(key, model.revision)).toEqual(machine.get(key));

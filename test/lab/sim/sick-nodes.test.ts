@@ -83,7 +83,9 @@ function halt(reason: Halt): Fault {
     if (isVerdict(reason.cause) && node.replica !== null) {
       node.replica.suspension = reason;
       firewall(node, world);
-    } else node.replica?.halt(reason);
+    } else {
+      node.replica?.halt(reason);
+    }
   };
   return { inject };
 }
@@ -301,10 +303,11 @@ async function checkClients(world: ServedCluster, sick: SimNode, fault: Fault): 
   if (
     sick.replica !== null &&
     (sick.replica.isStuck || sick.replica.isLagging || sick.replica.notServing !== null)
-  )
+  ) {
     expect(await world.etcd(sick, true).unary('Put', { key: Buffer.of(1) }, 100)).toMatchObject({
       message: REPEATED_BY_CLIENTS,
     });
+  }
 }
 
 async function addLearner(world: ServedCluster): Promise<void> {
@@ -318,8 +321,9 @@ async function scrapeUnderLoad(
   intervalMs: number,
 ): Promise<Scrape[]> {
   const scrapes: Scrape[] = [];
-  for (; scrapes.length < count; await world.keepWriting(intervalMs, 500))
+  for (; scrapes.length < count; await world.keepWriting(intervalMs, 500)) {
     scrapes.push(scrape(world.nodes));
+  }
   return scrapes;
 }
 
@@ -336,12 +340,14 @@ describe.each(ROLES)('the clients of a %s are not held up by', (role) => {
           if (role === 'learner') await addLearner(world);
           const sick = world.find(role);
           await checkClients(world, sick, fault);
-          if (!isReady(sick) || fault.exception === 'silent')
+          if (!isReady(sick) || fault.exception === 'silent') {
             unready.set(sick.id, await scrapeUnderLoad(world, 4, 500));
+          }
         }, options);
         // The state lasts, so each scrape stands for a minute.
-        if (HAS_PROMTOOL)
+        if (HAS_PROMTOOL) {
           for (const [id, scrapes] of unready) await expectAlertFor(id, scrapes, 60);
+        }
       }
     },
   );
@@ -406,8 +412,9 @@ it('keeps all nodes ready during a delete that takes longer than a follower may 
       }
       const startedAt = cluster.queue.now;
       const deleted = kv.deleteRange({ prefix: 'large/' }, { deadlineMs: 30_000 }).then(() => true);
-      while (!(await Promise.race([deleted, world.sleep(100)])))
+      while (!(await Promise.race([deleted, world.sleep(100)]))) {
         expect(nodes.map(isReady)).toEqual([true, true, true]);
+      }
       expect(cluster.queue.now - startedAt).toBeGreaterThan(MAX_LAG_MS + 1_000);
     },
     { replicaSettings: { applySlice: 1 } },

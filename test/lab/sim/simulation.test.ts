@@ -57,8 +57,9 @@ describe('a simulated cluster', () => {
         const options = generateSimOptions(seed);
         const schedule = randomFaultSchedule(options, createSeededRandom(seed).fork('nemesis'));
         if (!schedule.some(({ kind }) => missing.has(kind))) continue;
-        for (const kind of Object.keys((await simulateOnce(options)).figures.faults))
+        for (const kind of Object.keys((await simulateOnce(options)).figures.faults)) {
           missing.delete(kind);
+        }
       }
       expect([...missing]).toEqual([]);
     },
@@ -123,8 +124,9 @@ describe('a simulated cluster', () => {
     const second = await simulateCluster({
       options,
       onTrace: (line) => {
-        if (JSON.stringify(line) !== lines[place])
+        if (JSON.stringify(line) !== lines[place]) {
           throw new Error(`step ${place} differs: ${lines[place]}`);
+        }
         place += 1;
       },
     });

@@ -28,12 +28,13 @@ describe('who looks on while a cluster is tortured', () => {
   it('counts snapshots as they are taken and installed, not those on their way', () => {
     const driver = new FakeDriver();
     const observer = new TortureObserver(driver);
-    for (const state of ['taken', 'sending', 'installed', 'taken'] as const)
+    for (const state of ['taken', 'sending', 'installed', 'taken'] as const) {
       driver.emit({
         text: state,
         time: Date.now(),
         raft: { type: 'snapshot', index: asLogIndex(7), state, peer: null },
       });
+    }
     expect(observer.snapshots).toEqual({ taken: 2, installed: 1 });
     observer.stop();
   });

@@ -46,8 +46,9 @@ describe('the schedule', () => {
     const drawn = epochs(5, 300);
     expect(drawn.filter(({ faults }) => faults.length === 2).length).toBeGreaterThan(30);
     for (const { faults } of drawn) {
-      if (faults.length > 1)
+      if (faults.length > 1) {
         expect(faults.some(({ kind }) => EXCLUSIVE_FAULTS.includes(kind))).toBe(false);
+      }
     }
   });
 });
@@ -99,15 +100,17 @@ describe('a planned fault', () => {
 
   it('hits the nodes that its name says', () => {
     for (const action of actions('kill-leader', 5)) expect(action).toMatchObject({ nodes: ['n1'] });
-    for (const action of actions('kill-minority', 5))
+    for (const action of actions('kill-minority', 5)) {
       expect(action).toMatchObject({ nodes: { length: 2 } });
+    }
     for (const action of actions('partition-follower', 5)) {
       expect(action?.type === 'partition' && action.groups[0]?.includes(asNodeId('n1'))).toBe(
         false,
       );
     }
-    for (const action of actions('ring', 5))
+    for (const action of actions('ring', 5)) {
       expect(action?.type === 'partition' && action.groups.length).toBe(5);
+    }
     for (const action of actions('bridge', 5)) {
       const [left = [], right = []] = action?.type === 'partition' ? action.groups : [];
       expect(left.filter((id) => right.includes(id))).toHaveLength(1);

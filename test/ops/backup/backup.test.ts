@@ -30,8 +30,9 @@ describe('backup', () => {
   it('is the store at one revision, whatever is written meanwhile', async () => {
     const store = changingStore(50_000, (write, page) => {
       // Keys move between pages that are read and pages that are yet to come.
-      for (const key of ['k00000', 'k02400', 'k01200x'])
+      for (const key of ['k00000', 'k02400', 'k01200x']) {
         write(key, page % 2 === 0 ? null : `${page}`);
+      }
     });
     fill(store.write, 2_500);
     const whole = store.machine.hash();
@@ -119,8 +120,9 @@ describe('backup', () => {
     const { cluster, machine } = changingStore(10, () => {});
     const apply = (index: number, command: KvCommand) =>
       machine.apply(asLogIndex(index), encodeKvCommand(command));
-    for (const index of [3, 5, 7])
+    for (const index of [3, 5, 7]) {
       apply(index, { type: 'grant-lease', ttlMs: index * 1_000, request: null });
+    }
     const success = [3, 7].map((lease) => ({
       type: 'put' as const,
       key: `lock/${lease}`,

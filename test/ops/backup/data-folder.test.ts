@@ -22,12 +22,13 @@ it('accepts the folder of a node under repair with a warning', async () => {
   for (const command of [
     ['backup', '--verify', dir],
     ['restore', dir, '1', '--home', home],
-  ])
+  ]) {
     expect(await cli(command)).toMatchObject({
       exit: 0,
       out: expect.stringContaining('2 keys'),
       err: expect.stringContaining('is INCOMPLETE'),
     });
+  }
 });
 
 it('accepts a folder with harmless damage, which inspect still reports', async () => {

@@ -118,10 +118,11 @@ it('restores only a whole backup, only into an empty store, and can be repeated'
   expect((await live('restore', file, '--yes')).out).toContain('an earlier run');
   expect((await live('restore', writeBackup('other'), '--yes')).err).toContain('is not empty');
   await put('n1', 'later');
-  for (const flags of [[], ['--replace']])
+  for (const flags of [[], ['--replace']]) {
     expect((await live('restore', file, '--yes', ...flags)).out).toMatch(
       /^already restored 1 key.*kept: +1 later change\n/s,
     );
+  }
   expect((await live('restore', file, '--yes', '--replace', '--quiet')).err).toMatch(
     /nothing was changed.*--again/,
   );

@@ -99,8 +99,9 @@ export class FakeNode {
   }
 
   notify(params: unknown): void {
-    for (const connection of this.#connections)
+    for (const connection of this.#connections) {
       connection.request_.onNotification('node.event', params);
+    }
   }
 
   statementFor(call: SeenCall): Deed {
@@ -148,8 +149,9 @@ class FakeConnection implements NodeConnection {
   }
 
   request(method: string, params: object, timeoutMs: number): Promise<unknown> {
-    if (!this.open)
+    if (!this.open) {
       return Promise.reject(new RpcError('NO_QUORUM', { detail: 'closed; nothing was sent' }));
+    }
     if (method === 'cluster.members') return this.#node.tellMembers();
     const call = { node: this.#node.id, method, params: { ...params } };
     this.#node.store.calls.push(call);
@@ -180,8 +182,9 @@ class FakeConnection implements NodeConnection {
     if (!this.open) return;
     this.open = false;
     this.#forget();
-    for (const fail of this.#waiting)
+    for (const fail of this.#waiting) {
       fail(new RpcError('UNKNOWN_OUTCOME', { detail: 'the connection closed' }));
+    }
     this.request_.onClose();
   }
 

@@ -32,8 +32,9 @@ const FORWARDED = 'ws://forwarded.invalid/';
 function forward(pick: () => string, isOld = false, slowMember?: string): void {
   const spy = vi.spyOn(REAL_DIAL_HOST, 'dial').mockImplementation(async (options, take) => {
     const { url } = options;
-    if (!url.startsWith(FORWARDED))
+    if (!url.startsWith(FORWARDED)) {
       throw unreachableNode(url, 'the host name is unknown (ENOTFOUND)');
+    }
     // This is longer than both calls of a command for a node's status.
     if (url.endsWith(`/members/${slowMember}`)) await sleep(3_300);
     const prefix = isOld && url !== FORWARDED ? 'unknown/' : '';

@@ -16,8 +16,9 @@ describe('a protected cluster', () => {
       () => guarded.kv.retryUnknown(),
       () => guarded.act({ type: 'kill', nodes: [asNodeId('n1')], forMs: null }),
     ];
-    for (const change of changes)
+    for (const change of changes) {
       await expect(change()).rejects.toMatchObject({ kind: 'FORBIDDEN', outcome: 'definite' });
+    }
     expect([driver.acted, driver.kv.calls]).toEqual([[], []]);
     expect((await guarded.kv.get('k')).kv).toBeNull();
     gate.setOpen(true);

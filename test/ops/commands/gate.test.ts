@@ -89,8 +89,9 @@ it('says where each command works that the shell lacks', async () => {
   const context = contextOf(fakeCluster({ ...clusterStatusOf(3), dir: '/home/demo' }));
   for (const { name } of COMMAND_REGISTRY.filter(
     ({ name, isHidden }) => findCommand(name) === null && isHidden !== true,
-  ))
+  )) {
     expect((await runShellLine(name, context)).lines[0]).toContain(`${name} works `);
+  }
   expect((await runShellLine('backup "a $b"', context)).lines[1]).toBe(
     "  raftkv-tui backup 'a $b' --cluster demo --home /home",
   );

@@ -92,8 +92,9 @@ export class DamagedCluster extends NodeGroup {
   }
 
   async #writeHalf(first: number, copy: string) {
-    for (const id of this.ids)
+    for (const id of this.ids) {
       await this.startNode(id, { isNewCluster: first === 0, host: { probe: SMALL_SEGMENTS } });
+    }
     await this.serves();
     await this.#withClient(async (client, readStatuses) => {
       await until(async () => (await readStatuses()).every(({ life }) => life !== undefined));
@@ -175,11 +176,13 @@ export class DamagedCluster extends NodeGroup {
         if (statuses.length < this.running.size) return null;
         const able = statuses.filter((status) => whyNotServing(status) === null);
         if (statuses.some(isServingLeader)) return able.length === statuses.length && 'serves';
-        if (able.length < majority(this.ids.length) || statuses.every(refusesAllPeers))
+        if (able.length < majority(this.ids.length) || statuses.every(refusesAllPeers)) {
           return 'halts';
+        }
         const candidate = findBestElectionCandidate(statuses, this.ids.length);
-        if (candidate === null || performance.now() < campaignedAt + CAMPAIGN_INTERVAL_MS)
+        if (candidate === null || performance.now() < campaignedAt + CAMPAIGN_INTERVAL_MS) {
           return null;
+        }
         campaignedAt = performance.now();
         await client.admin(candidate, 'cluster.campaign', {}, { retry: false }).catch(() => null);
         return null;

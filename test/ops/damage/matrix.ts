@@ -23,8 +23,11 @@ type Start = 'starts' | 'repairs' | 'refuses';
 
 function listCells(size: number, hasSnapshots: boolean) {
   const cells = [];
-  for (const [kind, findFiles] of Object.entries({ ...FILES, ...(hasSnapshots && SNAPSHOT_FILES) }))
-    for (const [accident, apply] of Object.entries(ACCIDENTS))
+  for (const [kind, findFiles] of Object.entries({
+    ...FILES,
+    ...(hasSnapshots && SNAPSHOT_FILES),
+  })) {
+    for (const [accident, apply] of Object.entries(ACCIDENTS)) {
       for (let count = 1; count <= size; count += 1) {
         const name = `${kind}, ${accident}, on ${count} of ${size}`;
         const destroysEntries =
@@ -38,6 +41,8 @@ function listCells(size: number, hasSnapshots: boolean) {
           mayLoseKeys: destroysEntries && count === size,
         });
       }
+    }
+  }
   return cells;
 }
 
@@ -94,12 +99,14 @@ class Operator {
       expect(round, out).toBeLessThan(MAX_ROUNDS_OF_ADVICE);
       for (const [, file = '', line] of out.matchAll(
         /(\S+\/format\.json).*write this line into format\.json: (\{.*?\})/g,
-      ))
+      )) {
         writeFileSync(file, `${line}\n`);
+      }
       const [firstSteps = ''] = /(^ +-> .*\n)+/m.exec(out) ?? [];
       expect(firstSteps.split('raftkv-tui recover').length, out).toBeLessThan(3);
-      for (const [, command = ''] of firstSteps.matchAll(/-> raftkv-tui (.*)/g))
+      for (const [, command = ''] of firstSteps.matchAll(/-> raftkv-tui (.*)/g)) {
         await this.#run(command.split(' '));
+      }
     }
   }
 
@@ -109,8 +116,9 @@ class Operator {
     if (command === 'stop') return cluster.stop();
     if (command === 'start' || args[0] === 'restart') return cluster.start();
     if (command === 'recover') return this.#recover();
-    if (command !== 'refill')
+    if (command !== 'refill') {
       return expect(await cluster.run(command, ...args)).toMatchObject({ exit: 0 });
+    }
     const [id = ''] = args;
     expect(await cluster.serves()).toBe(true);
     await cluster.stopNode(id);
@@ -121,10 +129,11 @@ class Operator {
   async #recover() {
     this.announcement = (await this.#cluster.run('recover')).err;
     this.needsBackup = this.announcement.includes('Restore a backup: ');
-    if (!this.needsBackup)
+    if (!this.needsBackup) {
       expect(await this.#cluster.run('recover', '--yes'), this.announcement).toMatchObject({
         exit: 0,
       });
+    }
   }
 }
 
@@ -156,11 +165,12 @@ export function defineMatrix(
             existsSync(join(cluster.data(id), name)),
           );
           expect(names).not.toEqual([]);
-          for (const name of names)
+          for (const name of names) {
             apply(
               join(cluster.data(id), name),
               join(clusterFilePaths.data(cluster.olderDir, id), name),
             );
+          }
         }
         const predicted = {
           inspect: await predictByInspect(cluster, 'n1'),

@@ -53,8 +53,9 @@ function eventsBetween(
   };
   const told: string[] = [];
   for (const [status, now] of statuses) {
-    for (const { node, text } of detector.compare(before, status, now))
+    for (const { node, text } of detector.compare(before, status, now)) {
       told.push(`${node} ${text}`);
+    }
     before = status;
   }
   return told;

@@ -24,8 +24,9 @@ function compare(members: Readonly<Record<string, Member>>, ...silent: string[])
     const header = { revision: revision() };
     if (method === 'Range') return { header };
     const compact_revision = compacted();
-    if (request.revision !== 0 && (request.revision ?? 0) <= compact_revision)
+    if (request.revision !== 0 && (request.revision ?? 0) <= compact_revision) {
       throw new RpcError('COMPACTED');
+    }
     return { header, hash: hash(request.revision || header.revision), compact_revision };
   };
   return compareMembers(
@@ -67,10 +68,11 @@ it('says which members it could not compare', async () => {
   for (const [silent, skipped] of [
     ['c', 'c'],
     ['bc', 'bca'],
-  ] as const)
+  ] as const) {
     expect(
       (await compare({ a: {}, b: {}, c: {} }, ...silent)).skipped.map(({ node }) => node),
     ).toEqual([...skipped]);
+  }
   const uneven = await compare({ a: { compacted: () => 1 }, b: { compacted: () => 2 } });
   expect([uneven.groups, uneven.skipped.length]).toEqual([[], 2]);
 });

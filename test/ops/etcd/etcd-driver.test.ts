@@ -245,13 +245,15 @@ it('refuses a snapshot whose checksum is wrong or missing', async () => {
   );
   const save = async (): Promise<readonly Buffer[]> => {
     const saved: Buffer[] = [];
-    for await (const { bytes } of driver.snapshots.stream(new AbortController().signal))
+    for await (const { bytes } of driver.snapshots.stream(new AbortController().signal)) {
       saved.push(bytes);
+    }
     return saved;
   };
   expect(await save()).toEqual(parts);
-  for (parts of [[database], [database.subarray(1), checksum]])
+  for (parts of [[database], [database.subarray(1), checksum]]) {
     await expect(save()).rejects.toThrow(/checksum/);
+  }
 });
 
 it.each([2 ** 33, Number.POSITIVE_INFINITY])(

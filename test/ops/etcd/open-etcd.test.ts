@@ -49,8 +49,9 @@ describe('with a password and without a quorum', () => {
       run('put', 'k', 'v'),
       run('defragment', 'n1'),
       hidden.run('status'),
-    ]))
+    ])) {
       expect(result).toMatchObject({ exit: 4, err: expect.stringContaining(LOGIN_FAILS) });
+    }
   });
 });
 

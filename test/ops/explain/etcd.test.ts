@@ -38,11 +38,12 @@ it('finds alarms of former members and different data, also in a recording', () 
   } as const;
   const live: ClusterStatus = { ...statusesOfDatabases(), databases };
   const frame = JSON.stringify(new FrameEncoder().write(live, [], 0, 0, true));
-  for (const status of [live, applyRecordingFrame(null, parseRecordingFrame(frame))])
+  for (const status of [live, applyRecordingFrame(null, parseRecordingFrame(frame))]) {
     expect(findEtcdDatabaseProblems(status)).toMatchObject([
       { kind: 'alarm', severity: 'error', remedy: [{ name: 'disarm' }] },
       { kind: 'diverged', severity: 'error', nodes: [n3] },
     ]);
+  }
   expect(findEtcdDatabaseProblems({ ...live, nodes: live.nodes.slice(0, 2) })).toHaveLength(1);
 });
 

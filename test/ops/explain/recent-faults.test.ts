@@ -84,20 +84,22 @@ it('reports a broken link of the same node beside one that has just been healed'
 });
 
 it('reports a node that ends again after its restart', () => {
-  for (const last of [null, { wallTime: FAKE_NOW, uptimeMs: asMillis(500) }])
+  for (const last of [null, { wallTime: FAKE_NOW, uptimeMs: asMillis(500) }]) {
     expect(
       examine(ended(withNode(HEALTHY, 'n2', { state: 'down' }, last), 'kill n2', 1_000)),
     ).toMatchObject([{ fix: 'restart n2' }]);
+  }
 });
 
 it('does not blame an injected slow disk for a full disk or a node that is down', () => {
   for (const status of [
     reporting({ fullDisk: { dir: '/data' } }),
     withNode(HEALTHY, 'n2', { state: 'down' }, null),
-  ])
+  ]) {
     expect(examine({ ...status, faults: [faultOf('disk n2 --slow 80ms')] })[0]).toEqual(
       examine(status)[0],
     );
+  }
 });
 
 it('names all cuts of a ring in one problem', () => {
@@ -172,8 +174,9 @@ it.each(['disk n2 --slow 80ms', 'disk n2 --hang', 'pause n2'])(
     ]);
     const restarted = reporting({ sync, uptimeMs: asMillis(3_000_000) });
     expect(examine(ended(restarted, command, 3_600_000))).toEqual([real]);
-    for (const other of [command.replace('n2', 'n3'), 'isolate n2'])
+    for (const other of [command.replace('n2', 'n3'), 'isolate n2']) {
       expect(examine(ended(idle, other, 3_600_000))).toEqual([real]);
+    }
   },
 );
 

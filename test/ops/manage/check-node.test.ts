@@ -36,8 +36,9 @@ beforeAll(async () => {
   await createFolders(join(root, 'prod'), 2);
   useCopyOf('prod/n1');
   const config = JSON.parse(fs.readFileSync(at('node.json'), 'utf8'));
-  for (const [setting, name] of Object.entries(ETCD_TLS))
+  for (const [setting, name] of Object.entries(ETCD_TLS)) {
     fs.copyFileSync(at(config.tls[setting]), at(name));
+  }
   const port = (await findFreePorts(2)).find((free) => free !== config.listen.port);
   configure(at(), { etcdApi: { port, tls: ETCD_TLS } });
   fs.writeFileSync(

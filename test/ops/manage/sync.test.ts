@@ -61,8 +61,9 @@ it('waits for an emptied node to join the restored cluster, as other commands do
     ['backup', backup],
     ['del', 'a'],
     ['restore', backup, '--live', '--yes'],
-  ])
+  ]) {
     await succeed(...line, '--cluster', dir);
+  }
   await succeedBesideEmptiedNode('sync');
   await succeedBesideEmptiedNode('get', 'a');
 });

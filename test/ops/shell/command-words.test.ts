@@ -14,6 +14,7 @@ it('lists the words of a pattern', () => {
 });
 
 it('understands the pattern of every guess', () => {
-  for (const [names] of COMMAND_GUESSES)
+  for (const [names] of COMMAND_GUESSES) {
     expect(listMatches(names).filter((word) => !names.test(word))).toEqual([]);
+  }
 });

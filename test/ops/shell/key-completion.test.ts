@@ -4,8 +4,9 @@ import { completeKey } from '../../../src/ops/shell/key-completion.ts';
 import { FakeKv } from '../../support/fake-kv.ts';
 
 const kv = new FakeKv();
-for (let i = 100; i < 600; i += 1)
+for (let i = 100; i < 600; i += 1) {
   for (const start of ['app/cache/', 'flat-a']) kv.set(`${start}${i}`, '');
+}
 for (const key of ['app/users/1', 'flat-b', 'x😀', 'x😁']) kv.set(key, '');
 
 it.each([

@@ -30,8 +30,9 @@ describe('History', () => {
   it('keeps secrets out', () => {
     const file = join(dir, 'history');
     const history = new LineHistory(file);
-    for (const line of [' put a 1', 'put a hunter2 --secret', 'get a', 'put b\nput c'])
+    for (const line of [' put a 1', 'put a hunter2 --secret', 'get a', 'put b\nput c']) {
       history.add(line);
+    }
     expect(readFileSync(file, 'utf8')).toBe('get a\nput b put c\n');
     expect(isSavedInHistory(' put a 1')).toBe(false);
     expect(isSavedInHistory('put a hunter2 --secret')).toBe(false);

@@ -17,8 +17,9 @@ it('makes one exact value of lines that are pasted as an argument, also when it 
       const value = `name: app\nport${rest}`;
       const line = `put k ${quote}${fitPasteToCommand(`put k ${quote}`, value)}${quote}`;
       expect(splitCommands(line)).toEqual([line]);
-      for (const each of [line, toSingleLine(line)])
+      for (const each of [line, toSingleLine(line)]) {
         expect(splitCommandLine(each).map((word) => word.text)).toEqual(['put', 'k', value]);
+      }
     }),
   );
 });

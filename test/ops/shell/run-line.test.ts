@@ -68,8 +68,9 @@ describe('runLine', () => {
 
   it('reads a long range page by page, in both directions', async () => {
     const context = contextOf(fakeCluster());
-    for (let i = 0; i < 2_500; i += 1)
+    for (let i = 0; i < 2_500; i += 1) {
       await context.driver.kv.put(`k${String(i).padStart(5, '0')}`, 'v');
+    }
     const all = await runShellLine('range --limit 0 --keys-only', context);
     expect(all.lines).toHaveLength(2_500);
     expect(all.json).toMatchObject({ count: 2_500, more: false });
@@ -133,8 +134,9 @@ describe('runLine', () => {
       'elect n4',
       'stop',
     ];
-    for (const line of lines)
+    for (const line of lines) {
       expect(await runShellLine(line, context), line).toMatchObject({ exit: 0 });
+    }
     expect(cluster.actions).toEqual([
       { type: 'kill', nodes: ['n2'], forMs: null },
       { type: 'pause', nodes: ['n3'], forMs: 5_000 },

@@ -93,7 +93,7 @@ it.each([
     (key: string) => key.toWellFormed().replaceAll('\ufffd', '\ufffd'.repeat(3)),
   ],
 ])('restores a binary key after a tool that %s', (_, tool) => {
-  for (const key of ['id/\udc80', 'id/\udcff\udcfe/ä', '\ufffd\udcc3'])
+  for (const key of ['id/\udc80', 'id/\udcff\udcfe/ä', '\ufffd\udcc3']) {
     for (const value of ['v', '\udcff']) {
       const row = exported(key, value);
       expect(parseRecord(JSON.stringify({ ...row, key: tool(row['key'] ?? '') }))).toMatchObject({
@@ -102,6 +102,7 @@ it.each([
         remarks: [],
       });
     }
+  }
 });
 
 it('refuses a binary key of which only one form was edited, and gives other keys no second form', () => {

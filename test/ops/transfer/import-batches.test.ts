@@ -28,8 +28,9 @@ async function importAll(
     start: IMPORT_START_POSITION,
     ...options,
   });
-  for (const [at, record] of [...records.entries()].slice(importer.position.records))
+  for (const [at, record] of [...records.entries()].slice(importer.position.records)) {
     await importer.put({ type: 'record', ...record, line: at + 1, end: 0 });
+  }
   await importer.drain();
   return importer;
 }

@@ -21,8 +21,9 @@ async function importAll(
     start: IMPORT_START_POSITION,
     transactions: true,
   });
-  for (const [at, record] of records.entries())
+  for (const [at, record] of records.entries()) {
     await importer.put({ type: 'record', ...record, line: at + 1, end: 0 });
+  }
   await importer.drain();
   return importer;
 }
@@ -42,11 +43,12 @@ it('keeps the last value and every version of keys that repeat within and across
             failure: null,
             imported: keys.length,
           });
-          for (const [key, all] of Map.groupBy(records, (record) => record.key))
+          for (const [key, all] of Map.groupBy(records, (record) => record.key)) {
             expect((await kv.get(key)).kv).toMatchObject({
               value: all.at(-1)?.value,
               version: all.length,
             });
+          }
         }),
     ),
     { numRuns: 10 },

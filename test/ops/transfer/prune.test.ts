@@ -156,8 +156,9 @@ describe('a change of several transactions', () => {
   it('stops at a key that another client has changed, deletes last, and finishes when it is repeated', async () => {
     let transactions = 0;
     const network: Network = async (serve, params) => {
-      if ('success' in params && ++transactions === 2)
+      if ('success' in params && ++transactions === 2) {
         await store.kv.put('app/K1200', 'other', { ordered: false } as object);
+      }
       return serve();
     };
     const store: Store = await storeWith(OLD, { network });
@@ -220,10 +221,11 @@ it.each([
     const [verb, key = '', value = ''] = line.split(' ');
     const unordered = { ordered: false } as object;
     const network: Network = async (serve, params) => {
-      if ('success' in params)
+      if ('success' in params) {
         await (verb === 'put'
           ? store.kv.put(key, value, unordered)
           : store.kv.delete(key, unordered));
+      }
       return serve();
     };
     const store: Store = await storeWith(OLD, { network });

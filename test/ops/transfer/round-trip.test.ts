@@ -101,7 +101,9 @@ describe.each(EXPORT_FORMATS)('%s', (format) => {
           expect(
             await cli(['import', '-', '--format', format], { cluster: copy, input: out }),
           ).toMatchObject({ exit: 0 });
-        } else expect(run).toMatchObject({ exit: 0, err: '' });
+        } else {
+          expect(run).toMatchObject({ exit: 0, err: '' });
+        }
         expect(contentOf(copy)).toEqual(contentOf(source));
       }),
       { seed: 22, numRuns: searchSize(60, 15), examples },

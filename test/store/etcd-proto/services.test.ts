@@ -27,8 +27,9 @@ const TXN = {
 
 describe("etcd's definitions", () => {
   it('are generated from the installed .proto files', () => {
-    for (const [name, text] of Object.entries(generateFiles()))
+    for (const [name, text] of Object.entries(generateFiles())) {
       expect(readFileSync(new URL(name, GENERATED_FOLDER), 'utf8')).toBe(text);
+    }
   });
 
   it('keep a message from JSON to bytes and back', () => {

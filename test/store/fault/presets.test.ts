@@ -14,8 +14,9 @@ const of = (...numbers: readonly number[]): NodeId[] =>
 
 /** Links as `n1>n2`, sorted; only whole cuts. */
 function cuts(links: readonly LinkFault[]): string[] {
-  for (const { drop, delayMs, duplicate } of links)
+  for (const { drop, delayMs, duplicate } of links) {
     expect([drop, delayMs, duplicate]).toEqual([1, [0, 0], 0]);
+  }
   return links.map(({ from, to }) => `${from}>${to}`).toSorted();
 }
 

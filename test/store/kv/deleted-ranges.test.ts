@@ -28,8 +28,9 @@ it('keeps quiet prefixes apart from busy ones, also from those with shorter keys
   ranges.add(singleKeyRange('/registry/nodes/old'), 1);
   for (let at = 2; at < 10_000; at += 1) {
     const name = random.integer(0, 2 ** 30).toString(36);
-    for (const key of [`t${name}`, `/registry/events/${at}`, `/registry/pods/${name}`])
+    for (const key of [`t${name}`, `/registry/events/${at}`, `/registry/pods/${name}`]) {
       ranges.add(singleKeyRange(key), at);
+    }
   }
   const mayHave = (kind: string, from: number) =>
     ranges.mayHaveDeletion({ start: `/registry/${kind}/`, end: `/registry/${kind}0` }, from);

@@ -205,11 +205,12 @@ it.each([false, true])(
     const query = { ...ALL_KEYS, reverse };
     const before = store.machine.range(query);
     store.apply({ type: 'delete', key: 'k12/5', request: null });
-    for (let batch = 0; batch < 50; batch += 1)
+    for (let batch = 0; batch < 50; batch += 1) {
       store.put(
         Array.from({ length: 100 }, (_, at) => `k${batch}/${at}`),
         'new',
       );
+    }
     using get = vi.spyOn(store.machine.parts().versions, 'get');
     expect(store.machine.rangeAt(query, before.revision)).toEqual(before);
     expect(get.mock.calls.length).toBeLessThan(20);

@@ -55,8 +55,9 @@ export class EtcdModel {
       case 'cas': {
         const current = now.get(command.key)?.value ?? null;
         const swapped = current === command.expect;
-        if (swapped)
+        if (swapped) {
           this.#commit([{ type: 'put', key: command.key, value: command.value, lease: null }]);
+        }
         return {
           type: 'cas',
           swapped,
@@ -70,8 +71,9 @@ export class EtcdModel {
         if (isTwice(command.success) || isTwice(command.failure)) return refused('duplicate-key');
         const hasLease = ({ lease }: { lease: number | null }): boolean =>
           lease === null || this.leases.has(lease);
-        if (!operations.every((each) => each.type !== 'put' || hasLease(each)))
+        if (!operations.every((each) => each.type !== 'put' || hasLease(each))) {
           return refused('lease-not-found');
+        }
         const results = this.#commit(operations);
         return { type: 'transaction', succeeded, revision: revision(), results };
       }

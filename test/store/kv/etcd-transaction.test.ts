@@ -36,16 +36,18 @@ class AsciiRequests extends EtcdRequests {
 
 function drawCommand(draw: EtcdRequests, index: number): KvCommand | null {
   const grant = { type: 'grant-lease', ttlMs: 5_000, request: null } as const;
-  if (draw.is(0.1))
+  if (draw.is(0.1)) {
     return draw.is(0.3)
       ? grant
       : { ...grant, alias: String(draw.is(0.2) ? index + 1 : draw.lease()) };
-  if (draw.is(0.2))
+  }
+  if (draw.is(0.2)) {
     return {
       type: 'revoke-lease',
       lease: Math.max(1, index - draw.pick([1, 2, 3, 10, 20])),
       request: null,
     };
+  }
   try {
     const request = decodeMessage('TxnRequest', encodeMessage('TxnRequest', draw.txn(true)));
     return {
@@ -63,8 +65,9 @@ function copyOf(machine: KvMachine): KvMachine {
   using source = createSnapshotChunkSource(machine, 100);
   const restorer = new SnapshotRestorer();
   const summary = new SnapshotSummarizer();
-  for (let chunk = source.next(); chunk !== null; chunk = source.next())
+  for (let chunk = source.next(); chunk !== null; chunk = source.next()) {
     for (const reader of [restorer, summary]) reader.add(Buffer.from(chunk));
+  }
   expect(summary.finish().stateHash).toBe(machine.recomputedHash());
   return restorer.finish(source.counts);
 }

@@ -37,11 +37,12 @@ it.each(['written', 'restored'])('a %s history holds and counts each large value
 
 it('a history is shortened to its limits as it is read', () => {
   const machine = new KvMachine();
-  for (let index = 1; index <= 30; index += 1)
+  for (let index = 1; index <= 30; index += 1) {
     machine.apply(
       asLogIndex(index),
       encodeKvCommand({ type: 'put', key: 'k', value: String(index), request: null }),
     );
+  }
   const encoder = new HistoryEncoder(machine, 512);
   const restorer = new HistoryRestorer({ changes: 10, units: 1_000 });
   for (let chunk = encoder.next(); chunk !== null; chunk = encoder.next()) restorer.add(chunk);

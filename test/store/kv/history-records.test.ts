@@ -40,8 +40,9 @@ function put(keys: readonly string[], value: string): KvCommand {
 }
 
 function apply(machine: KvMachine, log: readonly KvCommand[], from: number, to: number): void {
-  for (const [at, each] of [...log.entries()].slice(from, to))
+  for (const [at, each] of [...log.entries()].slice(from, to)) {
     machine.apply(asLogIndex(at + 1), encodeKvCommand(each), asWallClockTime(10 * at));
+  }
 }
 
 /** All that a client can learn of the history. Values become text. */

@@ -208,12 +208,14 @@ describe('the history of the store', () => {
         ({ machine, model }, queries) => {
           const { compactedBelow, newest } = machine.history;
           for (let at: number = compactedBelow; at <= newest; at += 1) {
-            for (const key of KEYS)
+            for (const key of KEYS) {
               expect(machine.getAt(key, asRevision(at))).toEqual(model.at(key, at));
-            for (const each of queries)
+            }
+            for (const each of queries) {
               expect(machine.rangeAt(each, asRevision(at))).toEqual(
                 naiveRange(model, each, asRevision(at)),
               );
+            }
           }
         },
       ),
@@ -296,8 +298,9 @@ it.each([
 
 describe('a revision that cannot be read', () => {
   const pair = new Pair({ changes: 3, units: 1_000 });
-  for (let i = 0; i < 10; i += 1)
+  for (let i = 0; i < 10; i += 1) {
     pair.apply({ type: 'put', key: 'k', value: String(i), request: null });
+  }
   const { machine } = pair;
 
   it('is refused with the oldest readable revision', () => {
@@ -319,8 +322,9 @@ describe('a revision that cannot be read', () => {
 describe('a page of versions', () => {
   it('is limited in bytes, and has at least one version', () => {
     const pair = new Pair({ changes: 100, units: 1e9 });
-    for (let i = 0; i < 5; i += 1)
+    for (let i = 0; i < 5; i += 1) {
       pair.apply({ type: 'put', key: 'k', value: '\0'.repeat(100), request: null });
+    }
     const few = pair.machine.keyHistory(
       { key: 'k', limit: 0, before: null },
       { rows: 10, bytes: 1_300 },

@@ -45,8 +45,9 @@ describe('the order of keys', () => {
   it('has nothing between a key and the one after it', () => {
     fc.assert(
       fc.property(anyKey, anyText, (key, other) => {
-        if (compareKeys(other, key) > 0)
+        if (compareKeys(other, key) > 0) {
           expect(compareKeys(other, smallestKeyAfter(key))).toBeGreaterThanOrEqual(0);
+        }
         expect(compareKeys(key, smallestKeyAfter(key))).toBeLessThan(0);
       }),
     );
@@ -113,7 +114,8 @@ describe('what may be stored', () => {
   });
 
   it('takes __proto__ and the like as keys', () => {
-    for (const key of ['__proto__', 'constructor', 'toString'])
+    for (const key of ['__proto__', 'constructor', 'toString']) {
       expect(findKeyProblem(key)).toBeNull();
+    }
   });
 });

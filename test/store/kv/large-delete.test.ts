@@ -50,8 +50,9 @@ describe.each([
     const { history, revision } = store.machine;
     for (let round = 1; round <= 300; round += 1) store.put([`a${round}`], '');
     expect(history.compactedBelow).toBe(revision);
-    for (let round = 1; round <= 300; round += 1)
+    for (let round = 1; round <= 300; round += 1) {
       expect(history.keysOf(revision + round)).toEqual([`a${round}`]);
+    }
   });
 });
 
@@ -63,11 +64,12 @@ it.each([
   (bytes, changes) => {
     const store = new AppliedStore();
     store.put(['quiet'], '');
-    for (const group of 'ab')
+    for (const group of 'ab') {
       store.put(
         Array.from({ length: 6_000 }, (_, at) => `${group}${at}`),
         'v'.repeat(bytes),
       );
+    }
     const range = { start: 'a', end: 'c' };
     const success = [{ type: 'delete', ...range }] as const;
     const data = encodeKvCommand({

@@ -27,17 +27,20 @@ describe('a page at an old revision', () => {
         const store = new AppliedStore();
         const query = { ...ALL_KEYS, ...fields };
         const pages = writes.map(({ deletes, from, count }) => {
-          if (deletes)
+          if (deletes) {
             store.transact({
               success: [{ type: 'delete', start: keyOf(from), end: keyOf(from + count) }],
             });
-          else store.put(keysOf(from, count), `${store.index}`);
+          } else {
+            store.put(keysOf(from, count), `${store.index}`);
+          }
           return store.machine.range(query);
         });
-        for (const page of pages)
+        for (const page of pages) {
           expect(JSON.stringify(store.machine.rangeAt(query, page.revision))).toBe(
             JSON.stringify(page),
           );
+        }
       }),
       { numRuns: 40 },
     );

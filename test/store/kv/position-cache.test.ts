@@ -33,16 +33,18 @@ describe('the cache of key positions', () => {
     };
     for (let i = 1; i <= 5_000; i += 1) {
       stand(`k${i}`, i);
-      if (i === 2_800)
+      if (i === 2_800) {
         for (let moved = 2_000; moved < 2_400; moved += 1) stand(`k${moved}`, 10_000 + moved);
+      }
       if (i % 250 !== 0) continue;
       const known = Array.from({ length: i }, (_, at) => cache.find(`k${at + 1}`)).filter(
         (place) => place !== 0,
       );
       expect(known.length / i).toBeGreaterThan(0.99);
     }
-    for (let moved = 2_000; moved < 2_400; moved += 1)
+    for (let moved = 2_000; moved < 2_400; moved += 1) {
       expect([0, 10_000 + moved]).toContain(cache.find(`k${moved}`));
+    }
   });
 
   it('finds any number of gathered keys after settle', () => {
@@ -56,8 +58,9 @@ describe('the cache of key positions', () => {
         for (let place = 1; place <= first; place += 1) cache.gather(`k${place}`, place, place);
         cache.settle(first);
         expect(known(0, first)).toBeGreaterThanOrEqual(0.97 * first - 10);
-        for (let place = first + 1; place <= first + second; place += 1)
+        for (let place = first + 1; place <= first + second; place += 1) {
           cache.add(`k${place}`, place, place);
+        }
         cache.settle(first + second);
         expect(known(first, first + second)).toBeGreaterThanOrEqual(0.97 * second - 2);
       }),

@@ -11,8 +11,9 @@ function storeOf(writes: readonly (readonly [key: string, value: string, session
     machine.apply(asLogIndex(index), encodeKvCommand(command));
   };
   const sequences = new Map<number, number>();
-  for (const session of new Set(writes.map(([, , each]) => each)))
+  for (const session of new Set(writes.map(([, , each]) => each))) {
     if (session !== undefined) apply({ type: 'open-session' });
+  }
   for (const [key, value, session] of writes) {
     const sequence = (sequences.get(session ?? 0) ?? 0) + 1;
     sequences.set(session ?? 0, sequence);

@@ -47,8 +47,9 @@ function forwards(list: SkipList<Payload>): string[] {
 
 function backwards(list: SkipList<Payload>): string[] {
   const keys = [];
-  for (let place = list.last; place !== 0; place = list.previous(place))
+  for (let place = list.last; place !== 0; place = list.previous(place)) {
     keys.push(list.keyAt(place));
+  }
   return keys;
 }
 
@@ -100,8 +101,9 @@ describe('the skip list', () => {
           fc.integer(),
           (keys, seed) => {
             const list = new SkipList<Payload>(createSeededRandom(seed));
-            for (const each of keys.filter((_, at) => at % 2 === 0).sort(byBytes))
+            for (const each of keys.filter((_, at) => at % 2 === 0).sort(byBytes)) {
               list.append(each, { number: 0 });
+            }
             for (const each of keys.filter((_, at) => at % 2 === 1)) list.set(each, { number: 1 });
             for (const each of keys.filter((_, at) => at % 3 === 0)) list.delete(each);
             const sorted = keys.filter((_, at) => at % 3 !== 0).sort(byBytes);
@@ -166,11 +168,13 @@ describe('the skip list', () => {
     const list = new SkipList<Payload>(createSeededRandom(1), () => {
       comparisons += 1;
     });
-    for (let number = 0; number < 10_000; number += 1)
+    for (let number = 0; number < 10_000; number += 1) {
       list.set(`k${String(number).padStart(5, '0')}`, { number });
+    }
     comparisons = 0;
-    for (let number = 0; number < 10_000; number += 1)
+    for (let number = 0; number < 10_000; number += 1) {
       list.find(`k${String(number).padStart(5, '0')}`);
+    }
     // log4(10,000) levels of about (1 + 4) / 2 comparisons each are 17; a walk along the lowest
     // level would be 5,000.
     expect(comparisons / 10_000).toBeLessThan(25);

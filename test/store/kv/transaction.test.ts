@@ -168,8 +168,9 @@ class Pair {
     expect(applied.reply).toEqual(this.model.apply(this.#index, each));
     expect(this.machine.revision).toBe(this.model.revision);
     expect(applied.changes.length > 0).toBe(this.model.revision > before);
-    if (each.type === 'transaction' && each.request === null && isReadOnlyTransaction(each))
+    if (each.type === 'transaction' && each.request === null && isReadOnlyTransaction(each)) {
       expect(this.machine.readTransaction(each)).toEqual(applied.reply);
+    }
     return applied;
   }
 
@@ -226,13 +227,16 @@ describe('a store with transactions, leases and values of any bytes', () => {
           [...model.leases].map(([id, ttlMs]) => [id, ttlMs, keysOf(id).sort()]),
         );
         for (let at: number = machine.compactedBelow; at <= machine.revision; at += 1) {
-          for (const key of KEYS)
+          for (const key of KEYS) {
             expect(machine.getAt(key, asRevision(at))).toEqual(model.states[at]?.get(key) ?? null);
-          for (const each of queries)
+          }
+          for (const each of queries) {
             expect(machine.rangeAt(each, asRevision(at))).toEqual(model.range(each, at));
+          }
         }
-        for (const each of queries)
+        for (const each of queries) {
           expect(machine.range(each)).toEqual(model.range(each, model.revision));
+        }
         expect(machine.hash()).toBe(machine.recomputedHash());
       }),
       { numRuns: searchSize(500) },
@@ -332,8 +336,9 @@ describe('a store with transactions, leases and values of any bytes', () => {
           const bytes = (machine: KvMachine): readonly string[] => {
             using cut = createSnapshotChunkSource(machine, 80);
             const chunks: string[] = [];
-            for (let chunk = cut.next(); chunk !== null; chunk = cut.next())
+            for (let chunk = cut.next(); chunk !== null; chunk = cut.next()) {
               chunks.push(chunk.toString('latin1'));
+            }
             return chunks;
           };
           expect(bytes(copy)).toEqual(bytes(pair.machine));
@@ -502,8 +507,9 @@ describe('a lease', () => {
 
   it('is refused when there are too many', () => {
     const { machine, run } = store();
-    for (let i = 0; i < LIMITS.leases; i += 1)
+    for (let i = 0; i < LIMITS.leases; i += 1) {
       run({ type: 'grant-lease', ttlMs: 1_000, request: null });
+    }
     expect(run({ type: 'grant-lease', ttlMs: 1_000, request: null }).reply).toMatchObject({
       reason: 'too-many-leases',
     });
@@ -602,8 +608,9 @@ describe('the steps of a transaction together', () => {
 
   it('attach no more keys to a lease than one revision can delete', () => {
     const run = open();
-    for (let from = 0; from < LIMITS.changesPerRevision; from += 100)
+    for (let from = 0; from < LIMITS.changesPerRevision; from += 100) {
       run(puts(from === 0 ? 99 : 100, from, '', 1));
+    }
     expect([2, 1].map((count) => run(puts(count, -2, '', 1)))).toEqual(['too-many-changes', true]);
   });
 

@@ -28,8 +28,9 @@ function scan(
 ): StoredKeyValue[] {
   const next = versions.walkAt(pin);
   const found: StoredKeyValue[] = [];
-  for (let kv = next(from, end); kv !== null && 'key' in kv; kv = next(`${kv.key}\0`, end))
+  for (let kv = next(from, end); kv !== null && 'key' in kv; kv = next(`${kv.key}\0`, end)) {
     found.push(kv);
+  }
   return found;
 }
 
@@ -85,8 +86,9 @@ describe('versions', () => {
         }
         for (const { pin, state: pinned } of pins) {
           expect(scan(versions, pin)).toEqual(sorted(pinned));
-          for (const key of ['a', 'b', '😀', ...state.keys()])
+          for (const key of ['a', 'b', '😀', ...state.keys()]) {
             expect(versions.getAt(key, pin)).toEqual(pinned.get(key) ?? null);
+          }
         }
       }),
       { numRuns: 500 },
@@ -95,8 +97,9 @@ describe('versions', () => {
 
   it('can be written while a reader is scanning', () => {
     const versions = new VersionedKeyStore();
-    for (const [i, key] of ['a', 'b', 'c', 'd'].entries())
+    for (const [i, key] of ['a', 'b', 'c', 'd'].entries()) {
       versions.put(key, 'old', asRevision(i + 1));
+    }
     const pin = versions.pin(asRevision(4));
     const next = versions.walkAt(pin);
     expect(next('', null)).toMatchObject({ key: 'a' });
@@ -128,8 +131,9 @@ describe('versions', () => {
 
   it('are kept for a snapshot only for keys that it has not read yet', () => {
     const versions = new VersionedKeyStore();
-    for (const [i, key] of ['a', 'b', 'c', 'd'].entries())
+    for (const [i, key] of ['a', 'b', 'c', 'd'].entries()) {
       versions.put(key, 'old', asRevision(i + 1));
+    }
     const view = versions.pin(asRevision(2));
     const pin = versions.pin(asRevision(4), true);
     const next = versions.packedWalkAt(pin);

@@ -158,8 +158,9 @@ describe('what is no handshake', () => {
     let sent = 0;
     // Each byte is sent when the one before has left, but never the last one.
     const drip = (): void => {
-      if (sent < request.length - 1 && !client.socket.destroyed)
+      if (sent < request.length - 1 && !client.socket.destroyed) {
         client.socket.write(request.charAt(sent), () => setImmediate(drip));
+      }
       sent += 1;
     };
     drip();

@@ -110,7 +110,8 @@ describe('the examples of JSON-RPC 2.0', () => {
       error(null, -32600),
       error('5', -32601),
       result('9', 'last'),
-    ])
+    ]) {
       expect(got).toContainEqual(one);
+    }
   });
 });

@@ -50,8 +50,9 @@ async function etcdClient(nodes: EtcdNodes): Promise<Client> {
 function stretchTurn(): Promise<void> {
   return new Promise((resolve) => {
     const stop = onClientWork((busyMs) => {
-      if (busyMs < TURN_MS)
+      if (busyMs < TURN_MS) {
         return void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, WORK_MS);
+      }
       stop();
       resolve();
     });

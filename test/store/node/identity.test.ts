@@ -134,8 +134,9 @@ it('moves a stopped cluster to the addresses in node.json, for every later start
 
 it('grants the first lease with one node down and the others restarted', async () => {
   await create(THREE);
-  for (const id of THREE)
+  for (const id of THREE) {
     await eventually(() => expect(readFeatures(realFiles, join(root, id, 'data')).size).toBe(2));
+  }
   await stop(...THREE);
   await start('n1', 'n2');
   expect(await eventually(() => call('n1', 'lease.grant', { ttlMs: 60_000 }))).toHaveProperty(

@@ -84,8 +84,9 @@ export const callLeader = (method: string, params: object) =>
   Promise.any([...group.running.keys()].map((id) => call(id, method, params)));
 
 export async function settled(): Promise<void> {
-  for (const id of group.running.keys())
+  for (const id of group.running.keys()) {
     await reaches(id, { leader: expect.any(String), repairing: false });
+  }
 }
 
 export async function create(ids: readonly string[]): Promise<void> {

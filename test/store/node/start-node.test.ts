@@ -20,8 +20,9 @@ let open: { close(): unknown }[] = [];
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'raftkv-node-'));
-  for (const role of ['client', 'admin', 'peer'])
+  for (const role of ['client', 'admin', 'peer']) {
     writeFileSync(join(folder, `${role}.token`), tokenOf(role), { mode: 0o600 });
+  }
 });
 afterEach(async () => {
   for (const each of open.reverse()) await each.close();
@@ -274,10 +275,11 @@ describe('tokens that are replaced', () => {
     const fresh = 'fresh'.padEnd(40, '-');
     writeFileSync(join(folder, 'client.token'), `${fresh} new\n${tokenOf('client')} old`);
     node.replaceCredentials(await loadNodeConfig(file));
-    for (const token of [fresh, tokenOf('client')])
+    for (const token of [fresh, tokenOf('client')]) {
       expect(await (await dial(node, token)).request('node.status', {})).toMatchObject({
         id: 'n1',
       });
+    }
   });
 });
 
@@ -343,8 +345,9 @@ describe('the pages on the port of a node', () => {
       socket.write(`GET ${request}\r\n\r\n`);
       return (await text(socket)).split(' ')[1];
     };
-    for (const probe of ['/livez HTTP/1.0', '/readyz?x HTTP/1.1', '/health HTTP/1.0'])
+    for (const probe of ['/livez HTTP/1.0', '/readyz?x HTTP/1.1', '/health HTTP/1.0']) {
       expect(await statusOf(probe)).toBe('200');
+    }
     const others = [
       '/metrics HTTP/1.0',
       '/version HTTP/1.1',

@@ -159,8 +159,9 @@ describe('a node with an empty disk', () => {
       ['n2', 4],
       ['n3', 3],
       ['n8', 8],
-    ] as const)
+    ] as const) {
       cluster.step(N1, { type: 'peer-members', peer: asNodeId(peer), list: list(since) });
+    }
     const members = {
       since: 5,
       configuration: { ...voters('n1', 'n2', 'n4'), addresses: { n1: 'ws://moved' } },

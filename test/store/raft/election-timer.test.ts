@@ -72,15 +72,17 @@ function termsUntilElection(seed: number, latencyMs: number, writeMs: number): n
   for (const id of [N1, N2, N3]) cluster.start(id);
   while (cluster.now < 60_000) {
     cluster.advance(STEP_MS);
-    for (const message of cluster.wire.filter((each) => hasWaited(each, latencyMs)))
+    for (const message of cluster.wire.filter((each) => hasWaited(each, latencyMs))) {
       cluster.deliver(message);
+    }
     for (const { core, id, unsynced } of cluster.up()) {
       if (core?.isLeader) return core.term;
       while (
         unsynced[0] !== undefined &&
         hasWaited(unsynced[0], unsynced[0].persist === null ? 0 : writeMs)
-      )
+      ) {
         cluster.persist(id);
+      }
       cluster.tick(id);
     }
   }

@@ -67,8 +67,9 @@ describe('a node with an empty disk', () => {
     lose(cluster, N3);
     let first: { readonly type: string; readonly hardState: unknown } | null = null;
     cluster.accepts = (message) => {
-      if (message.from === N3 && message.type !== 'hello')
+      if (message.from === N3 && message.type !== 'hello') {
         first ??= { type: message.type, hardState: cluster.node(N3).disk.hardState };
+      }
       return true;
     };
     cluster.start(N3);
@@ -88,10 +89,11 @@ describe('a node with an empty disk', () => {
     cluster.start(N2);
     cluster.start(N3);
     run(cluster, 5_000);
-    for (const id of [N2, N3])
+    for (const id of [N2, N3]) {
       expect(cluster.status(id).waitsFor).toMatch(
         /^2 of 3 disks are empty \(n2, n3\).*raftkv-tui recover.*doctor shows the steps/,
       );
+    }
     expect(cluster.leader()).toBeNull();
   });
 
@@ -171,8 +173,9 @@ describe('a node with an empty disk', () => {
     );
     cluster.accepts = () => true;
     run(cluster, 3_000);
-    for (const id of [N1, N3])
+    for (const id of [N1, N3]) {
       expect(cluster.status(id).waitsFor).toMatch(/^2 of 3 disks are empty \(n1, n3\)/);
+    }
   });
 
   it('votes at once in a cluster of two, which could elect nobody else', () => {
@@ -214,8 +217,9 @@ describe('a cluster in which damage has left no entry', () => {
 
   it('elects its first leader if the damaged log is the only one, and the other disks are whole', () => {
     const cluster = new CoreCluster({ ids: ['n1', 'n2', 'n3'], hellos: true });
-    for (const id of [N1, N2, N3])
+    for (const id of [N1, N2, N3]) {
       cluster.node(id).disk.hardState = { term: asTerm(1), votedFor: id, repairFrom: null };
+    }
     cluster.node(N1).disk.damage(asLogIndex(1));
     cluster.startAll();
     runUntil(cluster, () => cluster.leader() !== null && !cluster.status(N1).repairing);

@@ -21,8 +21,9 @@ it('a follower does not acknowledge entries that arrive in the turn in which it 
   cluster.propose(n1, 'second');
   expect(cluster.wire).toMatchObject([{ entries: [{ data: 'second' }] }]);
 
-  for (const message of cluster.wire.splice(0))
+  for (const message of cluster.wire.splice(0)) {
     cluster.core(n2).step(cluster.now, { type: 'message', message });
+  }
   follower.isFull = true;
   cluster.persist(n2);
   settle();

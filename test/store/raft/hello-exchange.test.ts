@@ -44,8 +44,9 @@ class Greeters {
           const hellos = core.ready().messages.filter((message) => message.type === 'hello');
           this.sent.push(...hellos);
           for (const message of hellos) {
-            if (!loses(message))
+            if (!loses(message)) {
               this.cores.get(message.to)?.step(asMillis(this.now), { type: 'message', message });
+            }
           }
         }
       }

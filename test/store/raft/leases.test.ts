@@ -32,16 +32,18 @@ class Members {
   }
 
   flow() {
-    for (let [message] = this.cluster.wire; message !== undefined; [message] = this.cluster.wire)
+    for (let [message] = this.cluster.wire; message !== undefined; [message] = this.cluster.wire) {
       this.cluster.deliver(message);
+    }
   }
 
   lead(id: NodeId) {
     for (let tries = 0; tries < 20 && this.cluster.status(id).role !== 'leader'; tries += 1) {
       this.run(2 * ELECTION_MS);
       const leader = this.cluster.leader();
-      if (leader !== null && leader !== id)
+      if (leader !== null && leader !== id) {
         this.cluster.step(leader, { type: 'transfer-leadership', to: id });
+      }
       this.flow();
     }
     this.cluster.propose(id, 'before');

@@ -69,8 +69,9 @@ describe('a core that knows of a rival', () => {
     for (let passed = 0; passed < ms; passed += 10) {
       all.advance(10);
       for (const { id } of all.up()) all.tick(id);
-      for (let [message] = all.wire; message !== undefined; [message] = all.wire)
+      for (let [message] = all.wire; message !== undefined; [message] = all.wire) {
         all.deliver(message);
+      }
     }
   };
 

@@ -495,8 +495,9 @@ describe('log replication (Raft §5.3)', () => {
   it('one Ready carries all that was proposed since the last', () => {
     const one = new One(3).lead();
     one.acknowledge('n3', 1);
-    for (const data of ['a', 'b', 'c'])
+    for (const data of ['a', 'b', 'c']) {
       one.core.propose(asMillis(one.now), asWallClockTime(0), data);
+    }
     const ready = one.core.ready();
     expect(ready.persist?.entries.length).toBe(3);
     expect(

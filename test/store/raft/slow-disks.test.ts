@@ -35,8 +35,9 @@ function failOver(seed: number, voteMs: readonly number[], limitMs: number): num
   const killedAt = cluster.now;
   cluster.crash(n1);
   for (const { id } of cluster.up()) cluster.step(id, { type: 'peer-closed', peer: n1 });
-  while (cluster.checker.commitIndex === commitIndex && cluster.now - killedAt < limitMs)
+  while (cluster.checker.commitIndex === commitIndex && cluster.now - killedAt < limitMs) {
     run((id) => voteMs[ids.indexOf(id) - 1] ?? 0);
+  }
   return cluster.now - killedAt;
 }
 

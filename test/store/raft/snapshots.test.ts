@@ -129,8 +129,9 @@ class Member {
         ...ready.messages.filter(({ type }) => type !== 'hello'),
         ...ready.messagesAfterPersist,
       );
-      if (ready.seq !== null)
+      if (ready.seq !== null) {
         this.core.step(asMillis(this.now), { type: 'persisted', seq: ready.seq });
+      }
     }
     return this;
   }

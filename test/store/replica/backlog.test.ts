@@ -27,8 +27,9 @@ describe('a backlog', () => {
               })),
             );
           } else {
-            for (let i = 0; i < step.shift; i += 1)
+            for (let i = 0; i < step.shift; i += 1) {
               expect(backlog.shift()?.index ?? null).toBe(model.shift() ?? null);
+            }
           }
           expect(backlog.length).toBe(model.length);
         }

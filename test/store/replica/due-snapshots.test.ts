@@ -58,8 +58,9 @@ describe('under one steady writer', () => {
     expect([leader.replica?.term, lead()]).toEqual([1, 0]);
     expect(await cluster.until(() => cluster.voters.every(hasSnapshot), 2_000)).toBe(true);
     expect(lead()).toBe(1);
-    for (const { replica } of cluster.voters)
+    for (const { replica } of cluster.voters) {
       expect(replica?.coreStatus().snapshotIndex).toBeGreaterThan(20);
+    }
   });
 
   it('a snapshot is reported as overdue if the leader never ends that equality, and an election helps', async () => {

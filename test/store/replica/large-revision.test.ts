@@ -131,8 +131,9 @@ it('begins a snapshot only after the unfinished revision, at its index', async (
   const world = new SimReplicas(1);
   const id = await world.elect();
   const replica = world.replica(id);
-  for (let at = 0; at < 2_000; at += 1)
+  for (let at = 0; at < 2_000; at += 1) {
     world.propose(id, encodeKvCommand({ type: 'put', key: `${at}`, value: '', request: null }));
+  }
   await world.until('all keys', () => replica.machine.size === 2_000);
   const index = replica.appliedIndex + 1;
   world.propose(

@@ -158,18 +158,23 @@ class LeaseHolder {
 /** Sometimes begins or ends a fault. */
 function injectFault(world: SimReplicas, id: NodeId, random: RandomSource): void {
   const fault = random.next();
-  if (fault < 0.02) world.isolate(id);
-  else if (fault < 0.06) world.heal();
-  else if (fault < 0.08 && world.member(id).replica !== null)
+  if (fault < 0.02) {
+    world.isolate(id);
+  } else if (fault < 0.06) {
+    world.heal();
+  } else if (fault < 0.08 && world.member(id).replica !== null) {
     world.member(id)[random.next() < 0.5 ? 'crash' : 'losePower']();
-  else if (fault < 0.12) for (const member of world.members) member.start();
+  } else if (fault < 0.12) {
+    for (const member of world.members) member.start();
+  }
 }
 
 /** No lease on which its holder relies may have expired. Returns the number of these leases. */
 function checkReliedLeases({ now }: SimReplicas, all: readonly LeaseHolder[]): number {
   const relying = all.filter(({ reliesUntil }) => reliesUntil > now);
-  for (const { hasEnded, lease, reliesUntil } of relying)
+  for (const { hasEnded, lease, reliesUntil } of relying) {
     expect(hasEnded, `lease ${lease} at ${now}, relied on until ${reliesUntil}`).toBe(false);
+  }
   return relying.length;
 }
 

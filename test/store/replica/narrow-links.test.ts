@@ -153,10 +153,11 @@ describe('beside a client that fills the links and has a long deadline', () => {
       const endpoints = machine.endpoints.filter(({ id }) => id === followers[0]?.id);
       keepWriting(connect({ endpoints }), 'bulk', 100);
       await pause(3_000);
-      for (const transferMs of [0, 20, 100, 200, 500])
+      for (const transferMs of [0, 20, 100, 200, 500]) {
         await expect(
           connect({ endpoints }).put('other', valueFor(transferMs), { deadlineMs: 10_000 }),
         ).resolves.toHaveProperty('revision');
+      }
     }));
 
   it('a client with fewer writes in flight gets the same share', () =>
@@ -221,7 +222,7 @@ it.each([
       transactions,
     });
     const feed = async (): Promise<void> => {
-      for (let line = 1; line <= 5_000; line += 1)
+      for (let line = 1; line <= 5_000; line += 1) {
         await importer.put({
           type: 'record',
           key: `k${line}`,
@@ -229,6 +230,7 @@ it.each([
           line,
           end: 0,
         });
+      }
     };
     void feed();
     const countOther = keepWriting(connect(), 'other', 1);

@@ -152,8 +152,9 @@ describe('no snapshot is taken', () => {
         message.type !== 'append-request' ||
         message.to !== follower.id ||
         message.entries.length === 0
-      )
+      ) {
         carry(message, socket);
+      }
     };
     await write(BURST);
     for (let step = 0; step < 10; step += 1) {

@@ -70,8 +70,9 @@ describe('a replica among others', () => {
     const read = world.read(next);
     await world.until('a read', () => read.outcome !== null);
     expect(read.outcome).toEqual({ ok: true });
-    for (const i of acknowledged)
+    for (const i of acknowledged) {
       expect(world.replica(next).machine.get(`k${i}`)?.value).toBe(`${i}`);
+    }
   });
 
   it('replaces a killed leader long before the election timeout, since its connections close', async () => {

@@ -130,9 +130,11 @@ describe('the room for replies', () => {
       reverse: false,
     };
     const compares = [{ key: 'large', target: 'version', result: 'equal', operand: 0 }] as const;
-    if (type === 'cas') leader.swap(request, 1, 'large');
-    else
+    if (type === 'cas') {
+      leader.swap(request, 1, 'large');
+    } else {
       leader.append({ type, compares, success: [], failure: [{ type: 'range', query }], request });
+    }
     leader.commit();
     expect(leader.keeps(request)).toBe(true);
   });
@@ -172,9 +174,10 @@ describe('a session whose replies were freed', () => {
     const request = leader.open();
     leader.swap({ ...request, sequence: 2 }, ROOM_UNITS);
     expect(leader.runPrograms(1, 100).map(leader.keeps)).toEqual([true]);
-    for (const sequence of [1, 2, 3])
+    for (const sequence of [1, 2, 3]) {
       expect(leader.swap({ ...request, sequence }, 1).commit()).toEqual({
         type: 'session-expired',
       });
+    }
   });
 });

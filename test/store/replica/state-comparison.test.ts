@@ -244,8 +244,9 @@ describe('the places of the log that are compared', () => {
     };
     const whole = placesFrom(0);
     expect(whole.length).toBeGreaterThan(30);
-    for (const start of [1, 100, 777, 1_999])
+    for (const start of [1, 100, 777, 1_999]) {
       expect(placesFrom(start)).toEqual(whole.filter((index) => index > start));
+    }
   });
 });
 

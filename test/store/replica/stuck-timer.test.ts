@@ -93,15 +93,17 @@ it('lets a stuck node serve what it can finish, and everything once it advances'
     });
     expect(await etcd.start('Watch', 1_000, () => {}).ended).toMatchObject({ code: 14 });
     expect(await etcd.unary('Range', { key, serializable: true }, 100)).toMatchObject({ count: 1 });
-    for (const method of ['Status', 'Alarm', 'MemberList', 'LeaseLeases'] as const)
+    for (const method of ['Status', 'Alarm', 'MemberList', 'LeaseLeases'] as const) {
       expect(await etcd.unary(method, {}, 1_000)).toHaveProperty('header');
+    }
     expect((await kv.get(BUSY_KEY, { node: node.id, consistency: 'stale' })).revision).toBeLessThan(
       revision,
     );
-    for (const _ of world.nodes)
+    for (const _ of world.nodes) {
       expect(await kv.get(BUSY_KEY, { readFrom: 'any', deadlineMs: 200 })).toMatchObject({
         revision,
       });
+    }
     await world.sleep(1_000);
     expect([renewed, ended]).toEqual([[60], [expect.stringContaining('is stuck')]]);
 
@@ -126,8 +128,9 @@ describe('no node becomes unready', () => {
   )('after an idle minute or under load, with %d ms for each operation of %d disks', (ms, count) =>
     ServedCluster.run(async (world) => {
       const unready = collect(world, (node) => !isReady(node));
-      for (const { disk } of count === 1 ? [world.find('follower')] : world.nodes)
+      for (const { disk } of count === 1 ? [world.find('follower')] : world.nodes) {
         disk.slow([ms, ms]);
+      }
       await world.sleep(60_000);
       await world.keepWriting(8_000);
       expect(unready).toEqual(new Set());
@@ -195,10 +198,11 @@ it('lets a lagging node refuse new calls and keep its open ones, and serves a cl
         count: 1,
       });
       const { revision } = await own.put(BUSY_KEY, '');
-      for (const _ of world.nodes)
+      for (const _ of world.nodes) {
         expect(await own.get(BUSY_KEY, { readFrom: 'any', deadlineMs: 200 })).toMatchObject({
           revision,
         });
+      }
       await world.sleep(100);
       expect([renewed, isReady(node)]).toEqual([[600], false]);
 

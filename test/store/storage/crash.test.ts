@@ -68,10 +68,11 @@ describe('a crash', () => {
             power === null ? disk.afterProcessCrash(random) : disk.afterPowerLoss(random);
           const failure = checkNextLife(next, world, seed);
           cases += 1;
-          if (failure !== null)
+          if (failure !== null) {
             failures.push(
               `seed ${seed}, step ${step} (${disk.trace.at(-1)}), power ${power}: ${failure}`,
             );
+          }
         }
       }
     }
@@ -103,8 +104,9 @@ describe('a crash', () => {
         const next =
           step % 2 === 0 ? again.afterProcessCrash(random) : again.afterPowerLoss(random);
         const failure = checkNextLife(next, world, seed);
-        if (failure !== null)
+        if (failure !== null) {
           failures.push(`seed ${seed}, step ${step} (${again.trace.at(-1)}): ${failure}`);
+        }
       }
     }
     expect(failures).toEqual([]);

@@ -184,8 +184,9 @@ function verdict(
 ): { readonly wrong: string | null; readonly refused: boolean } {
   const { recovered, error } = openOn(disk);
   if (recovered !== null) return { wrong: world.objection(recovered), refused: false };
-  if (!(error instanceof StorageError))
+  if (!(error instanceof StorageError)) {
     return { wrong: `not a StorageError: ${error?.stack}`, refused: true };
+  }
   return {
     wrong:
       error.kind === 'corrupt' || error.kind === 'suspect' || error.kind === 'foreign'
@@ -216,8 +217,9 @@ describe('damage', () => {
             .every(
               (path) => before.paths().includes(path) && disk.peek(path).equals(before.peek(path)),
             );
-          if (refused && !untouched)
+          if (refused && !untouched) {
             failures.push(`seed ${seed}.${round}, ${what}: refused, but changed`);
+          }
         }
       }
       expect(failures).toEqual([]);
@@ -244,10 +246,11 @@ describe('damage', () => {
         );
         DAMAGES['flipped bits in a record']?.({ disk: next, earlier: next, world }, random);
         const { recovered, error } = openOn(next);
-        if (recovered !== null)
+        if (recovered !== null) {
           failures.push(
             `seed ${seed}.${round}: ${world.objection(recovered) ?? 'a flipped bit in a record was accepted'}`,
           );
+        }
         if (error instanceof StorageError && error.kind === 'suspect') suspects += 1;
       }
     }
@@ -288,8 +291,9 @@ describe('damage', () => {
           // it.
           expect(isAllZeros(bytes, at, at + 8)).toBe(false);
           expect(isAllZeros(bytes, end - 8, end)).toBe(false);
-          for (let from = at; from + 512 <= end; from += 8)
+          for (let from = at; from + 512 <= end; from += 8) {
             expect(isAllZeros(bytes, from, from + 512)).toBe(false);
+          }
         }
       }
     }

@@ -170,8 +170,9 @@ describe('the lock of a directory', () => {
     spawnSync('cp', ['-a', dir, copy]);
     await (await acquireDirectoryLock(copy, 'node')).release();
     await lock.release();
-    for (const name of await readdir(dir))
+    for (const name of await readdir(dir)) {
       expect((await lstat(join(dir, name))).isFile()).toBe(true);
+    }
     await rm(copy, { recursive: true });
     await cp(dir, copy, { recursive: true });
     await (await acquireDirectoryLock(copy, 'node')).release();

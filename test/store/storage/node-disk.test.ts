@@ -66,12 +66,13 @@ describe('the log on a real disk', () => {
         }),
       ),
     );
-    for (let i = 301; i <= 320; i += 1)
+    for (let i = 301; i <= 320; i += 1) {
       await append(first.store, {
         hardState: null,
         entries: [entry(i)],
         commit: asLogIndex(i - 1),
       });
+    }
     await close(first.store);
     expect((await readdir(join(dir, 'wal'))).length).toBeGreaterThan(2);
 

@@ -203,8 +203,9 @@ describe('a directory', () => {
   it('with a term older than its log’s is refused: a vote has been forgotten', () => {
     const disk = logOf([['first'], ['second']], 2, [1, 2]);
     const older = logOf([['first']], 1);
-    for (const name of ['meta-a', 'meta-b'])
+    for (const name of ['meta-a', 'meta-b']) {
       disk.put(`/data/${name}`, Buffer.from(older.peek(`/data/${name}`)));
+    }
     expect(textsIn(disk)).toBe('vote');
   });
 

@@ -50,10 +50,12 @@ function harm(disk: CrashableMemoryDisk, random: RandomSource): string {
     const at = random.integer(0, Math.max(1, bytes.length));
     const end = Math.min(bytes.length, at + (random.next() < 0.7 ? 1 : random.integer(1, 600)));
     const how = random.integer(0, 20);
-    if (how === 0) disk.put(path, bytes.subarray(0, at));
-    else {
-      for (let place = at; place < end; place += 1)
+    if (how === 0) {
+      disk.put(path, bytes.subarray(0, at));
+    } else {
+      for (let place = at; place < end; place += 1) {
         bytes[place] = how < 4 ? 0 : random.integer(0, 256);
+      }
       disk.put(path, bytes);
     }
     done.push(`${path} ${at} to ${end} (${how})`);
@@ -86,8 +88,9 @@ function judge(
   }
   if (recovered.damage === null) return { wrong: world.objection(recovered), outcome: 'whole' };
   const missing = recovered.damage.quarantined.filter((path) => !disk.paths().includes(path));
-  if (missing.length > 0)
+  if (missing.length > 0) {
     return { wrong: `not in quarantine: ${missing.join()}`, outcome: 'repair' };
+  }
   const stands =
     !reopens ||
     isSame(recovered, openAmongOthers(disk.afterPowerLoss(createSeededRandom(1), 0)).recovered);
@@ -115,12 +118,14 @@ describe('random bytes in any file', () => {
         const alone = openOn(disk.copy());
         const objection =
           alone.recovered === null ? null : original.world.objection(alone.recovered);
-        if (objection !== null)
+        if (objection !== null) {
           failures.push(`seed ${seed}.${round}, ${what}, alone: ${objection}`);
+        }
         const { wrong, outcome } = judge(original, disk, round % 4 === 0);
         if (wrong !== null) failures.push(`seed ${seed}.${round}, ${what}: ${wrong}`);
-        if ((outcome === 'whole') !== (alone.recovered !== null))
+        if ((outcome === 'whole') !== (alone.recovered !== null)) {
           failures.push(`seed ${seed}.${round}, ${what}: alone differs`);
+        }
         outcomes.set(outcome, (outcomes.get(outcome) ?? 0) + 1);
       }
     }
@@ -173,10 +178,11 @@ describe('a crash while a log is mended', () => {
           openAmongOthers(disk);
           const next = power ? disk.afterPowerLoss(random) : disk.afterProcessCrash(random);
           const wrong = objectionToNextStart(original, next);
-          if (wrong !== null)
+          if (wrong !== null) {
             failures.push(
               `seed ${seed}, step ${step} (${disk.trace.at(-1)}), power ${power}: ${wrong}`,
             );
+          }
           cases += 1;
         }
       }
@@ -226,8 +232,9 @@ it.each([
   let readings = 0;
   disk.fault = (operation, path) => {
     const segment = disk.paths().find((each) => each.includes('/wal/'));
-    if (operation === 'list' && path.endsWith('/wal') && ++readings <= 2 && segment !== undefined)
+    if (operation === 'list' && path.endsWith('/wal') && ++readings <= 2 && segment !== undefined) {
       disk.flip(segment, 21, 0);
+    }
     return null;
   };
   const { error, recovered } = openAmongOthers(disk);

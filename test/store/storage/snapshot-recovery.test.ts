@@ -171,10 +171,11 @@ describe('a start', () => {
       opened(disk);
       const first = disk.trace.findIndex((step) => step.startsWith('create'));
       const untilChanged = first < 0 ? disk.trace : disk.trace.slice(0, first);
-      for (const path of left)
+      for (const path of left) {
         expect(untilChanged.filter((step) => step === `read ${path}`).length, path).toBeGreaterThan(
           1,
         );
+      }
     });
 
     it('passes over damage in what it does not read, and mends the whole log for damage in what it does', () => {
@@ -194,10 +195,11 @@ describe('a start', () => {
         0,
         after.trace.findIndex((step) => step.startsWith('create')),
       );
-      for (const path of all)
+      for (const path of all) {
         expect(untilChanged.filter((step) => step === `read ${path}`).length, path).toBeGreaterThan(
           1,
         );
+      }
       expect(repairing.recovered.damage).not.toBeNull();
       expect(repairing.recovered.hardState.repairFrom).toBe(6);
     });
@@ -321,10 +323,11 @@ it('keeps the entries after a received snapshot, although older entries still wa
     { entries: [entry(4, 2)] },
     { entries: [entry(5, 2)] },
     { reset, entries: [entry(51, 4)] },
-  ])
+  ]) {
     log.store.append({ hardState: null, commit: asLogIndex(0), ...batch }, (error) =>
       errors.push(error),
     );
+  }
   disk.run();
   expect(errors).toEqual([null, null, null]);
   expect(summary(opened(disk.afterProcessCrash()))).toEqual({

@@ -113,10 +113,11 @@ describe('a frame', () => {
     fc.assert(
       fc.property(fc.json({ maxDepth: 8 }), (text) => {
         const guarded = guard(text);
-        if (guarded.type === 'refused')
+        if (guarded.type === 'refused') {
           expect(guarded).toMatchObject({ kind: 'INVALID_REQUEST', fatal: false });
-        else
+        } else {
           expect(guarded).toMatchObject({ type: 'calls', calls: [], refused: expect.anything() });
+        }
       }),
     );
   });
@@ -134,10 +135,11 @@ describe('the look at the shape', () => {
       fc.property(fc.json({ maxDepth: 6 }), (text) => {
         const depth = depthOf(JSON.parse(text));
         expect(findJsonComplexityProblem(text, { depth, tokens: 1e6 })).toBeNull();
-        if (depth > 0)
+        if (depth > 0) {
           expect(findJsonComplexityProblem(text, { depth: depth - 1, tokens: 1e6 })).toBe(
             'too-deep',
           );
+        }
       }),
     );
   });

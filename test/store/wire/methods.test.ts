@@ -99,8 +99,9 @@ describe('the method table', () => {
     const document = getOpenRpcDocument();
     expect(document.methods).toHaveLength(Object.keys(RPC_METHODS).length);
     const text = JSON.stringify(document);
-    for (const [, kind] of text.matchAll(/#\/components\/errors\/([A-Z_]+)/g))
+    for (const [, kind] of text.matchAll(/#\/components\/errors\/([A-Z_]+)/g)) {
       expect(Object.keys(RPC_ERRORS)).toContain(kind);
+    }
     expect(text).not.toContain('"$ref":"#/$defs');
     expect(getOpenRpcDocument()).toBe(document);
   });
@@ -130,8 +131,9 @@ describe('values of any bytes', () => {
       'compare.0',
     ],
   ] as const)('stand in `value` or in `base64` of %s, never in both', (method, params, where) => {
-    for (const fields of [{ value: '' }, { base64: '' }, { base64: bytes(LIMITS.valueBytes) }])
+    for (const fields of [{ value: '' }, { base64: '' }, { base64: bytes(LIMITS.valueBytes) }]) {
       expect(refusalOf(method, params(fields))).not.toBeInstanceOf(Error);
+    }
     const at = where === '' ? 'params' : where;
     expect(refusalOf(method, params({}))).toMatchObject({
       kind: 'INVALID_PARAMS',
@@ -141,10 +143,11 @@ describe('values of any bytes', () => {
       kind: 'INVALID_PARAMS',
     });
     expect(refusalOf(method, params({ base64: '/w=' }))).toMatchObject({ kind: 'INVALID_PARAMS' });
-    for (const more of [1, 2, 3])
+    for (const more of [1, 2, 3]) {
       expect(refusalOf(method, params({ base64: bytes(LIMITS.valueBytes + more) }))).toMatchObject({
         kind: 'TOO_LARGE',
       });
+    }
   });
 });
 

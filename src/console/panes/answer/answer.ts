@@ -29,8 +29,9 @@ function update(state: State, message: Message, before: State): State {
   if (id === null) return state;
   // For a key, `routeKey` does this, so that the answer returns if the key is taken back.
   if (message.type === 'click') return dropSeenAnswer(state, before);
-  if (message.type === 'finished' && message.id === id)
+  if (message.type === 'finished' && message.id === id) {
     return lastAnswer.set(state, { fault: injectedFaultId(message.result) });
+  }
   const hasFault = ({ live, status }: State): boolean =>
     (live?.status ?? status).faults.some((each) => each.id === fault);
   const isOver =
@@ -68,12 +69,13 @@ function drawAnswer(state: State, entry: TranscriptEntry, glyphs: Glyphs): reado
     span(` ${glyphs.prompt} `, 'key'),
     span(sanitizeUntrustedText(entry.line, columns), 'bold'),
   ];
-  if (entry.result === null)
+  if (entry.result === null) {
     return [
       overlayOf(state)?.isModal
         ? command
         : [...command, dim(ANSWER_INDENT + describeProgress(state, entry))],
     ];
+  }
   const { lines, trailer, exit } = entry.result;
   if (lines.length === 0) return [];
   const failure: Style = exit === 3 ? 'warn' : 'bad';

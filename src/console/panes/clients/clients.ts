@@ -108,8 +108,9 @@ function loadClients(state: State): State {
     state.moment !== null ||
     loading !== null ||
     (loadedAt !== null && state.now - loadedAt < reloadMs(state))
-  )
+  ) {
     return state;
+  }
   return load(state, data, {
     name: 'clients',
     run: ({ driver }) => readClients(driver),
@@ -140,11 +141,12 @@ function renderClientsView(state: State, { width, height }: Area, glyphs: Glyphs
     ...describeUnlisted(list).map((text) => textRow(` ${text}`, 'warn')),
     ...describeLeases(list).map((text) => textRow(` ${text}`, 'dim')),
   ].slice(0, Math.floor(height / 3));
-  if (clients.length === 0)
+  if (clients.length === 0) {
     return [
       ...note(list.clients.length === 0 ? NO_CLIENTS : 'No client matches. Esc clears the filter.'),
       ...footer,
     ];
+  }
   const names = new Set(clients.map(({ name }) => name)).size;
   const area = { width, height: height - 1 - footer.length };
   return [

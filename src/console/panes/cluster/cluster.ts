@@ -77,10 +77,12 @@ export const clusterView: View = {
   // The keys and entries follow the cluster, not each key press.
   load: (state, hasNewData) => (hasNewData ? loadPanels(state) : state),
   update: (state, message) => {
-    if (message.type === 'trace')
+    if (message.type === 'trace') {
       return electionTrace.set(state, { rows: message.trace?.rows ?? [] });
-    if (message.type === 'data' || message.type === 'task-done' || message.type === 'moment')
+    }
+    if (message.type === 'data' || message.type === 'task-done' || message.type === 'moment') {
       return trackFirstSteps(state);
+    }
     if (message.type === 'key') return trackJourney(state);
     const written = message.type === 'finished' ? (message.result.written ?? []) : [];
     return markKeys(

@@ -158,9 +158,11 @@ function drawStep(
     );
     drawBroadcast(cells, appends, termStyle(raft.term), lanes);
     drawMark(cells, raft.leader ?? '', span(glyphs.leader, 'leader'), lanes);
-  } else if (type === 'note')
+  } else if (type === 'note') {
     for (const node of nodes) drawMark(cells, node, span(glyphs.follower, 'warn'), lanes);
-  else drawMark(cells, from, markOf(type, glyphs), lanes);
+  } else {
+    drawMark(cells, from, markOf(type, glyphs), lanes);
+  }
   return cells;
 }
 
@@ -178,7 +180,7 @@ function drawBroadcast(
 ): void {
   const lengthOf = ({ message }: MessageRow): number =>
     Math.abs(lanes.ids.indexOf(message.to) - lanes.ids.indexOf(message.from));
-  for (const { message, end } of sent.toSorted((a, b) => lengthOf(b) - lengthOf(a)))
+  for (const { message, end } of sent.toSorted((a, b) => lengthOf(b) - lengthOf(a))) {
     drawArrow(
       cells,
       {
@@ -189,6 +191,7 @@ function drawBroadcast(
       },
       lanes,
     );
+  }
 }
 
 /**

@@ -59,8 +59,9 @@ export function trackFirstSteps(state: State): State {
   }
 
   const next = findNextPhase(state);
-  if (next !== phase)
+  if (next !== phase) {
     return next === 'none' ? experiment.reset(state) : experiment.set(state, { phase: next });
+  }
   return phase === 'recovered' && !hasSplit && state.status.faults.some(isSplit)
     ? experiment.set(state, { hasSplit: true })
     : state;
@@ -79,8 +80,9 @@ function findNextPhase(state: State): Phase {
   const { faults } = state.status;
   const count = countKeys(state);
   if ((phase === 'none' && count !== 0) || (count ?? 0) > MAX_KEYS) return 'none';
-  if (phase === 'recovered')
+  if (phase === 'recovered') {
     return state.lesson === null && faults.every(isSplit) ? 'recovered' : 'none';
+  }
   if (faults.length > 1 || faults.some(({ action }) => action.type !== 'kill')) return 'none';
   if (faults.length === 1) return 'killed';
   return phase === 'killed' ? 'recovered' : 'begun';
@@ -99,8 +101,9 @@ function listSteps(state: State): readonly Step[] {
     state.replay ||
     state.moment !== null ||
     state.traffic.isRunning
-  )
+  ) {
     return [];
+  }
   // In the fault menu, the keys of the steps would inject faults.
   if (overlayOf(state)?.kind === 'menu') return [];
   return phase === 'recovered' ? listFurtherSteps(state) : listExperimentSteps(state);
@@ -179,8 +182,9 @@ export function drawFirstSteps(state: State, height: number, glyphs: Glyphs): re
     const name = ` ${i + 1}. ${text.padEnd(TEXT_CELLS)}`;
     return isDone ? [dim(name), span(glyphs.holds, 'good')] : [span(name), span(keys, 'key')];
   });
-  if (height < rows.length)
+  if (height < rows.length) {
     return rows.slice(steps.findLastIndex(({ isDone }) => isDone) + 1).slice(0, height);
+  }
   const spare = height - rows.length - MEANINGS.length;
   const gap = (from: number): readonly Row[] => (spare >= from ? [[]] : []);
   return spare < 0 ? rows : [...gap(2), ...rows, ...gap(1), ...MEANINGS];

@@ -18,8 +18,9 @@ import { chooseUnusedKey } from './unused-key.ts';
  */
 export function drawMinorityHint(state: State): Row {
   const { status } = state;
-  if (status.faults.length === 0 || readOnlyReason(state) !== null || state.lesson !== null)
+  if (status.faults.length === 0 || readOnlyReason(state) !== null || state.lesson !== null) {
     return [];
+  }
   if (overlayOf(state)?.kind === 'menu') return [];
   if (status.limitedToken !== undefined || !doesClusterReportLogEntries(status)) return [];
   const groups = groupNodes(status);

@@ -72,8 +72,9 @@ interface Heights {
 }
 
 export function renderClusterOverview(state: State, { width, height }: Area, glyphs: Glyphs): Rows {
-  if (state.lesson?.shown.showsKeys)
+  if (state.lesson?.shown.showsKeys) {
     return drawLessonOverview(state, state.lesson.shown, { width, height }, glyphs);
+  }
   const side = sizeClass(state.size) === 'L' ? SIDE_CELLS : 0;
   const area = { width: width - side, height };
   const fold = doesClusterReportLogEntries(state.status) ? findLogFold(state) : null;
@@ -113,7 +114,7 @@ export function renderClusterOverview(state: State, { width, height }: Area, gly
 
   const lower = drawLowerPanels(state, { width, height: rest }, glyphs);
   // A short timeline has no rows for its own frame, so it shares the lines of its neighbours.
-  if (side === 0 && time > 0 && time <= SHORT_TIMELINE_ROWS && logs > 0 && rest > 0)
+  if (side === 0 && time > 0 && time <= SHORT_TIMELINE_ROWS && logs > 0 && rest > 0) {
     return [
       ...upper,
       ...joinFrames(
@@ -121,6 +122,7 @@ export function renderClusterOverview(state: State, { width, height }: Area, gly
         glyphs,
       ),
     ];
+  }
   const main = [...upper, ...logPanel, ...drawTimePanel(state, { ...area, height: time }, glyphs)];
   if (side === 0) return [...main, ...lower];
   const node = state.status.nodes.find(({ id }) => id === state.nodeCursor);
@@ -177,10 +179,11 @@ function drawLessonSubject(
     ...top,
     ...drawLessonKeys(state, { width, height: height - top.length }, glyphs),
   ];
-  if (programs !== undefined && programs.keepsNodes !== true)
+  if (programs !== undefined && programs.keepsNodes !== true) {
     return withKeys(
       drawPrograms(programs, language, { width, height: Math.min(height, PROGRAMS_ROWS) }, glyphs),
     );
+  }
   const nodes = withKeys(
     drawCards(
       state,
@@ -271,8 +274,9 @@ function drawLogPanel(
   glyphs: Glyphs,
   hint: Row = [],
 ): Rows {
-  if (!doesClusterReportLogEntries(state.status))
+  if (!doesClusterReportLogEntries(state.status)) {
     return framePanel(renderDatabases(state, width - 2, glyphs), width, height, glyphs);
+  }
   const inner = { width: width - 2, height: height - 2 };
   const selected =
     state.marked.length === 0 ? [] : [span(`${state.marked.length} selected`, 'key')];
@@ -318,8 +322,9 @@ function drawLists(state: State, { width, height }: Area, glyphs: Glyphs): Rows 
     ...planned,
     steps: isSplit ? [] : drawFirstSteps(state, height - 2 - planned.keys.length, glyphs),
   };
-  if (state.lesson !== null || (width < SPLIT_FROM && !isSplit))
+  if (state.lesson !== null || (width < SPLIT_FROM && !isSplit)) {
     return drawEventsPanel(state, { width, height }, glyphs);
+  }
   const forSteps = Math.min(
     width - MIN_EVENTS_CELLS,
     Math.max(0, ...panel.steps.map(rowWidth)) + 3,
@@ -336,16 +341,19 @@ function drawLists(state: State, { width, height }: Area, glyphs: Glyphs): Rows 
     sizeClass(state.size) === 'L' &&
     height >= ELECTION.leastRows &&
     width - narrowKeys - ELECTION.cells >= MIN_EVENTS_CELLS;
-  if (hasRoom && canPlayElections(state))
+  if (hasRoom && canPlayElections(state)) {
     return beside([
       drawKeysPanel(state, panel, { width: narrowKeys, height }, glyphs),
       drawElectionPanel(state, { width: ELECTION.cells, height }, glyphs),
       drawEventsPanel(state, { width: width - narrowKeys - ELECTION.cells, height }, glyphs),
     ]);
-  if (canDrawPlayedElection(state, { width, height }))
+  }
+  if (canDrawPlayedElection(state, { width, height })) {
     return drawPlayedElection(state, { width, height }, glyphs);
-  if (width - keys < MIN_EVENTS_CELLS)
+  }
+  if (width - keys < MIN_EVENTS_CELLS) {
     return drawKeysPanel(state, panel, { width, height }, glyphs);
+  }
   return beside([
     drawKeysPanel(state, panel, { width: keys, height }, glyphs),
     drawEventsPanel(state, { width: width - keys, height }, glyphs),

@@ -53,8 +53,9 @@ export function drawPrograms(
       ? [row, join((side) => (names[side] === call.program ? paused : []), '', 'plain')]
       : [row];
   });
-  if (area.height < MIN_FRAMED_ROWS)
+  if (area.height < MIN_FRAMED_ROWS) {
     return rows.slice(-area.height).map((row) => [blanks(1), ...row]);
+  }
   const heading = join(
     (side) => [span(names[side], PROGRAM_STYLES[side], true)],
     PROGRAM_TEXTS.store[language],

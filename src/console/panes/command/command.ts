@@ -101,22 +101,25 @@ export const commandLine: Overlay<CommandLine> = {
   onKey: (state, own, key) => {
     const name = keyName(key);
     const { line } = own.prompt;
-    if ((name === 'escape' || name === 'backspace') && line.text === '' && line.search === null)
+    if ((name === 'escape' || name === 'backspace') && line.text === '' && line.search === null) {
       return closed(state);
+    }
     // Up brings the line back.
-    if (name === 'escape' && line.search === null)
+    if (name === 'escape' && line.search === null) {
       return splitCommands(line.text).reduce(
         (next, each) => emit(next, { type: 'remember', line: each }),
         closed(state),
       );
+    }
     // No letter belongs at the end of a whole line that a key has written, such as `cut n1 n2`.
     if (
       own.prompt.isPrefilled &&
       continuesWord(state, key) &&
       !isNewKey(line.text) &&
       !line.text.endsWith(' ')
-    )
+    ) {
       return state;
+    }
     return typeKey(state, fieldOf(state, own), key);
   },
   update: (before, message) => {

@@ -81,16 +81,18 @@ export const valueEditor: Overlay<KeyEdit> = {
     if (edit.stage === 'busy') return state;
     if (edit.isLeaving) return answerLeaving(state, { ...edit, isLeaving: false }, name);
     if (name === 'escape') return closeEdit(state, edit);
-    if (name === 'ctrl-x')
+    if (name === 'ctrl-x') {
       return hasDraft(edit)
         ? withOverlay(state, { ...edit, isLeaving: true })
         : discard(state, edit);
+    }
     // People press Ctrl-S twice out of habit, so only Enter answers a question.
     if (name === 'ctrl-s' && (edit.stage === 'conflict' || edit.stage === 'confirm')) return state;
-    if (name === 'ctrl-s' || (name === 'enter' && !entersNewLine(edit)))
+    if (name === 'ctrl-s' || (name === 'enter' && !entersNewLine(edit))) {
       return edit.stage !== 'typing' && !canAnswer(state, edit.since)
         ? state
         : submit(state, edit, name === 'enter');
+    }
     if (name === 'ctrl-o' && !isNonUtf8ByteText(edit.line.text)) return openEditor(state, edit);
     if (!isEditable(edit)) return state;
     const line = applyValueEditorInput(edit.line, key, edit.base?.value);
@@ -180,12 +182,13 @@ function openEditor(state: State, edit: KeyEdit): State {
 function onEdited(state: State, outcome: EditorOutcome): State {
   const edit = ownState(state, valueEditor);
   if (edit === null) return state;
-  if ('text' in outcome)
+  if ('text' in outcome) {
     return submit(state, {
       ...edit,
       stage: 'typing',
       line: replaceEditorText(edit.line, outcome.text),
     });
+  }
   if (isChanged(edit)) return atStage(state, edit, 'failed', outcome.problem);
   return notify(closed(state), `${outcome.problem} Nothing was saved.`, 'warn');
 }
@@ -193,8 +196,9 @@ function onEdited(state: State, outcome: EditorOutcome): State {
 function submit(state: State, edit: KeyEdit, isEnter = false): State {
   const { key, base, line, stage } = edit;
   // After a failure the outcome may be unknown, so only the store can tell that nothing changes.
-  if (valueOfEdit(edit) === base?.value && stage !== 'failed')
+  if (valueOfEdit(edit) === base?.value && stage !== 'failed') {
     return notify(closed(dropDraft(state, edit)), 'The value is unchanged.');
+  }
   const problem =
     edit.purpose === 'edit' && edit.warnedText !== line.text
       ? findJsonWarning(draftOf(edit))
@@ -203,15 +207,17 @@ function submit(state: State, edit: KeyEdit, isEnter = false): State {
     const warning = `${problem}. Enter saves it anyway; type to correct it.`;
     return atStage(state, { ...edit, warnedText: line.text }, 'confirm', warning);
   }
-  if (stage === 'typing' && state.capabilities.has('confirmed-changes'))
+  if (stage === 'typing' && state.capabilities.has('confirmed-changes')) {
     return atStage(state, edit, 'confirm', `Enter writes this value to ${state.status.name}.`);
-  if (stage === 'typing' && isEnter && openField.get(state).mayBeWord)
+  }
+  if (stage === 'typing' && isEnter && openField.get(state).mayBeWord) {
     return atStage(
       state,
       edit,
       'confirm',
       'Did you mean to edit this value? Enter saves it, and Esc does not.',
     );
+  }
   return startTask(atStage(state, edit, 'busy', 'Saving.'), {
     name: 'save-value',
     journeyLabel: `edit ${quoteWordIfNeeded(key)}`,
@@ -244,8 +250,9 @@ function onSaved(state: State, edit: KeyEdit, outcome: SaveOutcome): State {
     return addToJournal(succeed(outcome.revision), `${edit.purpose} ${name}`, { written });
   }
   // A second attempt after an unknown outcome finds its own value.
-  if (outcome.type === 'conflict' && outcome.current?.value === valueOfEdit(edit))
+  if (outcome.type === 'conflict' && outcome.current?.value === valueOfEdit(edit)) {
     return succeed(outcome.current.modRevision);
+  }
   const problem = outcome.type === 'failed' ? outcome.problem : describeConflict(outcome.current);
   if (!isOpen) return notify(state, `${name}: ${problem}`, 'error');
   return outcome.type === 'failed'

@@ -34,12 +34,13 @@ export function renderEditPanel(
     notice === '' ? [] : wrapTextByWord(escapeForTerminal(notice), width - 2, glyphs.ellipsis)
   ).map((text) => textRow(` ${text}`, style));
   const takesText = isEditable(edit) && !edit.isLeaving;
-  if (stage === 'typing')
+  if (stage === 'typing') {
     return [
       title,
       ...words,
       ...renderTextRows(line, { width, height: height - 1 - words.length }, glyphs, takesText),
     ];
+  }
   if (stage === 'busy') return [title, ...words];
   const change = renderValueChange(base?.value ?? null, valueOfEdit(edit), 'yours', {
     width,
@@ -53,13 +54,15 @@ export function renderEditLine(edit: KeyEdit, glyphs: Glyphs): Row {
   if (edit.isLeaving) return [span(' Save your changes? ', 'warn'), span(' y/n ', 'active')];
   if (!isEditable(edit)) return textRow(' This value cannot be edited here.', 'dim');
   const facts = [isChanged(edit) ? 'changed' : 'unchanged'];
-  if (layout === null) facts.push(...describeLineEnds(line.text, base?.value ?? ''));
-  else
+  if (layout === null) {
+    facts.push(...describeLineEnds(line.text, base?.value ?? ''));
+  } else {
     facts.push(
       findJsonSyntaxError(line.text) === null
         ? 'will be stored on one line, as it was'
         : 'not valid JSON',
     );
+  }
   return textRow(` ${facts.join(` ${glyphs.dot} `)}`, 'dim');
 }
 
@@ -74,12 +77,13 @@ export function listEditHints(edit: KeyEdit): readonly (readonly [string, string
   if (stage === 'busy') return [];
   const resolveConflict = base === null ? 'create it again' : 'overwrite';
   const save = base === origin ? 'save' : resolveConflict;
-  if (edit.isLeaving)
+  if (edit.isLeaving) {
     return [
       ['y', save],
       ['n', 'discard'],
       ['Esc', 'continue editing'],
     ];
+  }
   return [
     [entersNewLine(edit) ? 'Ctrl-S' : 'Enter', save],
     ['Esc', isChanged(edit) && edit.purpose === 'edit' ? 'keep draft' : 'close'],

@@ -40,8 +40,9 @@ function eventRows(
   glyphs: Glyphs,
 ): readonly Row[] {
   const event = findEvent(state, seq);
-  if (event === undefined)
+  if (event === undefined) {
     return [panelTitle('EVENT', width, glyphs), textRow(' This event is no longer stored.', 'dim')];
+  }
   const about = [
     event.node ?? 'cluster',
     event.kind,

@@ -111,11 +111,12 @@ function render(state: State, { width, height }: Area, glyphs: Glyphs): readonly
         : drawPressOffer(state, 'follow', 'to follow')),
     ],
   );
-  if (all.length === 0)
+  if (all.length === 0) {
     return [
       title,
       textRow(filter === '' ? NO_EVENTS : ' No event matches. Esc clears the filter.', 'dim'),
     ];
+  }
   return [
     title,
     ...renderList(

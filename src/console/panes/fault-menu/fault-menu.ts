@@ -60,11 +60,12 @@ export const faultMenu: Overlay<Menu> = {
   opens: {
     faults: (state, { client, nodes }) => {
       const [first] = buildFaultMenu(state, nodes, client);
-      if (first === undefined)
+      if (first === undefined) {
         return notify(
           state,
           'No faults can be injected: this cluster does not run on this machine.',
         );
+      }
       return withOverlay<Menu>(state, {
         type: 'menu',
         nodes,
@@ -113,13 +114,15 @@ function onKey(state: State, own: Menu, key: LineEditorInputEvent): State {
   const name = action === undefined ? pressed : MOVE_KEYS[action];
   if (name === undefined) return perform(closed(state), action ?? '');
   if (name === 'escape' || name === 'q') return closed(state);
-  if (items.length === 0)
+  if (items.length === 0) {
     return notify(closed(state), 'The members have changed. Nothing was done.', 'warn');
+  }
   const chosen = items.find((item) => item.key === (name === 'enter' ? own.selected : name));
-  if (chosen !== undefined)
+  if (chosen !== undefined) {
     return chosen.action === null
       ? openCommandLine(state, chosen.line)
       : act(closed(state), chosen.line, chosen.action);
+  }
   const rows = list(state, own);
   if (name === 'left' || name === 'right') {
     const firsts = items.filter(({ group }, i) => group !== items[i - 1]?.group);
@@ -131,12 +134,13 @@ function onKey(state: State, own: Menu, key: LineEditorInputEvent): State {
     return next === undefined ? state : rows.select(items.indexOf(next), false);
   }
   // If the menu stayed open, the user's next key would inject a fault.
-  if (name.length === 1)
+  if (name.length === 1) {
     return notify(
       closed(state),
       `Closed: the menu has no ${name}. Press ${keyFor(state.keymap, 'fault-menu')} again, and move with the arrow keys.`,
       'warn',
     );
+  }
   if (name === 'tab') return moveByKey(state, rows, 'down') ?? state;
   return moveByKey(state, rows, name === 'shift-tab' ? 'up' : name) ?? state;
 }
@@ -163,8 +167,9 @@ function renderFaultMenu(
   const subject = client === undefined ? '' : `${sanitizeUntrustedText(client, 24)} AT `;
   const title = (remark: string): Row =>
     panelTitle(`FAULT ON ${subject}${nodes.join(' ')}`, width, glyphs, [dim(remark)]);
-  if (items.length === 0)
+  if (items.length === 0) {
     return [title(''), textRow(' The members have changed. Esc closes this menu.', 'warn')];
+  }
   const labels = Math.max(8, ...items.map(({ label }) => label.length));
   const draw = (item: FaultMenuItem, cells: number, rest: Row = []): Row => {
     const row = [
@@ -213,11 +218,13 @@ function renderFaultMenu(
   // The nodes stay visible above the list.
   if (client === undefined && items.length + state.status.nodes.length + 3 > height) {
     const described = inColumns(2, Math.floor(width / 2));
-    if (2 * itemCells <= width && described.length + PREVIEW_ROWS + CARD_ROWS <= height)
+    if (2 * itemCells <= width && described.length + PREVIEW_ROWS + CARD_ROWS <= height) {
       return [...described, ...below];
+    }
     const named = inColumns(groups.length, COLUMN_WIDTH);
-    if (groups.length * COLUMN_WIDTH <= width && named.length <= height)
+    if (groups.length * COLUMN_WIDTH <= width && named.length <= height) {
       return [...named, ...(named.length + below.length <= height ? below : words)];
+    }
   }
   const groupWidth = width >= 110 ? GROUP_WIDTH : 0;
   const rows = items.map((item, i) => {

@@ -64,8 +64,9 @@ export function buildFaultMenu(
   if (
     first === undefined ||
     !nodes.every((node) => state.status.nodes.some(({ id }) => id === node))
-  )
+  ) {
     return [];
+  }
   const can = (capability: DriverCapability): boolean => state.capabilities.has(capability);
   const groups: Readonly<Record<string, readonly Choice[]>> =
     client !== undefined
@@ -90,8 +91,9 @@ export function buildFaultMenu(
     state.status.faults.every(({ label }) => label !== line);
   return Object.entries(groups).flatMap(([group, choices]) =>
     choices.filter(isNew).map((choice): FaultMenuItem => {
-      if (choice.action === null)
+      if (choice.action === null) {
         return { preview: 'you can edit the command first', ...choice, group, level: 0 };
+      }
       const { level, text } = predictActionConsequence(state.status, choice.action);
       return { ...choice, group, preview: text, level };
     }),

@@ -44,11 +44,12 @@ export function renderPrediction(
   const title = panelTitle(`FAULT ${fault.id}`, width, glyphs, [
     renderVerdict(state, fault, glyphs),
   ]);
-  if (outcome === null)
+  if (outcome === null) {
     return [
       title,
       textRow(' No prediction: the fault is older than this console, or --only was in use.', 'dim'),
     ];
+  }
   return [title, ...outcomeRows(outcome, width, glyphs)];
 }
 

@@ -100,16 +100,19 @@ export const helpPage: Overlay<Help> = {
   list,
   onKey: (state, own, key) => {
     const name = keyName(key);
-    if (name === 'enter')
+    if (name === 'enter') {
       return (
         listHelp(state, own.filter, own.palette)[own.cursor]?.run(closed(state)) ?? closed(state)
       );
-    if (name === 'escape' || (!own.filtering && (name === 'q' || name === '?')))
+    }
+    if (name === 'escape' || (!own.filtering && (name === 'q' || name === '?'))) {
       return own.filter === '' || own.palette ? closed(state) : open(state);
+    }
     if (!own.filtering && name === '/') return withOverlay(state, { ...own, filtering: true });
     const filter = own.filtering ? editAtEnd(own.filter, key) : null;
-    if (filter === null)
+    if (filter === null) {
       return moveInSheet(state, own, name ?? '') ?? pageKey(state, list(state, own), key);
+    }
     return withOverlay(state, { ...own, filter, cursor: 0 });
   },
   hints: (state) => [['Enter', 'run'], ['/', 'filter'], moveHint(state), ['Esc', 'close']],
@@ -192,11 +195,12 @@ function listLines(
   // groups.
   const columnOf = ({ group }: HelpEntry): string => (overlay.palette ? '' : group);
   const widest = new Map<string, number>();
-  for (const entry of entries)
+  for (const entry of entries) {
     widest.set(
       columnOf(entry),
       Math.max(widest.get(columnOf(entry)) ?? 10, measureTextWidth(entry.left)),
     );
+  }
   const nameWidthOf = (entry: HelpEntry): number =>
     Math.min(34, Math.floor(width * 0.45), widest.get(columnOf(entry)) ?? 0);
   const lines: Line[] = [];
@@ -207,8 +211,15 @@ function listLines(
       lines.push(heading(entry.group));
       group = entry.group;
     }
-    for (const row of entryRows(entry, index === overlay.cursor, nameWidthOf(entry), width, glyphs))
+    for (const row of entryRows(
+      entry,
+      index === overlay.cursor,
+      nameWidthOf(entry),
+      width,
+      glyphs,
+    )) {
       lines.push({ row: clickable(row, { type: 'item', index }), entry: index });
+    }
   }
   return lines;
 }

@@ -71,11 +71,13 @@ function fillColumns(groups: readonly Column[], rows: number): readonly Column[]
   const columns: Line[][] = [];
   for (const [title = GAP, ...lines] of groups) {
     const last = columns.at(-1);
-    if (last !== undefined && last.length + lines.length + 2 <= rows)
+    if (last !== undefined && last.length + lines.length + 2 <= rows) {
       last.push(GAP, title, ...lines);
-    else
-      for (let at = 0; at < lines.length; at += rows - 1)
+    } else {
+      for (let at = 0; at < lines.length; at += rows - 1) {
         columns.push([title, ...lines.slice(at, at + rows - 1)]);
+      }
+    }
   }
   return columns;
 }

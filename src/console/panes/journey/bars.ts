@@ -133,11 +133,12 @@ function describeAnswer(
   commit: Commit,
 ): Pick<Bar, 'style' | 'note'> {
   if (!isVoter) return { style: 'plain', note: 'learner, not counted' };
-  if (node === commit.node)
+  if (node === commit.node) {
     return {
       style: 'good',
       note: commit.cause === 'answer' ? 'makes the majority' : 'last answer needed',
     };
+  }
   if (commit.copies.includes(node)) return { style: 'good', note: 'stored' };
   return {
     style: answeredMs > placeOf(commit) + SLOW_MS ? 'warn' : 'plain',

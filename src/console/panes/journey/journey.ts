@@ -63,8 +63,9 @@ function findLastingReason({ replay, capabilities, status }: State): NoJourney |
 
 function open(state: State): State {
   const found = findLastingReason(state) ?? lastWrite.get(state).journey;
-  if (isJourney(found) || found === 'pending')
+  if (isJourney(found) || found === 'pending') {
     return withOverlay<JourneyPage>(state, { type: 'journey', top: 0 });
+  }
   return notify(state, NO_JOURNEY_TEXTS[found]);
 }
 
@@ -83,8 +84,9 @@ function offerOnStatusLine(state: State): State {
   const key = findJourneyKey(state, id);
   if (key === null || isInField(state)) return state;
   const offer = `${key} shows its journey.`;
-  if (state.overlay?.type === 'output' && shownAnswer(state)?.id === id)
+  if (state.overlay?.type === 'output' && shownAnswer(state)?.id === id) {
     return notify(state, `The write is committed. ${offer}`);
+  }
   const isOnStatusLine = state.overlay === null && shownAnswer(state)?.id !== id;
   return isOnStatusLine && state.flash?.severity === 'info'
     ? notify(state, `${state.flash.text}  ${offer}`)

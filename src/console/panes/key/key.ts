@@ -74,12 +74,14 @@ function editOpenKey(state: State, own: OpenKey, action: string): State {
   const chosen = versions[own.version];
   const current = newest?.type === 'put' ? newest.kv : null;
   if (chosen === undefined) return notify(state, 'The versions of this key are not loaded.');
-  if (action !== 'restore-version')
+  if (action !== 'restore-version') {
     return current === null
       ? notify(state, 'This key is deleted.')
       : show(state, 'edit', { kv: current, inEditor: action === 'edit-in-editor' });
-  if (chosen.type === 'delete')
+  }
+  if (chosen.type === 'delete') {
     return notify(state, 'This is a deletion. Select a version with a value.');
+  }
   if (chosen === newest) return notify(state, 'This is the current version. Select an older one.');
   return show(state, 'restore', { current, old: chosen.kv });
 }

@@ -172,12 +172,13 @@ function selectionRow(
 function itemRow(item: PlanItem, width: number, glyphs: Glyphs): Row {
   const name = span(` ${sanitizeUntrustedText(item.key, width)}`);
   if ('reason' in item) return [name, span(`  ${REVERT_PHRASES[item.reason][0]}`, 'warn')];
-  if (!('steps' in item))
+  if (!('steps' in item)) {
     return [
       name,
       dim(`  ${REVERT_PHRASES[revertEffectOf(item)][0]}  `),
       span(summarizeValue(item.before?.value ?? '', width)),
     ];
+  }
   const { target, overwrites, unseenRevision } = item;
   const unseen = span(
     unseenRevision === undefined ? '' : `  changed at rev ${unseenRevision}`,

@@ -53,10 +53,13 @@ export function foldKeys(
   for (const kv of kvs) {
     const folder = foldersOf(kv.key, prefix).find((each) => toggled.has(each) !== startsClosed);
     const last = items.at(-1);
-    if (folder === undefined) items.push(kv);
-    else if (last?.key === folder && !isKey(last))
+    if (folder === undefined) {
+      items.push(kv);
+    } else if (last?.key === folder && !isKey(last)) {
       items[items.length - 1] = { key: folder, keyCount: last.keyCount + 1 };
-    else items.push({ key: folder, keyCount: 1, first: kv });
+    } else {
+      items.push({ key: folder, keyCount: 1, first: kv });
+    }
   }
   return items;
 }

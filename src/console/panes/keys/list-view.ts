@@ -53,12 +53,13 @@ export function listRows(
 ): readonly Row[] {
   const keys = keyList.get(state);
   const title = panelTitle(titleOf(keys), width, glyphs, remarkOf(state));
-  if (keys.failure !== null)
+  if (keys.failure !== null) {
     return [
       title,
       textRow(` ${keys.failure.problem}`, 'bad'),
       textRow(` ${adviceOn(keys.failure, state)}`, 'dim'),
     ];
+  }
   const head = isScanned(keys)
     ? [title, truncateRow(progressRow(state, keys, glyphs), width, glyphs.ellipsis)]
     : [title];
@@ -104,8 +105,9 @@ function columnsOf(state: State, width: number, glyphs: Glyphs): Columns<TreeRow
       span(hasMarks ? `${isMarked(state, row) ? glyphs.leader : ' '} ` : '', 'key'),
       span('  '.repeat(depth)),
     ];
-    if (item !== null && isKey(item))
+    if (item !== null && isKey(item)) {
       return [...lead, margin, ...nameSpans(row, match(item)?.name ?? null, isSelected, width)];
+    }
     const count = item === null || showsUsage(state) ? '' : ` (${formatWithCommas(item.keyCount)})`;
     return [
       ...lead,
@@ -187,14 +189,15 @@ function progressRow(state: State, keys: KeyList, glyphs: Glyphs): Row {
   const matches = formatCountWithNoun(matched, 'match', 'matches');
   const orderText = { name: '', size: 'largest first', 'last change': 'last changed first' }[order];
   const parts: string[] = [];
-  if (isScanning(keys))
+  if (isScanning(keys)) {
     parts.push(
       scan === null ? 'Reading' : `Read ${read}`,
       search === '' ? '' : matches,
       'Esc stops',
     );
-  else if (isStopped) parts.push(`Stopped after ${read}`, search === '' ? '' : matches);
-  else {
+  } else if (isStopped) {
+    parts.push(`Stopped after ${read}`, search === '' ? '' : matches);
+  } else {
     parts.push(`${search === '' ? '' : `${matches} in `}${formatCountWithNoun(total, 'key')}`);
     if (found.length < matched) parts.push(`${formatWithCommas(found.length)} shown`);
   }
@@ -218,8 +221,9 @@ function adviceOn({ isDenied }: ReadFailure, { keymap }: State): string {
 function titleOf(keys: KeyList): string {
   if (keys.loadedAt === null || keys.failure !== null) return 'KEYS';
   if (keys.total === 0) return 'KEYS 0';
-  if (isScanned(keys) ? !keys.rows.every(isKey) : keys.hasClosedFolders)
+  if (isScanned(keys) ? !keys.rows.every(isKey) : keys.hasClosedFolders) {
     return `KEYS ${formatWithCommas(isScanned(keys) ? keys.found.length : keys.keyCount)}`;
+  }
   return `KEYS ${formatWithCommas(keys.cursor + 1)} of ${formatWithCommas(keys.total)}`;
 }
 
@@ -281,12 +285,13 @@ function explainEmptyList(state: State, keys: KeyList): readonly string[] {
   if (!hasNoMatch(keys)) return isScanned(keys) ? [] : ['Loading the first keys'];
   const text = searchTextOf(keys);
   const { keymap } = state;
-  if (text === '')
+  if (text === '') {
     return [
       keys.at === null
         ? `The store is empty. Press ${keyFor(keymap, 'new-key')} to add a key.`
         : 'The store was empty.',
     ];
+  }
   const words = toValueSearch(text);
   const none =
     keys.prefix === ''

@@ -139,26 +139,31 @@ export function loadPage(shown: State): State {
   const keys = keyList.get(state);
   if (keys.loading !== null) return state;
   if (keys.loadedAt === null) return request(state, 'from', keys.prefix, pageRows(state));
-  if (keys.failure === null && keys.rows.length === 0 && keys.first > 0)
+  if (keys.failure === null && keys.rows.length === 0 && keys.first > 0) {
     return request(state, 'end', prefixRangeEnd(keys.prefix) ?? '', pageRows(state));
+  }
   const first = keys.rows[0];
   const last = keys.rows.at(-1);
   const isDue = keys.isOutdated || state.now - keys.loadedAt >= reloadMs(state);
   const hasChanged = keys.isOutdated || (keys.at === null && isStoreNewer(state, keys.revision));
-  if (keys.failure !== null || first === undefined || last === undefined)
+  if (keys.failure !== null || first === undefined || last === undefined) {
     return isDue && (keys.failure !== null || hasChanged)
       ? request(state, 'from', keys.prefix, pageRows(state))
       : state;
+  }
   const start = keys.first === 0 ? keys.prefix : first.key;
-  if (keys.isOutdated)
+  if (keys.isOutdated) {
     return request(state, 'around', start, keys.cursor - keys.first + pageRows(state));
+  }
   const end = keys.first + keys.rows.length;
   // If fast scrolling has moved the cursor far beyond the loaded rows, a larger page is requested.
   const limit = keys.pendingCursor === null ? pageRows(state) : MAX_ROWS / 2;
-  if (end < keys.total && keys.cursor >= end - PREFETCH_ROWS)
+  if (end < keys.total && keys.cursor >= end - PREFETCH_ROWS) {
     return request(state, 'after', nameAfter(last), limit);
-  if (keys.first > 0 && keys.cursor < keys.first + PREFETCH_ROWS)
+  }
+  if (keys.first > 0 && keys.cursor < keys.first + PREFETCH_ROWS) {
     return request(state, 'before', first.key, limit);
+  }
   if (!hasChanged || !isDue) return state;
   const count = Math.max(
     pageRows(state),

@@ -95,11 +95,12 @@ async function readItems(kv: KvClient, request: PageRequest, options: ReadOption
     if (isKey(last) && (wanted <= 0 || items.every(isKey))) return withKeysLeft(left);
     const rest = isReverse ? { ...all, end: last.key } : { ...all, start: nameAfter(last) };
     page = await read(rest, isKey(last) ? wanted : KEYS_AFTER_FOLDER);
-    if (!isKey(last))
+    if (!isKey(last)) {
       items[items.length - 1] = {
         ...last,
         keyCount: last.keyCount + Math.max(0, left - page.count),
       };
+    }
     if (wanted <= 0) return withKeysLeft(page.count);
   }
 }

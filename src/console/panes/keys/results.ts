@@ -24,8 +24,9 @@ export function loadResults(shown: State): State {
   const state = atMoment(shown);
   const keys = keyList.get(state);
   if (keys.loading !== null) return state;
-  if (keys.isOutdated)
+  if (keys.isOutdated) {
     return step(keyList.set(state, { isOutdated: false, isStopped: false }), NEW_SCAN);
+  }
   if (isScanning(keys)) return step(state, keys.scan ?? NEW_SCAN);
   // A scan is repeated less often the more keys it reads.
   const isDue = state.now - (keys.loadedAt ?? 0) >= reloadMs(state) + (keys.scan?.scanned ?? 0) / 2;

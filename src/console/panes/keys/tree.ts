@@ -151,11 +151,12 @@ export function toggleMark(state: State): State {
   const wasMarked = isMarked(state, row);
   const others = marks.get(state).selections.filter((each) => !isSame(each, own));
   const around = others.filter((each) => covers(state, each, row));
-  if (own.isPrefix && around[0] !== undefined)
+  if (own.isPrefix && around[0] !== undefined) {
     return notify(
       state,
       `The whole ${around[0].name === '' ? 'list' : `folder ${quoteWordIfNeeded(around[0].name)}`} is marked. Unmark it first.`,
     );
+  }
   const selections = others.map((each) => {
     const { except = [] } = each;
     return around.includes(each)
@@ -208,8 +209,9 @@ export function describeUnselected(state: State): readonly string[] {
     matches < 2 ||
     marks.get(state).selections.length > 0 ||
     !keyUnderCursor(state)
-  )
+  ) {
     return [];
+  }
   return [
     `This takes 1 of ${formatWithCommas(matches)} matches. To mark them all, press Esc and ${keyFor(state.keymap, 'mark-all-keys')}.`,
   ];

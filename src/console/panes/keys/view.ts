@@ -39,8 +39,9 @@ const MIN_LIST_ROWS = 4;
 export function layoutOf(size: Size): Layout {
   const body = innerArea(size).height;
   const kind = sizeClass(size);
-  if (kind === 'M' || kind === 'L')
+  if (kind === 'M' || kind === 'L') {
     return { list: body, value: body, beside: Math.floor(size.columns * 0.42) };
+  }
   const value = body >= 16 ? Math.min(8, Math.floor(body * 0.35)) : 0;
   return { list: body - value, value, beside: 0 };
 }
@@ -87,8 +88,9 @@ function valueAndNodes(
   glyphs: Glyphs,
 ): readonly Row[] {
   const kv = keyUnderCursor(state);
-  if (kv === undefined || sizeClass(state.size) !== 'L')
+  if (kv === undefined || sizeClass(state.size) !== 'L') {
     return valuePane(state, width, height, glyphs);
+  }
   const nodes = fitRows(
     renderReplicas(findDetail(state, kv.key), width, glyphs, true),
     state.status.nodes.length + 1,

@@ -90,8 +90,9 @@ export const leasesView: View = {
   open: (state) => runOnLease(state, (id) => `lease ttl ${id} --keys`),
   copy: (state) => ({ name: 'lease id', text: selectedLease(state)?.id.toString() }),
   intercept: (state, action, run) => {
-    if (action === 'leases' || (action === 'back' && filterOf(state, 'leases') === ''))
+    if (action === 'leases' || (action === 'back' && filterOf(state, 'leases') === '')) {
       return { ...state, view: tabOf(state).id };
+    }
     if (action === 'delete-key') return runOnLease(state, (id) => `lease revoke ${id}`);
     return FOR_KEYS.includes(action)
       ? notify(state, 'This works in the list of keys. Esc returns to it.')
@@ -117,8 +118,9 @@ function renderLeasesView(state: State, { width, height }: Area, glyphs: Glyphs)
   const { overview, problem } = leaseData.get(state);
   const title = panelTitle('LEASES', width, glyphs);
   if (state.moment !== null) return [title, textRow(' Past leases are not recorded.', 'dim')];
-  if (problem !== null)
+  if (problem !== null) {
     return [title, textRow(` ${problem}`, 'bad'), textRow(' Trying again every second.', 'dim')];
+  }
   if (overview === null) return [title, textRow(' Loading the leases', 'dim')];
   const names = (overview.names ?? []).filter(({ name, claims }) =>
     matchesWords(
@@ -191,10 +193,12 @@ function leaseRows(
       ),
     ],
   );
-  if (loaded.length === 0)
+  if (loaded.length === 0) {
     return [title, textRow(' There are no leases. put KEY VALUE --ttl 30s creates one.', 'dim')];
-  if (leases.length === 0)
+  }
+  if (leases.length === 0) {
     return [title, textRow(' No lease matches. Esc clears the filter.', 'dim')];
+  }
   const columns: Columns<ListedLease> = [
     column('LEASE', 100, ({ id }) => String(id), { style: 'bold' }),
     rightColumn('LEFT', 95, ({ id }) => renderTimeLeft(state, id)),

@@ -76,16 +76,18 @@ function editedRule(state: State, { from, to }: Link): LinkImpairment {
     isHere &&
     (edit.sentAt === null ||
       (state.now - edit.sentAt < SEEN_LATE_MS && fault?.id === edit.fault?.id))
-  )
+  ) {
     return edit.rule;
+  }
   return fault?.action ?? NO_LINK_IMPAIRMENT;
 }
 
 export function onLink(state: State, run: (state: State, link: Link) => State): State {
   const from = state.nodeCursor;
   const to = columnOf(state);
-  if (from === null || to === null || from === to)
+  if (from === null || to === null || from === to) {
     return notify(state, 'A node has no link to itself.');
+  }
   return refuseChange(state) ?? run(state, { from, to });
 }
 
@@ -95,8 +97,9 @@ export function editLink(
 ): State {
   return onLink(before, (state, link) => {
     const draft = draftOf(state);
-    if (draft !== null && (draft.from !== link.from || draft.to !== link.to))
+    if (draft !== null && (draft.from !== link.from || draft.to !== link.to)) {
       return editLink(sendDraft(state), change);
+    }
     const fault =
       draft === null ? findNewestLinkFault(state.status, link.from, link.to) : draft.fault;
     const rule = editedRule(state, link);

@@ -209,7 +209,7 @@ function selectedLink(state: State, width: number, glyphs: Glyphs): readonly Row
   const from = state.nodeCursor;
   const to = columnOf(state);
   if (from === null || to === null) return [];
-  if (from === to)
+  if (from === to) {
     return [
       [
         span(
@@ -218,6 +218,7 @@ function selectedLink(state: State, width: number, glyphs: Glyphs): readonly Row
         ),
       ],
     ];
+  }
   const link = linksOf(state).get(`${from}>${to}`);
   const back = linksOf(state).get(`${to}>${from}`);
   const details = [

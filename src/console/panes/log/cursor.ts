@@ -57,8 +57,9 @@ function nextTermChange(state: State, from: number, step: 1 | -1): number | null
 export function moveToTerm(state: State, step: 1 | -1): State {
   const found = nextTermChange(state, cursorIndex(state), step);
   if (found !== null) return moveToEntry(state, found);
-  if (step === 1 && logCursor.get(state).index !== null)
+  if (step === 1 && logCursor.get(state).index !== null) {
     return moveToEntry(state, newestVisibleLogIndex(state.status));
+  }
   return notify(
     state,
     `No ${step === 1 ? 'later' : 'earlier'} change of term in the loaded entries.`,

@@ -48,12 +48,15 @@ export function describeStatus(state: State, index: number): readonly string[] {
   if (judge === null) return [];
   const own = at(judge);
   const others = describeOtherEntries(status, at, own.term);
-  if (own.state === 'absent')
+  if (own.state === 'absent') {
     return [`Entry ${index} is not in the log of ${judge.id}.`, ...others];
-  if (own.state === 'compacted')
+  }
+  if (own.state === 'compacted') {
     return [`Entry ${index} is in the snapshot of ${judge.id}.`, ...others];
-  if (own.term === 0)
+  }
+  if (own.term === 0) {
     return [index <= (judge.status?.commitIndex ?? 0) ? 'Committed.' : 'This entry is not loaded.'];
+  }
   const { disks, writing } = findNodesWithLogEntry(
     status,
     index,
@@ -67,11 +70,12 @@ export function describeStatus(state: State, index: number): readonly string[] {
       ? ''
       : `; ${joinWithConjunction(writing)} ${writing.length === 1 ? 'is' : 'are'} writing it`;
   if (own.state === 'doomed') return [`Not committed: ${where}. ${WILL_BE_DELETED}`, ...others];
-  if (status.nodes.some((node) => at(node).state === 'committed' && at(node).term === own.term))
+  if (status.nodes.some((node) => at(node).state === 'committed' && at(node).term === own.term)) {
     return [
       disks.length === 0 ? `Committed${unwritten}.` : `Committed: ${where}${unwritten}.`,
       ...others,
     ];
+  }
   const voterCopies = listVoters(status).filter((id) => disks.includes(id)).length;
   const enough = voterCopies >= needed;
   const count = enough ? 'which is a majority' : `${needed - voterCopies} short of a majority`;
@@ -92,8 +96,9 @@ export function describeStatus(state: State, index: number): readonly string[] {
 /** Describes the content of a log entry: a command, a no-op, or a member change. */
 export function describeContent(row: LogRow | null): string {
   if (row === null) return '';
-  if (row.kind === 'noop')
+  if (row.kind === 'noop') {
     return row.term === 1 && row.index > 1 ? 'no-op' : 'no-op of a new leader';
+  }
   if (row.kind !== 'config') return row.text;
   return row.members === undefined ? 'a member change' : `members: ${describeMembers(row.members)}`;
 }

@@ -24,7 +24,7 @@ export function renderReplicationView(
 ): readonly Row[] {
   const { status } = state;
   const leader = findLeaderNode(status);
-  if (leader?.status == null)
+  if (leader?.status == null) {
     return [
       panelTitle('REPLICATION', width, glyphs),
       textRow(
@@ -34,6 +34,7 @@ export function renderReplicationView(
         'warn',
       ),
     ];
+  }
   const { commitIndex, lastIndex, peers, term } = leader.status;
   const columns: Columns<(typeof peers)[number]> = [
     column(

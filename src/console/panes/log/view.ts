@@ -40,11 +40,13 @@ type Rows = readonly Row[];
 const SENTENCE_ROWS = 2;
 
 export function renderLogView(state: State, { width, height }: Area, glyphs: Glyphs): Rows {
-  if (!doesClusterReportLogEntries(state.status))
+  if (!doesClusterReportLogEntries(state.status)) {
     return renderReplicationView(state, { width, height }, glyphs);
+  }
   const newest = newestVisibleLogIndex(state.status);
-  if (newest === 0)
+  if (newest === 0) {
     return [panelTitle('LOG', width, glyphs), textRow(' The logs are empty.', 'dim')];
+  }
   const index = cursorIndex(state);
   const logs = drawLogs(state, { width, height: Math.max(2, height - 3) }, glyphs, {
     cursor: index,

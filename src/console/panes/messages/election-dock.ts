@@ -42,10 +42,11 @@ export function drawElectionDock(
 }
 
 function describeKeys(state: State): Row {
-  if (!hasNextStep(state.moment))
+  if (!hasNextStep(state.moment)) {
     return state.replay
       ? drawOffer(state, 'freeze', 'goes to the end of the recording')
       : drawOffer(state, 'back', 'returns to the present');
+  }
   if (playback.get(state).isPlaying) return [dim(state.overlay === null ? 'playing' : 'waiting')];
   return findPlayKey(state) === null
     ? drawOffer(state, 'event-on', 'goes to the next step')

@@ -53,9 +53,11 @@ export function startTraceFeed(
         { type: 'trace', trace, debug: { status, events } },
         { type: 'data', ...data },
       );
-    } else if (store.state.view === 'messages')
+    } else if (store.state.view === 'messages') {
       store.dispatch({ type: 'trace', trace }, { type: 'clock', ...stamp });
-    else store.take({ type: 'trace', trace });
+    } else {
+      store.take({ type: 'trace', trace });
+    }
   };
   const unsubscribe = store.subscribe(() => {
     feed.setDetailed(store.state.view === 'messages');

@@ -83,8 +83,9 @@ const buildLines = memoize(
       if (
         (showsHeartbeats || !isAuxiliary(flight.message)) &&
         matchesWords(`${from}>${to} ${kind} ${flight.isHeld ? 'held' : 'in flight'}`, filter)
-      )
+      ) {
         lines.push({ type: 'flight', key: `flight ${flight.id}`, time: flight.sentAt, flight });
+      }
     }
     return lines;
   },
@@ -110,8 +111,9 @@ const listDecisiveRows = memoize(
   (_, rows: readonly TraceRow[], since: number): readonly TraceRow[] =>
     rows.filter((row) => {
       if (row.time < since) return false;
-      if (row.type !== 'message')
+      if (row.type !== 'message') {
         return row.type === 'role' && (row.role === 'leader' || row.role === 'down');
+      }
       return (
         row.end?.type === 'received' && (row.message.kind === 'vote' || changesLog(row.end.verdict))
       );

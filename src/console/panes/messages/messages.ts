@@ -96,7 +96,7 @@ function lineList(state: State): List {
 function debugHints(state: State): readonly Hint[] {
   const key = (...actions: readonly string[]): string =>
     actions.map((action) => keyFor(state.keymap, action)).join(' ');
-  if (hasMessageFocus(state))
+  if (hasMessageFocus(state)) {
     return [
       [key('down', 'up'), 'message'],
       [key('deliver'), 'deliver'],
@@ -104,6 +104,7 @@ function debugHints(state: State): readonly Hint[] {
       [key('hold'), 'hold'],
       ['Esc', 'nodes'],
     ];
+  }
   return [
     [key('down', 'up'), 'node'],
     [key('next-change'), 'next'],
@@ -244,14 +245,16 @@ export const messagesView: View = {
     if (!hasMessageFocus(state)) return traceView.set(state, { hasFocus: true });
     const line = selectedLine(state);
     if (line === null) return notify(state, 'No message under the cursor.');
-    if (line.type === 'fold')
+    if (line.type === 'fold') {
       return traceView.set(state, { showsHeartbeats: true, cursor: line.key });
+    }
     return show(state, 'output', { ...describeLine(state, line), prose: true });
   },
   intercept: (state, action, run) => {
     if (state.debug === null) return run(state);
-    if (action === 'back' && hasMessageFocus(state))
+    if (action === 'back' && hasMessageFocus(state)) {
       return traceView.set(state, { hasFocus: false, cursor: null });
+    }
     // After a step, the cursor returns to the next message in flight.
     return STEPS.test(action) ? traceView.set(run(state), { cursor: null }) : run(state);
   },

@@ -20,8 +20,9 @@ const hint = slot<{ readonly at: number | null }>({ at: null });
 
 export function toggleHint(state: State): State {
   const goal = state.debug?.goal;
-  if (!goal?.hint)
+  if (!goal?.hint) {
     return notify(state, 'There is no hint here. For exercises with hints: raftkv-tui learn');
+  }
   return hint.set(state, { at: hint.get(state).at === goal.reached ? null : goal.reached });
 }
 
@@ -71,8 +72,9 @@ export const narrationDock: Dock = {
       return text === null ? [] : box(debug === null ? 'NARRATION' : 'SCENARIO', [[text, 'bold']]);
     }
     const { reached, count, hint: help, problem, wasSolved } = debug.goal;
-    if (wasSolved && problem !== null)
+    if (wasSolved && problem !== null) {
       return box('DIFFERENT OUTCOME', describeGoal(state, debug.goal, glyphs));
+    }
     const [action, offer] =
       reached === count ? ['quit', 'quit; raftkv-tui learn has more'] : ['hint', 'hint'];
     const remark = reached < count && help === '' ? [] : drawOffer(state, action, offer);

@@ -43,8 +43,9 @@ export function describeFold(rows: readonly MessageRow[]): string {
 
 /** One or two sentences about a line. */
 export function explainLine(state: State, line: TraceLine): string {
-  if (line.type === 'fold')
+  if (line.type === 'fold') {
     return `Heartbeats, and other messages that changed nothing. ${keyFor(state.keymap, 'heartbeats')} unfolds them.`;
+  }
   if (line.type === 'flight') {
     const { arrivesAt, isHeld, isPostponed, message } = line.flight;
     const name = `${rpcNameOf(message)} from ${message.from} to ${message.to}`;
@@ -55,8 +56,9 @@ export function explainLine(state: State, line: TraceLine): string {
   }
   const { row } = line;
   if (row.type === 'note') return row.text;
-  if (row.type === 'role')
+  if (row.type === 'role') {
     return `${row.node} is ${row.role}${row.role === 'down' ? '' : ` in term ${row.term}`}: ${formatElectionReason(row.reason, row.node)}.`;
+  }
   const isWaiting = row.end === null && state.debug !== null;
   return `${rpcNameOf(row.message)}: ${isWaiting ? `It waits for ${row.message.to} to handle it.` : explainOutcome(row)}`;
 }

@@ -120,20 +120,23 @@ export function renderTraceView(
 function explain(state: State, line: TraceLine | undefined): string {
   const { debug, keymap } = state;
   if (traceView.get(state).trace === null) return 'The Events view shows the changes of leader.';
-  if (line === undefined)
+  if (line === undefined) {
     return filterOf(state, 'messages') === ''
       ? 'No messages yet.'
       : 'No message matches the filter.';
+  }
   if (
     debug?.summary != null &&
     traceView.get(state).cursor === null &&
     filterOf(state, 'messages') === ''
-  )
+  ) {
     return debug.summary;
+  }
   if (debug === null || hasMessageFocus(state)) return explainLine(state, line);
   if (debug.step > 0 || debug.isRunning) return explainLine(state, line);
-  if (debug.lastStep > 0 && debug.goal === null)
+  if (debug.lastStep > 0 && debug.goal === null) {
     return `Paused. ${keyFor(keymap, 'freeze')} plays the run, and ${keyFor(keymap, 'next-change')} goes to its next change. If you act, the rest of the run is replaced.`;
+  }
   const blocks =
     'Each block is a log entry: T1 is its term, and a leader begins its term with an empty one.';
   return `Paused. ${debug.goal === null ? 'For guided exercises: raftkv-tui learn.' : 'Choose a node and act on it.'} ${blocks}`;
@@ -142,8 +145,9 @@ function explain(state: State, line: TraceLine | undefined): string {
 function describeProblems(state: State): string | null {
   const { trace } = traceView.get(state);
   const { status, replay } = state;
-  if (trace === null)
+  if (trace === null) {
     return 'This cluster has no message trace: its nodes do not report their Raft messages.';
+  }
   if (replay && trace.rows.length === 0) return 'This recording holds no messages.';
   const nodes = status.nodes.map(({ id }) => id).filter((id) => trace.problems.has(id));
   const groups = [...Map.groupBy(nodes, (id) => trace.problems.get(id))];

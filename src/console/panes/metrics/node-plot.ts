@@ -40,12 +40,13 @@ export function renderNodePlot(
   { width, height }: Area,
   glyphs: Glyphs,
 ): readonly Row[] {
-  if (isUnreported(plot, state.metrics))
+  if (isUnreported(plot, state.metrics)) {
     return [
       panelTitle(plot.title, width, glyphs),
       [],
       [dim(centre('These nodes do not report it.', width, glyphs))],
     ];
+  }
   const ids = state.status.nodes.map(({ id }) => id);
   const nameOf = (id: string): string =>
     shortenName(id, ids, clamp(Math.floor(width / 5), 4, 20), glyphs.ellipsis);

@@ -62,10 +62,11 @@ function roomFor(lines: readonly string[], height: number): number {
 }
 
 function brokenLines({ lines, prose }: Output, width: number, glyphs: Glyphs): readonly string[] {
-  if (prose)
+  if (prose) {
     return lines.flatMap((line) =>
       wrapWithHangingIndent(sanitizeUntrustedText(line, width * 8), width - 2, glyphs.ellipsis),
     );
+  }
   if (lines.length > WHOLE_LINES) return lines;
   return lines.flatMap((line) => {
     const text = sanitizeUntrustedText(line, width * 200);

@@ -90,12 +90,15 @@ export const shellView: View = {
       line.search === null &&
       (name === 'tab' || name === 'shift-tab') &&
       bindingOfKey(state, name)
-    )
+    ) {
       return null;
-    if (name === 'ctrl-c')
+    }
+    if (name === 'ctrl-c') {
       return line.text === '' && line.search === null ? null : clearScreen(state);
-    if (name === 'escape' && line.search === null)
+    }
+    if (name === 'escape' && line.search === null) {
       return candidates.length > 0 ? field.set({ ...field.prompt, candidates: [] }) : field.leave();
+    }
     return name === 'page-up' || name === 'page-down'
       ? moveByKey(state, list(state), name)
       : typeKey(state, field, key);
@@ -103,10 +106,12 @@ export const shellView: View = {
   update: (state, message, before) => {
     const { back } = shell.get(state);
     // New output must not move the rows that the user has scrolled to.
-    if (back > 0 && message.type === 'output')
+    if (back > 0 && message.type === 'output') {
       return shell.set(state, { back: back + message.lines.length });
-    if (back > 0 && state.transcript.at(-1)?.id !== before.transcript.at(-1)?.id)
+    }
+    if (back > 0 && state.transcript.at(-1)?.id !== before.transcript.at(-1)?.id) {
       return shell.set(state, { back: 0 });
+    }
     return state.view === shellView.id && state.overlay === null
       ? updatePrompt(state, fieldOf(state), message)
       : state;

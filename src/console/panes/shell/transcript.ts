@@ -59,8 +59,9 @@ function entryRows(
 ): readonly Row[] {
   const shown: Row = [dim(entry.prompt), span(sanitizeUntrustedText(entry.line, width), 'bold')];
   const soFar = (entry.soFar ?? []).map((line): Row => [span(sanitizeUntrustedText(line, width))]);
-  if (entry.result === null)
+  if (entry.result === null) {
     return [shown, ...soFar, [dim(` ${glyphs.ellipsis} ${describeProgress(state, entry)}`)]];
+  }
   const failureStyle = entry.result.exit === 3 ? 'warn' : 'bad';
   const style: Style = entry.result.exit === 0 ? 'plain' : failureStyle;
   const output = resultLines(entry.result, width, glyphs);
@@ -76,18 +77,20 @@ function resultLines(
   width: number,
   glyphs: Glyphs,
 ): readonly string[] {
-  if (prose === true)
+  if (prose === true) {
     return lines.flatMap((line) =>
       wrapWithHangingIndent(sanitizeUntrustedText(line, width * 8), width, glyphs.ellipsis),
     );
+  }
   const [only = '', ...others] = lines;
   if (others.length > 0 || only.length <= width) return lines;
   const shown = sanitizeUntrustedText(only, width * 4);
   if (
     shown.split(' ').every((word) => measureTextWidth(word) <= width) &&
     measureTextWidth(shown) <= width * 3
-  )
+  ) {
     return wrapTextByWord(shown, width, glyphs.ellipsis);
+  }
   const rows = wrapTextByGrapheme(
     sanitizeUntrustedText(only, width * (VALUE_ROWS + 1)),
     width,

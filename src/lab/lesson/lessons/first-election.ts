@@ -216,7 +216,7 @@ const DEATH: LessonPart = {
         const led = facts.leaderAfter('kill $first');
         const ms = facts.untilLeader('kill $first');
         if (led === null || ms === null) return null;
-        if (!facts.sawConnectionClose('kill $first'))
+        if (!facts.sawConnectionClose('kill $first')) {
           return {
             choice: 'timeout',
             text: bilingual(
@@ -224,6 +224,7 @@ const DEATH: LessonPart = {
               `${ms} 毫秒之后，${led.node} 成为任期 ${led.term} 的领导者。跟随者还没来得及对连接断开作出反应，选举超时就先到了。`,
             ),
           };
+        }
         return {
           choice: 'soon',
           text: bilingual(

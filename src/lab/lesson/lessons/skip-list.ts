@@ -202,8 +202,9 @@ async function* animateCount({
     };
     facts.note(`skip ${size}`, found.skipList);
     facts.note(`list ${size}`, found.linkedList);
-    for (const kind of STRUCTURE_KINDS)
+    for (const kind of STRUCTURE_KINDS) {
       cells.get(kind)?.push(shown[kind] < 100 ? shown[kind].toFixed(1) : whole(shown[kind]));
+    }
     const rows = (language: 'en' | 'zh'): LessonDrawing['rows'] => [
       createLessonTableRow(bilingual('comparisons', '比较次数')[language], heads, 'head'),
       ...STRUCTURE_KINDS.map((kind) =>

@@ -90,11 +90,12 @@ async function* animateTimes({
   });
   // Measures every data structure once without using the result, because V8 first has to compile
   // the code. Otherwise the first structure would appear slower.
-  for (const kind of STRUCTURE_KINDS)
+  for (const kind of STRUCTURE_KINDS) {
     await runMeasurement(
       measureStructure(fillStructure(kind, warming), warming, BUDGET_MS / 2),
       signal,
     );
+  }
   for (const [i, kind] of STRUCTURE_KINDS.entries()) {
     const name = STRUCTURE_NAMES[kind];
     yield figure(

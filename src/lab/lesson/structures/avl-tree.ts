@@ -51,8 +51,9 @@ export class AvlTree<T> {
     let at = this.#root;
     const descend = (): void => {
       while (at !== null) {
-        if (at.key < start) at = at.right;
-        else {
+        if (at.key < start) {
+          at = at.right;
+        } else {
           above.push(at);
           at = at.left;
         }
@@ -80,9 +81,11 @@ function insertInto<T>(node: Branch<T>, key: string, value: T): Node<T> {
 
 function without<T>(node: Branch<T>, key: string): Branch<T> {
   if (node === null) return null;
-  if (key < node.key) node.left = without(node.left, key);
-  else if (key > node.key) node.right = without(node.right, key);
-  else {
+  if (key < node.key) {
+    node.left = without(node.left, key);
+  } else if (key > node.key) {
+    node.right = without(node.right, key);
+  } else {
     if (node.left === null) return node.right;
     if (node.right === null) return node.left;
     // Deletes a tree node that has two subtrees: the next key in order takes its place.
@@ -105,8 +108,9 @@ function rebalance<T>(node: Node<T>): Node<T> {
     return rotateRight(node);
   }
   if (lean < -1 && node.right !== null) {
-    if (heightOf(node.right.right) < heightOf(node.right.left))
+    if (heightOf(node.right.right) < heightOf(node.right.left)) {
       node.right = rotateRight(node.right);
+    }
     return rotateLeft(node);
   }
   return withHeight(node);

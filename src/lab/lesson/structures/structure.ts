@@ -33,8 +33,9 @@ export function skipListAdapter(): StructureAdapter {
     delete: (key) => list.delete(key),
     range: (start, rows) => {
       let seen = 0;
-      for (let index = list.seek(start); index !== 0 && seen < rows; index = list.next(index))
+      for (let index = list.seek(start); index !== 0 && seen < rows; index = list.next(index)) {
         seen += 1;
+      }
       return seen;
     },
   };

@@ -56,8 +56,9 @@ export class CallMonitor {
         const arrivedAt = queue.now;
         for (const lease of leases) referee.leases.keepAliveArrived(node, lease);
         const renewals = await renew();
-        for (const { lease, ttlMs } of renewals)
+        for (const { lease, ttlMs } of renewals) {
           if (ttlMs !== null) referee.leases.renewed(lease, ttlMs, arrivedAt);
+        }
         return renewals;
       },
     };
@@ -71,8 +72,9 @@ export class CallMonitor {
   ): Promise<AppliedCommandReply> {
     const { referee } = this.#cluster;
     const request = received.type === 'open-session' ? null : received.request;
-    if (received.type === 'revoke-lease' && request === null)
+    if (received.type === 'revoke-lease' && request === null) {
       referee.leases.revokedWithoutSession(received.lease);
+    }
     const write = request === null ? undefined : this.#writes.get(nameOf(request));
     const command = write === undefined ? received : asDrawn(received, write.action);
     const { feature } = toProposal(command);
@@ -110,10 +112,16 @@ export class CallMonitor {
 /** A command of another type is the one that cancels the write. */
 function asDrawn(command: KvCommand, action: SimClientRequest): KvCommand {
   // The alias of a limited token's lease marks its owner, so it wins over the drawn one.
-  if (command.type === 'grant-lease' && action.type === 'grant-lease')
+  if (command.type === 'grant-lease' && action.type === 'grant-lease') {
     return { ...action, ...command, ttlMs: action.ttlMs };
-  if (command.type !== 'transaction' || action.type !== 'transaction' || action.etcd === undefined)
+  }
+  if (
+    command.type !== 'transaction' ||
+    action.type !== 'transaction' ||
+    action.etcd === undefined
+  ) {
     return command;
+  }
   return { type: 'etcd-transaction', ...action.etcd, request: command.request };
 }
 

@@ -57,14 +57,16 @@ export class ClientMachine {
     this.runtime = { clock: this.simProcess.clock, random: () => random.next(), warn: () => {} };
     const dial = createNodeDialer(cluster.network.ports.dialHostOf(this.simProcess));
     this.#dialDirectly = async (options) => {
-      if (this.blockedNode !== null && options.url === simUrlOf(this.blockedNode))
+      if (this.blockedNode !== null && options.url === simUrlOf(this.blockedNode)) {
         throw unreachableNode(options.url, describeConnectError(options.url, NOTHING_LISTENS));
+      }
       return dial(options);
     };
     this.dial = async (options) => {
       const connection = await (this.#routes?.dial ?? this.#dialDirectly)(options);
-      if (cluster.nodes.get(asNodeId(new URL(options.url).hostname))?.folder.isStranger !== true)
+      if (cluster.nodes.get(asNodeId(new URL(options.url).hostname))?.folder.isStranger !== true) {
         return tapConnection(connection, options.url, this.#reportAttempts);
+      }
       // The reference model knows only one history, so it could not judge the answers of this node.
       connection.close();
       throw new RpcError('NO_QUORUM', {

@@ -26,13 +26,14 @@ export function drawEdge(name: string, random: RandomSource): EdgeRequest {
   const isLegal = random.next() < 0.7;
   const over = isLegal ? 0 : 1;
   const kind = random.next();
-  if (kind < 0.5)
+  if (kind < 0.5) {
     return {
       type: 'put',
       key: 'edge'.padEnd(LIMITS.keyBytes + over, '\0'),
       value: `${name}:`,
       isLegal,
     };
+  }
   if (kind < 0.55) {
     // Each value is legal, but no log record holds both.
     const value = `${name}:`.padEnd(LIMITS.valueBytes, 'x');

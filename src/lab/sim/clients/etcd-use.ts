@@ -31,10 +31,12 @@ export function inEtcdForm(
   random: RandomSource,
 ): SimClientRequest {
   if (random.next() < 0.3) return action;
-  if (action.type === 'grant-lease')
+  if (action.type === 'grant-lease') {
     return { ...action, alias: String(2n ** 63n - 1n - BigInt(unique)) };
-  if (action.type !== 'transaction' || isReadOnlyTransaction({ ...action, request: null }))
+  }
+  if (action.type !== 'transaction' || isReadOnlyTransaction({ ...action, request: null })) {
     return action;
+  }
   const steps = (operations: readonly TransactionOperation[]) =>
     operations.map((it) => stepOf(it, known, random));
   // No key is between `key` and this end.

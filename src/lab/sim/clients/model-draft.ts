@@ -102,7 +102,9 @@ export class ModelDraft {
           type: 'delete',
           deleted: this.delete(({ key }) => isWithin(key, operation)),
         });
-      } else results.push(this.#range(operation.query, operation.selection));
+      } else {
+        results.push(this.#range(operation.query, operation.selection));
+      }
       if (readBytes(results, bytesOf) > LIMITS.transactionReadBytes) return 'reads-too-large';
     }
     return {
@@ -120,8 +122,9 @@ export class ModelDraft {
 
   #put(put: EtcdPut, publicIds: ReadonlyMap<number, string>): KvCommandRefusalReason | null {
     const old = this.get(put.key);
-    if (old === null && (put.keepsValue === true || put.keepsLease === true))
+    if (old === null && (put.keepsValue === true || put.keepsLease === true)) {
       return 'key-not-found';
+    }
     const named =
       put.publicLease === undefined
         ? put.lease
@@ -229,11 +232,13 @@ function holds(
 ): boolean {
   if (target === 'value' && kv === null) return false;
   let order: number;
-  if (target === 'value')
+  if (target === 'value') {
     order = Buffer.compare(textToBytes(kv?.value ?? ''), textToBytes(String(operand)));
-  else if (target === 'public-lease')
+  } else if (target === 'public-lease') {
     order = Number(BigInt(publicIds.get(kv?.lease ?? 0) ?? 0) - BigInt(operand));
-  else order = numbersOf(kv)[target] - operand;
+  } else {
+    order = numbersOf(kv)[target] - operand;
+  }
   return { equal: order === 0, 'not-equal': order !== 0, greater: order > 0, less: order < 0 }[
     result
   ];

@@ -108,8 +108,9 @@ export class SharedClient {
    */
   whenDue(begin: () => void): void {
     const { burstMs, cluster } = this.#options;
-    if (burstMs === undefined) begin();
-    else if (this.#burst.push(begin) === 1) {
+    if (burstMs === undefined) {
+      begin();
+    } else if (this.#burst.push(begin) === 1) {
       cluster.queue.after(burstMs, () => {
         for (const each of this.#burst.splice(0)) each();
       });
@@ -122,13 +123,14 @@ export class SharedClient {
     const { network, queue } = cluster;
     const { name } = this.machine;
     const kind = random.next();
-    if (kind < 0.3)
+    if (kind < 0.3) {
       queue.after(2 * network.latency() * random.next(), () => network.reset(name, node));
-    else
+    } else {
       queue.after(
         drawMs(random, LATE),
         kind < 0.65 ? network.sever(name, node) : network.sever(node, name),
       );
+    }
   }
 
   async #sendWrite(

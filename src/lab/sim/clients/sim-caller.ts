@@ -207,8 +207,9 @@ export class SimCaller {
         'an unknown outcome has retry()',
         () => ended,
       );
-      if (ended.outcome === 'definite')
+      if (ended.outcome === 'definite') {
         cluster.referee.refusals.callFailed(action.type, requests.splice(0), ended);
+      }
       const isOver = givenUp.signal.aborted || queue.now - callMs >= this.#behaviour.patienceMs;
       if (isOver || !isTransient(ended)) return ended;
       retry = ended.retry;
@@ -236,8 +237,9 @@ export class SimCaller {
           // The client must not catch what the check throws.
           cluster.queue.fail(violation);
         }
-        if (outcome === 'definite' && random.next() < this.#behaviour.meekness)
+        if (outcome === 'definite' && random.next() < this.#behaviour.meekness) {
           this.#options.client.giveUp(givenUp);
+        }
       },
     };
   }
@@ -301,8 +303,9 @@ export class SimCaller {
       referee.checkHappened(value, revision);
       this.#known.set(key, value);
     };
-    if (action.type === 'put' && result.type === 'put')
+    if (action.type === 'put' && result.type === 'put') {
       wrote(action.key, action.value, result.revision);
+    }
     if (action.type === 'cas' && result.type === 'cas') {
       if (result.swapped) wrote(action.key, action.value, result.revision);
       else this.#known.set(action.key, result.current?.toString() ?? null);
@@ -315,9 +318,11 @@ export class SimCaller {
     if (action.type !== 'transaction' || result.type !== 'transaction') return;
     for (const [index, step] of (result.succeeded ? action.success : action.failure).entries()) {
       const found = result.results[index];
-      if (step.type === 'put') wrote(step.key, String(step.value), result.revision);
-      else if (found?.type === 'range')
+      if (step.type === 'put') {
+        wrote(step.key, String(step.value), result.revision);
+      } else if (found?.type === 'range') {
         for (const { key, value } of found.kvs) this.#known.set(key, String(value));
+      }
     }
   }
 

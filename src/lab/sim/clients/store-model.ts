@@ -144,11 +144,12 @@ export class StoreModel {
   }
 
   allAt(seenAt: number): readonly KeyValue[] {
-    if (this.#sortedKeys.length < this.#keys.size)
+    if (this.#sortedKeys.length < this.#keys.size) {
       this.#sortedKeys = [...this.#keys.keys()]
         .map(textToBytes)
         .sort(Buffer.compare)
         .map(bytesToText);
+    }
     const kvs = this.#sortedKeys.map((key) => this.at(key, seenAt));
     return kvs.filter((kv) => kv !== null);
   }
@@ -157,8 +158,11 @@ export class StoreModel {
   readsTooMuch(command: Extract<Write, { type: 'transaction' }>, floor: number): boolean {
     for (let revision = floor; revision <= this.#revision; revision += 1) {
       const keys = new Map(this.allAt(revision).map((kv) => [kv.key, kv]));
-      if (new ModelDraft(keys, this.#leases, revision + 1).transact(command) === 'reads-too-large')
+      if (
+        new ModelDraft(keys, this.#leases, revision + 1).transact(command) === 'reads-too-large'
+      ) {
         return true;
+      }
     }
     return false;
   }
@@ -166,8 +170,9 @@ export class StoreModel {
   #reply(index: number, command: KvCommand): KvCommandReply {
     if (command.type === 'open-session') {
       const [leastUsed] = this.#sessions.keys();
-      if (this.#sessions.size >= this.#limits.sessions && leastUsed !== undefined)
+      if (this.#sessions.size >= this.#limits.sessions && leastUsed !== undefined) {
         this.#sessions.delete(leastUsed);
+      }
       this.#sessions.set(index, { forgotten: 0, replies: new Map() });
       return { type: 'session', session: index };
     }
@@ -195,15 +200,17 @@ export class StoreModel {
     const reply = this.#write(command);
     if (this.#revision !== before) this.#revisions.set(`${id}/${sequence}`, this.revision);
     session.replies.set(sequence, this.#remembers(reply) ? reply : EXPIRED);
-    if (session.replies.size > this.#limits.sessionReplies)
+    if (session.replies.size > this.#limits.sessionReplies) {
       this.#forget(session, Math.min(...session.replies.keys()));
+    }
     return reply;
   }
 
   #forget(session: ModelSession, upTo: number): void {
     session.forgotten = Math.max(session.forgotten, upTo);
-    for (const sequence of session.replies.keys())
+    for (const sequence of session.replies.keys()) {
       if (sequence <= session.forgotten) session.replies.delete(sequence);
+    }
   }
 
   /** Whether the store keeps this reply for retries. The size of all kept replies is limited. */
@@ -218,8 +225,9 @@ export class StoreModel {
   }
 
   #write(command: Write): KvCommandReply {
-    if (command.type === 'etcd-transaction' && this.#revision === 0)
+    if (command.type === 'etcd-transaction' && this.#revision === 0) {
       this.#revision = this.#changes.push(0) - 1;
+    }
     const draft = new ModelDraft(this.#newest, this.#leases, this.#revision + 1);
     switch (command.type) {
       case 'put':
@@ -231,8 +239,9 @@ export class StoreModel {
       }
       case 'cas': {
         const value = draft.get(command.key)?.value ?? null;
-        if (value !== command.expect)
+        if (value !== command.expect) {
           return { type: 'cas', swapped: false, current: value, revision: this.revision };
+        }
         draft.put(command.key, command.value);
         return {
           type: 'cas',
@@ -265,8 +274,9 @@ export class StoreModel {
         // in the real store.
         const lease = this.index + 1;
         const taken = new Set(this.#publicIds.values());
-        if (command.alias !== undefined && taken.has(command.alias))
+        if (command.alias !== undefined && taken.has(command.alias)) {
           return this.#refused('lease-exists');
+        }
         this.#publicIds.set(
           lease,
           command.alias ?? String(taken.has(String(lease)) ? 2n ** 62n + BigInt(lease) : lease),
@@ -302,8 +312,9 @@ export class StoreModel {
     this.#revision += 1;
     this.#changes.push(changes.size);
     for (const [key, kv] of changes) {
-      if (kv === null) this.#newest.delete(key);
-      else {
+      if (kv === null) {
+        this.#newest.delete(key);
+      } else {
         this.#newest.set(key, kv);
         this.#noteEffect(kv);
       }

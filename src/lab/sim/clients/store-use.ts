@@ -166,8 +166,9 @@ function drawOperations(
       const key = `k${(first + index) % keys}`;
       const kind = random.next();
       if (kind < 0.15) return { type: 'delete', ...singleKeyRange(key) };
-      if (kind < 0.35)
+      if (kind < 0.35) {
         return { type: 'range', query: { ...SIM_ALL_KEYS_QUERY, ...singleKeyRange(key) } };
+      }
       const lease = random.next() < 0.4 ? known.lease : null;
       return { type: 'put', key, value: drawValue(draw, firstNumber + index, random), lease };
     },

@@ -121,13 +121,14 @@ function comparisonOf(comparison: TransactionKeyComparison): object {
 
 function operationOf(operation: TransactionOperation): object {
   const { type } = operation;
-  if (type === 'put')
+  if (type === 'put') {
     return {
       type,
       key: operation.key,
       ...encodeWireValue(String(operation.value)),
       lease: operation.lease ?? undefined,
     };
+  }
   const { start, end } = type === 'range' ? operation.query : operation;
   return { type, start, end: end ?? undefined };
 }

@@ -95,13 +95,15 @@ export class SimWorkload {
       const draw: SimCallerOptions['draw'] = (from, index, known) => {
         const action = drawAction(options, from, `${name}.${index}`, known);
         const { keys, transactions: use } = options;
-        if (options.drawsEdges && useRandom.next() < EDGE_SHARE)
+        if (options.drawsEdges && useRandom.next() < EDGE_SHARE) {
           return this.#drawEdge(`${name}.${index}`, useRandom);
+        }
         if (use === null) return withBytes(action);
         // In some seeds the first simulated client does little but keep its lease alive, and so
         // stays connected to an isolated leader.
-        if (i === 0 && useRandom.next() < use.keepAlives)
+        if (i === 0 && useRandom.next() < use.keepAlives) {
           return randomKeepAlive(use, known, useRandom);
+        }
         if (useRandom.next() >= use.share) return withBytes(action);
         const drawn = randomStoreOperation(
           { keys, keysEnd, use, name: `${name}.${index}`, known },
@@ -125,8 +127,9 @@ export class SimWorkload {
   }
 
   #drawEdge(name: string, random: RandomSource): EdgeRequest {
-    if (this.#largeLeft === 0 || this.#large !== null || this.#wroteFrom < 0)
+    if (this.#largeLeft === 0 || this.#large !== null || this.#wroteFrom < 0) {
       return drawEdge(name, random);
+    }
     this.#largeLeft -= 1;
     this.#large = drawLargeValue(name, random);
     return this.#large;

@@ -87,12 +87,13 @@ export class SimEtcdClient {
     onResponse: (response: ResponseOf<M>) => void,
   ): ClientCall<M> {
     const channel = this.#connect();
-    if (channel === null)
+    if (channel === null) {
       return {
         send: () => {},
         cancel: () => {},
         ended: Promise.resolve(unavailable('connection refused')),
       };
+    }
     const { requestSerialize, responseDeserialize } = grpcMethod(method);
     const { promise: ended, resolve } = Promise.withResolvers<EtcdError | null>();
     const { calls, socket } = channel;

@@ -76,8 +76,9 @@ export class SimEtcdPort implements EtcdListener {
   }
 
   replaceCredentials(): void {
-    for (const connection of this.#connections)
+    for (const connection of this.#connections) {
       if (connection.hasOutdatedToken) connection.destroy();
+    }
   }
 
   announceStop(): void {

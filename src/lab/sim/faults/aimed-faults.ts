@@ -45,10 +45,11 @@ export function drawAimedFaults(
   }
   if (options.memberChanges === 0) return faults;
   for (const window of MEMBER_WINDOWS) aim(window, 0.6);
-  for (const window of ['new-leader', 'uncommitted-configuration'] as const)
+  for (const window of ['new-leader', 'uncommitted-configuration'] as const) {
     aim(window, 0.3, [
       { kind: random.next() < 0.5 ? 'remove-member' : 'update-member', node: draw.target() },
     ]);
+  }
   // A learner may then know of its promotion without being able to store it.
   aim('joint-configuration', 0.3, [
     { kind: 'full-peers', node: 'trigger', forMs: draw.ms(300, 2_500) },

@@ -33,7 +33,7 @@ export function drawBurstFaults(
     drawStop(),
     { kind: 'snapshot', node: 'trigger', when, atMs: 0 },
   ];
-  if (random.next() < 0.3)
+  if (random.next() < 0.3) {
     faults.push({
       kind: 'crash',
       node: 'trigger',
@@ -41,8 +41,9 @@ export function drawBurstFaults(
       when,
       atMs: drawEarly(),
     });
+  }
   // A large revision shows that the client's writes arrive, so the next ones will meet the quota.
-  if (quotaBytes === null)
+  if (quotaBytes === null) {
     faults.push({
       kind: 'tight-quota',
       node: 'trigger',
@@ -50,5 +51,6 @@ export function drawBurstFaults(
       when,
       atMs: 0,
     });
+  }
   return faults;
 }

@@ -56,8 +56,9 @@ export function randomDifferences(
   const node = ids[random.integer(0, ids.length)];
   const slow = random.next() < (hasLeases ? 0.75 : 0.3) ? node : undefined;
   const timeouts = differ ? (slow ?? 'each process') : 'none';
-  if (random.next() >= 0.15 || node === undefined || ids.length < 3)
+  if (random.next() >= 0.15 || node === undefined || ids.length < 3) {
     return { timeouts, wrongList: null };
+  }
   const others = ids.filter((id) => id !== node);
   const first = random.integer(0, others.length);
   const second = others[(first + 1) % others.length];

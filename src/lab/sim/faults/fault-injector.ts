@@ -73,10 +73,11 @@ export class SimFaultInjector {
   }
 
   schedule(faults: readonly ScheduledSimFault[]): void {
-    for (const fault of faults)
+    for (const fault of faults) {
       this.#schedule(fault.atMs, () =>
         fault.when === undefined ? this.#inject(fault) : this.#armed.push(fault),
       );
+    }
   }
 
   /**
@@ -104,8 +105,9 @@ export class SimFaultInjector {
       node.setQuota(null);
       node.setBusy(false);
       node.resume();
-      if (node.disk.isDetached || (node.disk.isCorrupted && node.replica?.halted))
+      if (node.disk.isDetached || (node.disk.isCorrupted && node.replica?.halted)) {
         node.crash('it has lost files');
+      }
       node.start();
       if (node.disk.isCorrupted) this.#restartIfHalted(node);
     }
@@ -150,8 +152,9 @@ export class SimFaultInjector {
       hasCommitted,
       isQuotaFull: node.isQuotaFull,
     });
-    for (const window of inside)
+    for (const window of inside) {
       if (!this.#inside.get(node)?.includes(window)) this.#onWindow(node, window);
+    }
     this.#inside.set(node, inside);
   }
 

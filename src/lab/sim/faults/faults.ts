@@ -84,7 +84,8 @@ export function describeSimFault(fault: ScheduledSimFault): string {
 }
 
 function formatOptionValue(value: unknown): string {
-  if (Array.isArray(value))
+  if (Array.isArray(value)) {
     return value.map((each) => (Array.isArray(each) ? each.join(',') : String(each))).join(' / ');
+  }
   return typeof value === 'number' ? String(Math.round(value * 1_000) / 1_000) : String(value);
 }

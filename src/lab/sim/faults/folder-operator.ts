@@ -142,11 +142,12 @@ export class FolderOperator {
 
   swap(a: SimNode, b: SimNode, forMs: number): void {
     if (![a, b].every((node) => this.#isPlain(node) && node.hasEntries)) return;
-    for (const node of [a, b])
+    for (const node of [a, b]) {
       this.#volumes.set(
         node,
         this.#cluster.exchangeFolder(node, new SimFolder(node.id), 'its folder is swapped'),
       );
+    }
     for (const [node, other] of [
       [a, b],
       [b, a],
@@ -253,8 +254,9 @@ export class FolderOperator {
       else if (lag('term') < 0) this.#changeLeader(originals);
       if (waiting[0] !== undefined && this.#replaceDisk(waiting[0])) waiting.shift();
     };
-    for (let atMs = REHEARSED_TERM_MS; atMs < forMs; atMs += REHEARSED_TERM_MS)
+    for (let atMs = REHEARSED_TERM_MS; atMs < forMs; atMs += REHEARSED_TERM_MS) {
       this.#later(atMs, step);
+    }
     this.#later(forMs, () => {
       const folder = cast.find(({ id }) => id === node.id)?.folder;
       if (folder === undefined || !this.#isPlain(node) || !cluster.canLoseDisks([node.id])) return;
@@ -311,12 +313,14 @@ export class FolderOperator {
    */
   trustMisledNodes(forMs = NOTICE_MS): void {
     const { folders, nodes, queue } = this.#cluster;
-    for (const node of nodes.values())
-      if (folders.isMisled(node))
+    for (const node of nodes.values()) {
+      if (folders.isMisled(node)) {
         node.enter(
           node.life,
           () => void node.parts?.trustDisk().catch((error) => queue.fail(error)),
         );
+      }
+    }
     if (forMs > 0) queue.after(POLL_MS, () => this.trustMisledNodes(forMs - POLL_MS));
   }
 
@@ -335,9 +339,11 @@ export class FolderOperator {
     } else if (elections > 0) {
       this.#changeLeader(nodes);
       this.#later(POLL_MS, () => this.#liveAnotherLife(nodes, elections - 1, gapMs));
-    } else
-      for (const [place, node] of nodes.entries())
+    } else {
+      for (const [place, node] of nodes.entries()) {
         this.#later(place * gapMs, () => this.#mountVolumes([node]));
+      }
+    }
   }
 
   #when(isReady: () => boolean, run: () => void): void {
@@ -349,23 +355,27 @@ export class FolderOperator {
     const leader = cast.find(({ parts }) => parts?.replica.isLeader);
     const put = (value: string): string =>
       encodeKvCommand({ type: 'put', key: 'rehearsed', value, request: null });
-    for (let left = count; left > 0; left -= 1)
+    for (let left = count; left > 0; left -= 1) {
       leader?.parts?.replica.propose(
         put(`${this.#cluster.queue.now} ${left}`),
         simDeadlineFromNow(leader.clock, NOTICE_MS),
         (outcome) => {
-          if (outcome.ok)
-            for (const { folder } of cast)
+          if (outcome.ok) {
+            for (const { folder } of cast) {
               folder.forkedAt = Math.min(folder.forkedAt, outcome.at.index);
+            }
+          }
         },
       );
+    }
   }
 
   /** Returns false if the cluster cannot spare the disk yet. */
   #replaceDisk(node: SimNode): boolean {
     const cluster = this.#cluster;
-    if (!this.#isPlain(node) || !cluster.isFilled() || !cluster.canLoseDisks([node.id]))
+    if (!this.#isPlain(node) || !cluster.isFilled() || !cluster.canLoseDisks([node.id])) {
       return false;
+    }
     cluster.replaceDisk(node);
     node.start();
     return true;
@@ -390,8 +400,9 @@ export class FolderOperator {
     const superseded = nodes.filter(isSuperseded);
     for (const { node, volume } of mounts) {
       this.#volumes.delete(node);
-      if (superseded.includes(node)) this.#install(node, volume, 'outdated');
-      else {
+      if (superseded.includes(node)) {
+        this.#install(node, volume, 'outdated');
+      } else {
         volume.kind = 'own';
         this.#cluster.exchangeFolder(node, volume, 'its volume is mounted again');
       }

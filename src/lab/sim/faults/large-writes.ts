@@ -37,10 +37,11 @@ export async function floodNarrowLinks(
   const outcomes: string[] = [];
   leader.enter(leader.life, () => {
     const deadline = asMillis(leader.clock.now() + LIMITS.requestDeadlineMs);
-    for (let count = 0; count < WRITES; count += 1)
+    for (let count = 0; count < WRITES; count += 1) {
       leader.replica?.propose(data, deadline, (outcome) =>
         outcomes.push(outcome.ok ? 'ok' : outcome.error),
       );
+    }
   });
   await cluster.until(() => outcomes.length === WRITES, 2 * LIMITS.requestDeadlineMs);
   const hasStayed = cluster.leader() === leader && cluster.elections === elections;

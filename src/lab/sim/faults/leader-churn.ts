@@ -78,9 +78,11 @@ export class LeaderChurn {
     const [storm] = this.#storms;
     const node = this.#cluster.nodes.get(id);
     if (storm === undefined || node === undefined) return;
-    if (role === 'leader') this.#cut(node, storm);
-    else if (role === 'candidate' && this.#random.next() < storm.campaigns)
+    if (role === 'leader') {
+      this.#cut(node, storm);
+    } else if (role === 'candidate' && this.#random.next() < storm.campaigns) {
       this.#cut(node, { ...storm, reignMs: CAMPAIGN_MS, untilCommit: false });
+    }
   }
 
   /** A leader that has made its first commit may fail now. */
@@ -89,8 +91,9 @@ export class LeaderChurn {
     if (
       leadership === undefined ||
       (node.replica?.coreStatus().commitIndex ?? 0) <= leadership.commitIndex
-    )
+    ) {
       return;
+    }
     this.#leaderships.delete(node);
     this.#cluster.queue.after(0, leadership.end);
   }
@@ -110,11 +113,12 @@ export class LeaderChurn {
       if (storm.crash) this.#crash(leader, awayMs);
       else this.#isolate(leader, awayMs);
     };
-    if (storm.untilCommit)
+    if (storm.untilCommit) {
       this.#leaderships.set(leader, {
         commitIndex: leader.replica?.coreStatus().commitIndex ?? 0,
         end,
       });
+    }
     this.#cluster.queue.after(drawMs(this.#random, storm.reignMs), end);
   }
 

@@ -79,8 +79,9 @@ export class SimMemberChangeInjector {
     const leader = this.#cluster.leader();
     const change = changeOf();
     const again = (): void => {
-      if (attempts > 1)
+      if (attempts > 1) {
         this.#cluster.queue.after(RETRY_MS, () => this.#request(changeOf, attempts - 1, isForced));
+      }
     };
     if (leader === null || change === null || leader.state !== 'up') {
       again();

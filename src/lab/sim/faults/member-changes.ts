@@ -66,8 +66,9 @@ export function randomMemberChanges(
       atMs,
     };
     const kind = later.next();
-    if (kind < 0.25 && node !== undefined && members.length >= 3)
+    if (kind < 0.25 && node !== undefined && members.length >= 3) {
       return [addition, ...missChange(node, added, atMs, endMs)];
+    }
     if (kind < 0.5) return [addition];
     return [
       addition,

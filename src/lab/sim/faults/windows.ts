@@ -75,8 +75,9 @@ export function windowsOfLeader(leader: LeaderView): readonly Window[] {
 
 /** The window between a step of a disk and the sync of its directory. */
 export function windowOfDisk({ operation, path }: PendingSimDiskOperation): Window | null {
-  if (operation === 'unlink' && path.includes('/wal/') && path.endsWith('.log'))
+  if (operation === 'unlink' && path.includes('/wal/') && path.endsWith('.log')) {
     return 'segment-deletion';
+  }
   return operation === 'rename' && path.includes('/snap/') ? 'snapshot-rename' : null;
 }
 

@@ -48,7 +48,7 @@ export function drawFolderFaults(
 ): readonly ScheduledSimFault[] {
   const { damageable, random } = draw;
   if (extent === 'none') return [];
-  if (extent === 'all')
+  if (extent === 'all') {
     return [
       {
         kind: 'unmount-all',
@@ -57,11 +57,13 @@ export function drawFolderFaults(
         atMs: draw.ms(0, endMs >> 1),
       },
     ];
-  if (extent !== 'minority')
+  }
+  if (extent !== 'minority') {
     return drawStory(extent, draw).map((action) => ({
       ...action,
       atMs: draw.ms(endMs >> 4, endMs >> 2),
     }));
+  }
   const faults: ScheduledSimFault[] = damageable.flatMap((node) =>
     [draw.ms(0, FIRST_START_MS), draw.ms(0, endMs >> 2), draw.ms(0, endMs)].map((atMs) => ({
       kind: 'copy-folder',
@@ -71,8 +73,9 @@ export function drawFolderFaults(
   );
   for (let left = random.integer(1, MAX_MISTAKES + 1); left > 0; left -= 1) {
     const node = damageable[random.integer(0, damageable.length)];
-    if (node !== undefined)
+    if (node !== undefined) {
       faults.push({ ...drawMistake(node, draw), atMs: draw.ms(endMs >> 3, endMs) });
+    }
   }
   // The leader and these nodes have the only copies of some committed entries then.
   for (const atMs of [draw.ms(0, endMs), draw.ms(0, endMs)]) {
@@ -80,8 +83,9 @@ export function drawFolderFaults(
       ...damageable.map((node) => ({ ...drawRestore(node, draw), downMs: draw.ms(5, 100) })),
       { kind: 'crash', node: 'trigger', downMs: draw.ms(100, 2_500) },
     ];
-    if (random.next() < 0.6)
+    if (random.next() < 0.6) {
       faults.push(...actions.map((action) => ({ ...action, atMs, when: 'bare-quorum' as const })));
+    }
   }
   return faults;
 }
@@ -94,10 +98,12 @@ function drawStory(
   const all = [...new Set([...draw.damageable, ...draw.shuffledNodes()])];
   const most = all.slice(0, majority(all.length));
   const first = most.slice(0, 1);
-  if (extent === 'one')
+  if (extent === 'one') {
     return [{ kind: 'roll-back-folders', nodes: first, absent: most.slice(1), silence: 'hang' }];
-  if (extent === 'majority')
+  }
+  if (extent === 'majority') {
     return [{ kind: 'roll-back-folders', nodes: most, absent: [], silence: 'reboot' }];
+  }
   return first.map((node) => ({
     kind: 'rehearsal-folder',
     node,

@@ -414,8 +414,9 @@ export class SimCluster {
     let found: { readonly node: SimNode; readonly term: number } | null = null;
     for (const node of this.nodes.values()) {
       const { replica } = node;
-      if (replica?.isLeader && replica.term > (found?.term ?? -1))
+      if (replica?.isLeader && replica.term > (found?.term ?? -1)) {
         found = { node, term: replica.term };
+      }
     }
     return found?.node ?? null;
   }

@@ -47,8 +47,9 @@ export class DurabilityChecker {
       append: (batch, done) => {
         this.#pending.push(batch);
         if (batch.reset !== undefined) this.#history.push({ ...batch.reset.last, isReset: true });
-        for (const { index, term: at } of batch.entries)
+        for (const { index, term: at } of batch.entries) {
           this.#history.push({ index, term: at, isReset: false });
+        }
         store.append(batch, (error, lacksRoom) => {
           if (error === null) {
             this.#acknowledge(lacksRoom === true);
@@ -81,8 +82,9 @@ export class DurabilityChecker {
     const isNewRepair =
       hardState.repairFrom === hardState.term && this.#hardState.term < hardState.term;
     const wasRepaired = isNewRepair && !this.#written().some((state) => isSame(state, hardState));
-    if (recovered.damage === null && !wasRepaired) this.#checkWhole(recovered);
-    else {
+    if (recovered.damage === null && !wasRepaired) {
+      this.#checkWhole(recovered);
+    } else {
       assert(isCorrupted, 'only rot damages a log', () => ({
         node: this.#node,
         damage: recovered.damage,
@@ -112,8 +114,9 @@ export class DurabilityChecker {
   /** Takes what a start has found without a check. */
   adopt(recovered: RecoveredNodeState): void {
     this.#history.push({ ...recovered.offset, isReset: true });
-    for (const { index, term } of recovered.entries)
+    for (const { index, term } of recovered.entries) {
       this.#history.push({ index, term, isReset: false });
+    }
     this.#continueFrom(recovered);
   }
 
@@ -270,8 +273,9 @@ function lastMatchingWrite(history: readonly WrittenEntry[], found: Found): numb
   // node's log.
   let last = found.entries.length === 0 ? 0 : null;
   for (const [at, given] of history.entries()) {
-    if (given.isReset) log = termsAfterSnapshot(given);
-    else {
+    if (given.isReset) {
+      log = termsAfterSnapshot(given);
+    } else {
       log.length = Math.min(log.length, given.index - 1);
       log.push(given.term);
     }

@@ -103,7 +103,9 @@ export class SimFlights {
       if (tracked.state === 'postponed' && tracked.route !== null) {
         tracked.state = 'flying';
         this.#schedule(tracked, tracked.route, 0);
-      } else if (gate !== null && tracked.route === null) this.#options.release(tracked.message);
+      } else if (gate !== null && tracked.route === null) {
+        this.#options.release(tracked.message);
+      }
     }
   }
 
@@ -117,8 +119,9 @@ export class SimFlights {
         return sending === null ? this.#find(message)?.id : this.#nextId;
       },
       add: (record) => {
-        if (record.type === 'sent' && sending !== null)
+        if (record.type === 'sent' && sending !== null) {
           this.#byMessage.set(sending, this.#track(sending, record));
+        }
         if (record.type === 'received') this.#open.delete(record.message.id ?? 0);
         this.#record(record);
       },
@@ -174,10 +177,11 @@ export class SimFlights {
     for (const tracked of this.#open.values()) {
       const { message, route, state } = tracked;
       const isPostponed = state === 'postponed';
-      if (message.from === node && (route === null || isPostponed))
+      if (message.from === node && (route === null || isPostponed)) {
         this.#drop(tracked, 'sender-down');
-      else if (message.to === node && (state === 'arrived' || isPostponed))
+      } else if (message.to === node && (state === 'arrived' || isPostponed)) {
         this.#drop(tracked, 'no-connection');
+      }
     }
   }
 
@@ -188,9 +192,11 @@ export class SimFlights {
     if (verb === 'hold') tracked.state = 'held';
     if (verb === 'drop' || verb === 'hold') return;
     if (tracked.route === null) this.#options.release(tracked.message);
-    if (verb === 'deliver') this.#arrive(tracked);
-    else if (tracked.route !== null)
+    if (verb === 'deliver') {
+      this.#arrive(tracked);
+    } else if (tracked.route !== null) {
       this.#schedule(this.#copy(tracked), tracked.route, this.#options.latency());
+    }
   }
 
   #find(message: ReceivedMessage): TrackedFlight | undefined {

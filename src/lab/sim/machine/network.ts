@@ -138,12 +138,14 @@ export class SimNetwork implements SimCarrier {
     const arriveInPart = (): void => {
       if (isOpen()) other.owner?.enter(other.receivePart);
     };
-    for (let leftMs = sendMs - PART_MS; leftMs > 0; leftMs -= PART_MS)
+    for (let leftMs = sendMs - PART_MS; leftMs > 0; leftMs -= PART_MS) {
       queue.after(travelMs - leftMs, arriveInPart);
+    }
     if (this.flights === null) queue.after(travelMs, arrive);
     else this.flights.carry(message, { isOpen, decode, deliver }, travelMs);
-    if (this.echo !== null && random.next() < this.echo.probability)
+    if (this.echo !== null && random.next() < this.echo.probability) {
       queue.after(drawMs(random, this.echo.delayMs), arrive);
+    }
   }
 
   /**

@@ -259,8 +259,9 @@ export class SimNode {
     this.#stoppingLife = life;
     const running = await this.#started;
     await running?.drain();
-    if (life === this.#life)
+    if (life === this.#life) {
       await running?.stop().catch((error: Error) => life === this.#life && this.#fatal(error));
+    }
     if (life === this.#life) this.crash('stopped');
   }
 
@@ -300,8 +301,9 @@ export class SimNode {
       },
       onAssembled: (parts) => {
         if (!self.isAlive) return;
-        if (settings.features?.includes(BATCH_FEATURE) === false)
+        if (settings.features?.includes(BATCH_FEATURE) === false) {
           (parts.handlers as Map<string, unknown>).delete('kv.batch');
+        }
         this.#parts = parts;
         this.#firstStart = null;
         parts.faults.set(this.#plan);

@@ -83,8 +83,9 @@ export class SimFolder {
       () => this.#member,
     );
     const damaged = this.memory.paths().filter((path) => DAMAGED_SNAPSHOT.test(path));
-    if (this.isBeingSetAside) this.#startOver(recovered);
-    else {
+    if (this.isBeingSetAside) {
+      this.#startOver(recovered);
+    } else {
       this.durability.checkRecovered(recovered, this.flips > 0);
       const isExplained = this.flips > 0 || damaged.length === this.#damagedSnapshots;
       assert(isExplained, 'only rot damages a snapshot', () => [this.#member, damaged]);

@@ -115,8 +115,9 @@ export class SimPorts {
   reset(a: string, b: string): void {
     for (const socket of [...this.#sockets]) {
       const { from, to } = socket.link;
-      if ((from === a && to === b) || (from === b && to === a))
+      if ((from === a && to === b) || (from === b && to === a)) {
         socket.owner?.enter(() => socket.end());
+      }
     }
   }
 
@@ -203,8 +204,9 @@ export class SimPorts {
         takePlace: () => null,
       });
       if (!verdict.ok) return answer(verdict);
-      if (member !== null && member !== options.self)
+      if (member !== null && member !== options.self) {
         return this.#relay(port, member, socket, direct, answer);
+      }
       answer({ ok: true, headers: verdict.identity.role === 'peer' ? {} : gate.clientHeaders });
       socket.readyState = socket.OPEN;
       accepted.add(socket);

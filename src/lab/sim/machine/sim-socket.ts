@@ -104,8 +104,9 @@ export class SimSocket implements FrameSocket {
   send(text: string): void {
     if (this.owner?.isAlive === true) this.#network.onFrameSent(this.link, text);
     this.transmit((receiver) => {
-      if (receiver.#receiveMessage !== null && receiver.readyState === STATE.open)
+      if (receiver.#receiveMessage !== null && receiver.readyState === STATE.open) {
         this.#network.onPeerFrame(this.link, text);
+      }
       receiver.#emit('message', Buffer.from(text), false);
     }, text.length);
   }

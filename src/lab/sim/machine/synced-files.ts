@@ -27,12 +27,13 @@ export function checkSynced(
     );
     assert(isSynced, 'term and vote are synced before the log acknowledges them', () => hardState);
   }
-  if (reset !== undefined)
+  if (reset !== undefined) {
     assert(
       hasSyncedSnapshot(memory, reset.last.index),
       'a snapshot is synced before it replaces the log',
       () => reset.last,
     );
+  }
   if (entries.length === 0) return;
   const segment = memory.paths().findLast((path) => SEGMENT.test(path)) ?? '';
   assert(

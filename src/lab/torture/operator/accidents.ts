@@ -52,10 +52,11 @@ export async function revert(op: Operator): Promise<void> {
   await op.stop(id, intact);
   revertDisk(op, id);
   op.site.start(id, lagging);
-  if (await electsLeader(op, [id, lagging]))
+  if (await electsLeader(op, [id, lagging])) {
     throw new Error(
       `the reverted ${id} and ${lagging} elect a leader without the writes that only ${intact} has`,
     );
+  }
   op.site.start(intact);
 }
 
@@ -99,10 +100,11 @@ export async function rewind(op: Operator): Promise<void> {
     },
   );
   const saved = await backUp(op, stopped);
-  if (saved < revision)
+  if (saved < revision) {
     throw new Error(
       `the backup of ${stopped} ends at revision ${saved}, before its write at ${revision}`,
     );
+  }
   await op.stop(stopped);
   op.site.erase(stopped);
   op.site.start(stopped);
@@ -122,11 +124,12 @@ export async function erase(op: Operator): Promise<void> {
     async () => !(await op.tryWrite()),
     NOTICE_MS,
   );
-  for (const each of hit)
+  for (const each of hit) {
     await op.until(
       `${each} does not say that its files are gone`,
       async () => (await op.status(each)).halted !== undefined,
     );
+  }
   if (!isEverywhere) {
     await op.stop(id);
     op.site.erase(id);

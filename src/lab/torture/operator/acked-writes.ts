@@ -26,8 +26,9 @@ export class AckedWrites {
   add(client: string | null, ack: Ack): void {
     this.#acks.push(ack);
     if (client === null) return;
-    if ((this.#clusterOf.get(client) ?? ack.cluster) !== ack.cluster)
+    if ((this.#clusterOf.get(client) ?? ack.cluster) !== ack.cluster) {
       this.#violations.add(`two clusters have acknowledged writes of ${client}`);
+    }
     this.#clusterOf.set(client, ack.cluster);
   }
 

@@ -23,10 +23,11 @@ export async function runOperatorCommand({
   flags,
 }: CliCommandInvocation<'torture'>): Promise<number> {
   assertUnix('The operator mode');
-  if (flags.console || flags.faults !== null || flags.rate !== null)
+  if (flags.console || flags.faults !== null || flags.rate !== null) {
     throw new UsageError('--operator takes no --console, --faults or --rate', {
       next: 'choose with --procedures and --steps',
     });
+  }
   const selected = flags.procedures?.split(',').map(parseProcedure);
   const steps = flags.steps ?? selected?.length ?? DEFAULT_STEPS;
   const seed = flags.seed ?? randomInt(2 ** 32);
@@ -61,9 +62,10 @@ export async function runOperatorCommand({
 
 function parseProcedure(text: string): ProcedureName {
   const name = NAMES.find((each) => each === text);
-  if (name === undefined)
+  if (name === undefined) {
     throw new UsageError(`there is no procedure "${text}"`, {
       next: didYouMean(text, NAMES) ?? NAMES.join(', '),
     });
+  }
   return name;
 }

@@ -92,8 +92,9 @@ export class Operator {
       output += text;
       if (exit === null) this.interruptions += 1;
       if (exit === 0 || (attempt > 1 && done?.test(text) === true)) return output;
-      if (attempt === COMMAND_ATTEMPTS)
+      if (attempt === COMMAND_ATTEMPTS) {
         throw new Error(`${line} fails: ${text.trim().split('\n').at(-1)}`);
+      }
     }
   }
 
@@ -121,8 +122,9 @@ export class Operator {
   async makeLeader(id: string): Promise<void> {
     await this.until(`${id} does not become leader`, async () => {
       const { leader } = await this.status(id);
-      if (leader !== null && leader !== id)
+      if (leader !== null && leader !== id) {
         await this.#request(this.urlOf(leader), 'cluster.transferLeadership', { to: id });
+      }
       return leader === id;
     });
   }
@@ -147,8 +149,9 @@ export class Operator {
           repairing ||
           outgoing.length > 0 ||
           !running.every((each) => voters.includes(asNodeId(each)))
-        )
+        ) {
           return false;
+        }
         return this.#request(this.urlOf(id), 'kv.get', { key: 'probe' });
       });
     }
@@ -203,8 +206,9 @@ export class Operator {
         client,
         { prefix: ACKED_PREFIX },
         { deadlineMs: STEP_MS, signal: this.signal },
-      ))
+      )) {
         all.push(...kvs);
+      }
       return all;
     };
     const found = await this.programs.ackedWrites.check(read).finally(() => client.close());

@@ -54,10 +54,11 @@ async function reinstall(op: Operator): Promise<void> {
   await op.stop(lost, intact);
   op.site.install(lost);
   op.site.start(lagging);
-  if (await electsLeader(op, [lost, lagging]))
+  if (await electsLeader(op, [lost, lagging])) {
     throw new Error(
       `${lost} and ${lagging} elect a leader without the writes that only ${intact} has`,
     );
+  }
   op.site.start(intact);
 }
 
@@ -137,11 +138,12 @@ async function readdress(op: Operator): Promise<void> {
     encodeConnectionConfig({ ...op.programs.access, members }),
   );
   await op.prod('renew');
-  for (const id of ids)
+  for (const id of ids) {
     op.site.copy(
       id,
       readdirSync(op.site.path('prod', id)).filter((name) => name !== 'data'),
     );
+  }
   op.programs.reconfigure();
   op.site.start(...ids);
   await op.settle();
@@ -208,8 +210,9 @@ async function recover(op: Operator): Promise<void> {
   op.site.start(survivor);
   await op.check();
   op.site.start(...lost);
-  for (const id of lost)
+  for (const id of lost) {
     await op.until(`${id} does not start`, async () => (await op.status(id)).leader !== null);
+  }
   const { exit } = await op.site.run('put mixed 1 --cluster ./prod');
   if (exit === 0) throw new Error('a command writes although two clusters answer');
   await op.prod(`sync ${survivor}`);

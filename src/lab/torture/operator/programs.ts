@@ -98,8 +98,9 @@ export class Programs {
         close: () => connection.close(),
         request: async (method, params, timeoutMs) => {
           const result = await connection.request(method, params, timeoutMs);
-          if (method === 'kv.put')
+          if (method === 'kv.put') {
             cluster = parseRpcResult('cluster.members', members).clusterId ?? '';
+          }
           if (method === 'cluster.members') answered.memberLists += 1;
           return result;
         },

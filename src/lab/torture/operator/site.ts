@@ -105,8 +105,9 @@ export class Site {
   /** Copies a node's folder, or some files of it, over what its machine has. */
   copy(id: string, files: readonly string[] = [''], from = `prod/${id}`): void {
     this.#log(`copy ${from}/${files.join(',')} to the machine of ${id}`);
-    for (const file of files)
+    for (const file of files) {
       cpSync(this.path(from, file), this.path('machines', id, file), { recursive: true });
+    }
   }
 
   /** Makes the machine `to` an exact copy of the stopped machine `from`. */
@@ -122,8 +123,9 @@ export class Site {
   erase(id: string): void {
     this.#log(`delete the data of ${id}`);
     const data = this.path('machines', id, 'data');
-    for (const name of readdirSync(data))
+    for (const name of readdirSync(data)) {
       rmSync(join(data, name), { recursive: true, force: true, maxRetries: 3 });
+    }
   }
 
   /** Sets up a stopped node's machine from nothing, and starts the node. */

@@ -90,14 +90,16 @@ function nodeService(config: NodeConfig, all: readonly NodeConfig[], hasLabels: 
   const isShared = machines.some(
     (other) => other.id !== id && [other.id, other.host].includes(host),
   );
-  if (isIP(host) !== 0 || host === 'localhost' || isShared)
+  if (isIP(host) !== 0 || host === 'localhost' || isShared) {
     throw new ClusterError(
       `With Compose, each node needs a host name of its own, such as ${id}=${id}:${listen.port}.`,
     );
-  if (id === OPERATOR)
+  }
+  if (id === OPERATOR) {
     throw new ClusterError(
       `With Compose, the name ${OPERATOR} is taken by the service that runs commands.`,
     );
+  }
   const portsOf = (node: NodeConfig): readonly number[] => [
     node.listen.port,
     ...(node.etcdApi ? [node.etcdApi.port] : []),

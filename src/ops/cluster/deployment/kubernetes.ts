@@ -50,12 +50,14 @@ export function podAddresses(
   count: number,
   first = 0,
 ): readonly MachineAddress[] {
-  if (!SET_NAME.test(name))
+  if (!SET_NAME.test(name)) {
     throw new ClusterError(
       `"${name}" cannot name a StatefulSet. Give --name with up to 28 lower-case letters, digits and hyphens.`,
     );
-  if (!NAMESPACE.test(namespace))
+  }
+  if (!NAMESPACE.test(namespace)) {
     throw new ClusterError(`"${namespace}" cannot name a namespace of Kubernetes.`);
+  }
   return Array.from({ length: count }, (_, at) => {
     const id = `${name}-${first + at}`;
     return { id, host: `${id}.${name}-peers.${namespace}.svc`, port: PORT };
@@ -134,15 +136,17 @@ export function assertPodsFit(
   const areAllPods = pods.length - vacant.length === after.length;
   const allowed = areAllPods ? spanOf({ name, namespace }, before).vacant : [];
   const missing = vacant.find((pod) => !allowed.includes(pod));
-  if (missing !== undefined)
+  if (missing !== undefined) {
     throw new ClusterError(
       `Nothing was changed: the members must be pods with consecutive numbers, and ${missing} would be missing. ` +
         'Add the pod after the last one, or remove the last one.',
     );
-  if (fixedTemplate === true && first > 0 && first + pods.length > LIMITS.maxNodes)
+  }
+  if (fixedTemplate === true && first > 0 && first + pods.length > LIMITS.maxNodes) {
     throw new ClusterError(
       `Nothing was changed: the last possible pod is ${name}-${LIMITS.maxNodes - 1}. Add ${name}-${first - 1} instead.`,
     );
+  }
 }
 
 function kustomization(

@@ -27,16 +27,18 @@ export function describeRestarts(
     deployment.platform === 'compose' &&
     path === 'compose.yaml' &&
     hasChangedService(before, after)
-  )
+  ) {
     return [
       'compose.yaml has changed for existing nodes, so docker compose up without a name would restart them all at once.',
       `In its folder, apply it to one node at a time: ${canStop('NODE')} && ${start(['--wait', 'NODE'])}`,
     ];
+  }
   if (
     deployment.platform !== 'kubernetes' ||
     POD_TEMPLATE.exec(before)?.[0] === POD_TEMPLATE.exec(after)?.[0]
-  )
+  ) {
     return [];
+  }
   return [
     'Applying this folder restarts every pod, even while another one is not ready.',
     `To prevent that, first run: kubectl -n ${deployment.namespace} patch statefulset ${name} -p ${PATCH_ON_DELETE}`,

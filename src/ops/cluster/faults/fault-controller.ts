@@ -112,8 +112,9 @@ export class FaultController {
 
   set(action: LastingFaultAction): Promise<ClusterActionResult> {
     return this.#withLock(async (ledger) => {
-      if (!this.#host.isLenient && ledger.faults.length >= MAX_ACTIVE_FAULTS)
+      if (!this.#host.isLenient && ledger.faults.length >= MAX_ACTIVE_FAULTS) {
         throw new ClusterError(`${MAX_ACTIVE_FAULTS} faults are active: heal some first.`);
+      }
       switch (action.type) {
         case 'kill':
           return this.#kill(ledger, action);
@@ -159,8 +160,9 @@ export class FaultController {
     return this.#withLock(async (ledger) => {
       const states = await this.#states(nodes);
       const paused = nodes.filter((node) => this.#host.isLenient || states.get(node) === 'paused');
-      if (paused.length === 0)
+      if (paused.length === 0) {
         throw new ClusterError(`${describe(nodes, states)}: there is nothing to resume.`);
+      }
       const left = removeNodesFromLedger(ledger, nodes, ['pause']);
       await this.#host.write(left);
       await Promise.all(paused.map((node) => this.#host.control(node, 'resume')));
@@ -200,10 +202,11 @@ export class FaultController {
   undo(onStarted?: StartListener): Promise<ClusterActionResult> {
     return this.#withLock(async (ledger) => {
       const newest = ledger.faults.at(-1);
-      if (newest === undefined)
+      if (newest === undefined) {
         throw new ClusterError(
           'No fault is active: there is nothing to undo. To take back a change to keys, use revert.',
         );
+      }
       return (
         (await this.#takeBack(ledger, newest)) ??
         this.#end(ledger, (fault) => fault === newest, onStarted)
@@ -337,8 +340,9 @@ export class FaultController {
   async #pause(ledger: FaultLedger, action: ProcessFaultAction): Promise<ClusterActionResult> {
     const states = await this.#states(action.nodes);
     const up = action.nodes.filter((node) => this.#host.isLenient || states.get(node) === 'up');
-    if (up.length === 0)
+    if (up.length === 0) {
       throw new ClusterError(`${describe(action.nodes, states)}: there is nothing to pause.`);
+    }
     const fault = this.#record('pause', `pause ${up.join(',')}`, up, action.forMs);
     const next = addFaultToLedger(removeNodesFromLedger(ledger, up, ['pause']), fault);
     await this.#host.write(next.ledger);
@@ -385,10 +389,11 @@ export class FaultController {
       (_, at) => answers[at] === 'none' || (selects && answers[at] === 'plain'),
     );
     const what = selects ? '--prefix, --method, --nth and --seed' : 'Faults of clients';
-    if (older.length > 0)
+    if (older.length > 0) {
       throw new ClusterError(
         `${what} need this release on every node, and an older one runs on ${older.join(', ')}. Update with: fault restart ${older.join(',')}`,
       );
+    }
   }
 
   #record(
@@ -505,8 +510,9 @@ function refuseTooMany({ links, disks, clocks }: ActiveFaultRules): void {
     links.length <= MAX_LINK_FAULT_RULES &&
     disks.length <= MAX_NODE_FAULT_RULES &&
     clocks.length <= MAX_NODE_FAULT_RULES
-  )
+  ) {
     return;
+  }
   throw new ClusterError(
     `All faults together may have ${MAX_LINK_FAULT_RULES} rules for links and ${MAX_NODE_FAULT_RULES} each for disks and clocks: heal some first.`,
   );

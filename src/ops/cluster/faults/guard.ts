@@ -37,8 +37,9 @@ export async function runFaultCleanupGuardProcess(
   // This guard process ignores signals meant for the console, since it must clean up after the
   // console has ended.
   for (const signal of ['SIGINT', 'SIGHUP'] as const) process.on(signal, () => {});
-  if (options.at !== null && options.fault !== null)
+  if (options.at !== null && options.fault !== null) {
     return waitForTime(options.dir, options.at, options.fault);
+  }
   const words = await readToEnd();
   if (words.includes(GUARD_RELEASE) || options.owner === null) return 0;
   const { cleanUpClusterAfterConsole } = await import('./guard-work.ts');

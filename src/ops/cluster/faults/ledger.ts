@@ -170,8 +170,9 @@ export async function clearLedger(dir: string): Promise<void> {
   // at their next start, and no command could heal them.
   else await rm(clusterFilePaths.plan(dir), { force: true });
   await rm(clusterFilePaths.endedFaults(dir), { force: true });
-  for (const name of [CLIENT_PLAN_FILE, LOST_REPLIES_FOLDER])
+  for (const name of [CLIENT_PLAN_FILE, LOST_REPLIES_FOLDER]) {
     await rm(join(dir, name), { force: true, recursive: true });
+  }
 }
 
 /**
@@ -229,8 +230,9 @@ function claimsOf({ id }: ClientFault, claims: readonly string[]): readonly stri
 /** A node of release 0.4.0 leaves its files empty. */
 async function readClaims(dir: string, names: readonly string[]): Promise<readonly string[]> {
   const writes: string[] = [];
-  for (const name of names)
+  for (const name of names) {
     writes.push(await readFile(join(dir, LOST_REPLIES_FOLDER, name), 'utf8').catch(() => ''));
+  }
   return writes;
 }
 
@@ -314,8 +316,9 @@ export function removeNodesFromLedger(
   kinds: readonly ClusterFaultKind[],
 ): FaultLedger {
   const faults = ledger.faults.flatMap((fault) => {
-    if (!kinds.includes(fault.kind) || !fault.nodes.some((node) => nodes.includes(node)))
+    if (!kinds.includes(fault.kind) || !fault.nodes.some((node) => nodes.includes(node))) {
       return [fault];
+    }
     const left = fault.nodes.filter((node) => !nodes.includes(node));
     return left.length === 0
       ? []

@@ -41,8 +41,9 @@ export function localFaults(
       ((await readClusterConfig(dir)) ?? file).nodes.map(({ id }) => asNodeId(id)),
     state: async (node) => (await findNodeProcess(dir, node)).state,
     control: async (node, verb) => {
-      if (verb === 'start')
+      if (verb === 'start') {
         return start(node).catch((error: unknown) => explainFailedStart(dir, node, error));
+      }
       if (verb === 'stop') return stopNode(dir, node).then(() => null);
       return { kill: killNode, pause: pauseNode, resume: resumeNode }[verb](dir, node);
     },
@@ -53,8 +54,9 @@ export function localFaults(
     assertCanStart: async (restarted = []) => {
       assertFoldersPresent(dir, restarted, repairCommand);
       const config = await readClusterConfig(dir);
-      if (config !== null)
+      if (config !== null) {
         await assertNoRunningClusterCopy(dir, config, await findMemberProcesses(dir, config));
+      }
       await assertCanStartAgain(dir, restarted);
     },
     startCommand: (nodes) => cliCommandForCluster(dir, `fault restart ${nodes.join(',')}`),
@@ -78,8 +80,9 @@ export async function withLocalFaults<T>(
 ): Promise<T> {
   const file = await readClusterConfig(dir);
   if (file === null) throw new ClusterError(`The cluster in ${dir} no longer exists.`);
-  if (file.engine === 'etcd')
+  if (file.engine === 'etcd') {
     return work(localFaults(dir, file, owner, proxiedMemberAccess(dir, file)), file);
+  }
   const admin = await createLocalClusterClient(dir, file, 'admin');
   try {
     return await work(localFaults(dir, file, owner, storeNodeAccess(dir, admin)), file);

@@ -100,7 +100,8 @@ async function assertClientPortFree({ nodes }: ClusterConfig, node: NodeId): Pro
   if (
     member === undefined ||
     (await poll(() => isPortFree(member.port), { timeoutMs: PORT_RELEASE_MS }))
-  )
+  ) {
     return;
+  }
   throw new ClusterError(`${node} ${portProblem(member, null).reason}`);
 }

@@ -38,8 +38,9 @@ export async function replayDiskOperations(
   const replay = new Replay(finishedSyncs(records));
   for (const [i, record] of records.entries()) {
     replay.step(record);
-    if ((i + 1) % RECORDS_PER_TURN === 0)
+    if ((i + 1) % RECORDS_PER_TURN === 0) {
       await new Promise<void>((resolve) => realClock.nextTurn(resolve));
+    }
   }
   return replay.disk;
 }

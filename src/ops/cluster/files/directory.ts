@@ -75,10 +75,11 @@ export const clusterFilePaths = {
  * `fsyncClusterDir`.
  */
 export async function createClusterDir(home: string, config: ClusterConfig): Promise<string> {
-  if (isDeviceName(config.name))
+  if (isDeviceName(config.name)) {
     throw new ClusterError(
       `Windows reserves the name '${config.name}' for a device. Choose another one.`,
     );
+  }
   await ensureClustersHome(home);
   const dir = clusterDirPath(home, config.name);
   const draft = join(home, `.new-${config.name}-${randomBytes(6).toString('hex')}`);
@@ -151,8 +152,9 @@ export async function readClusterConfig(
   const { ClusterConfig, parseJsonFileOrThrow } = await import('./file-schemas.ts');
   const next = `Its data is kept. Make this folder a cluster of its own with: ${cliCommandForCluster(dir, 'separate')}`;
   const file = parseJsonFileOrThrow(ClusterConfig, text, path, next);
-  if (file.name !== basename(dir))
+  if (file.name !== basename(dir)) {
     throw new ClusterError(`${path} says '${file.name}', not '${basename(dir)}'. ${next}`);
+  }
   return file;
 }
 

@@ -62,8 +62,9 @@ export async function completeEtcdApi(
       etcdApi.port === undefined ? undefined : etcdApi.port + Number(id.slice(1)) - 1;
     const known = selected ?? etcdApi.ports?.[id];
     const isTaken = known !== undefined && allDown && !(await isPortFree(known));
-    if (selected !== undefined && (isTaken || config.nodes.some(({ port }) => port === selected)))
+    if (selected !== undefined && (isTaken || config.nodes.some(({ port }) => port === selected))) {
       throw new ClusterError(`Port ${selected} is in use. Choose another --etcd-port.`);
+    }
     ports[id] = known === undefined || isTaken ? (spare.pop() ?? 0) : known;
   }
   const isSame = JSON.stringify(ports) === JSON.stringify(etcdApi.ports);

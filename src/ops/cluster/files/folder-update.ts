@@ -109,8 +109,9 @@ export async function planFolderUpdate(
   };
   const deployment = planDeployment(await readDeployment(dir), access, options);
   let source: Source = { ...options, ...authority, dir, access, settings, deployment };
-  if (options.renews === true)
+  if (options.renews === true) {
     source = { ...source, ca: await renewAuthority(authorityOf(source)) };
+  }
   // A new node cannot be started before all other folders know of it.
   const members = access.members.toSorted(
     (a, b) => Number(a.id === options.target) - Number(b.id === options.target),
@@ -130,11 +131,13 @@ export async function planFolderUpdate(
     for (const writeNode of writes) await writeNode?.();
     for (const { path, text, isEditable } of files) {
       const file = join(dir, path);
-      if (existsSync(dirname(file)) && !(isEditable && existsSync(file)))
+      if (existsSync(dirname(file)) && !(isEditable && existsSync(file))) {
         await writeIfChanged(file, text);
+      }
     }
-    if (deployment !== null)
+    if (deployment !== null) {
       await writeIfChanged(paths.deployment(dir), `${JSON.stringify(deployment)}\n`);
+    }
     await writeIfChanged(paths.access(dir), encodeConnectionConfig(access));
     await writeIfChanged(paths.synced(dir), encodeSettingsRecord(settings.record));
   };
@@ -165,15 +168,17 @@ async function describeRollout(
   const notes: string[] = [];
   for (const { path, text: after } of files.filter(({ isEditable }) => !isEditable)) {
     const before = await read(join(dir, path)).catch(() => null);
-    if (before !== null)
+    if (before !== null) {
       notes.push(...describeRestarts(deployment, access.clusterName, { path, before, after }));
+    }
   }
   if (
     notes.length === 0 ||
     deployment.platform !== 'kubernetes' ||
     deployment.fixedTemplate === true
-  )
+  ) {
     return notes;
+  }
   return [
     ...notes,
     `To make that the last such restart, add "fixedTemplate": true to ${paths.deployment(dir)}, and run sync --offline before you apply it.`,
@@ -195,8 +200,9 @@ async function planConfigs(
     const found = existing[at] ?? null;
     const fresh = nodeConfigOf(machineOf(member), access, { deployment, hostNames });
     const config = applySettings(updateConfig(found, fresh, member), settings);
-    if (addedNames.length > 0)
+    if (addedNames.length > 0) {
       config.hostNames = [...new Set([...(config.hostNames ?? []), ...addedNames])];
+    }
     return { member, found, config };
   });
 }
@@ -209,13 +215,15 @@ async function planNode(source: Source, change: NodeChange): Promise<Write | nul
   const isTarget = member.id === source.target;
   if (found === null && !isTarget && source.caKey === null) return null;
   const configError = findConfigProblem(config);
-  if (configError !== undefined)
+  if (configError !== undefined) {
     throw new ClusterError(
       `${member.id} could not start with the settings in ${paths.access(dir)}, so nothing was changed: ${configError}`,
     );
+  }
   const files = await planCertificate(source, change, isTarget || found === null);
-  if (isTarget || found === null || source.copiesTokens === true)
+  if (isTarget || found === null || source.copiesTokens === true) {
     for (const [name, text] of await readTokens(dir, folder)) files.set(name, text);
+  }
   const isOtherHistory = found !== null && found.clusterId !== access.clusterId;
   const hasChanged =
     source.renews !== true &&
@@ -223,11 +231,12 @@ async function planNode(source: Source, change: NodeChange): Promise<Write | nul
   // A node writes members.json when it starts. Data without it come from `restore`, and contain the
   // first members.
   const hasOldData = isOtherHistory || (hasChanged && !existsSync(join(folder, MEMBERS_FILE_NAME)));
-  if (hasChanged || (found === null && isInContainers(source.deployment)))
+  if (hasChanged || (found === null && isInContainers(source.deployment))) {
     files.set(
       MEMBERS_FILE_NAME,
       formatMembersFile({ members: access.members, configured: access.members }),
     );
+  }
   files.set('node.json', `${JSON.stringify(config, null, 2)}\n`);
   return async () => {
     if (hasOldData && existsSync(data)) await moveDataAside(data, `${folder}-data`);
@@ -250,8 +259,9 @@ async function describeChangedTokens({
       members.map(({ id }) => read(join(paths.node(dir, id), `${kind}.token`)).catch(() => null)),
     );
     const ifMissing = kind === 'limited' ? '' : text;
-    if (copies.some((copy) => (copy ?? ifMissing) !== text))
+    if (copies.some((copy) => (copy ?? ifMissing) !== text)) {
       notes.push(`${kind}.token has changed: ${step}.`);
+    }
   }
   return notes;
 }
@@ -319,8 +329,9 @@ async function planCertificate(
     const folder = paths.node(source.dir, id);
     const certificate = await read(join(folder, 'node.crt'));
     const key = await read(join(folder, 'node.key'));
-    if (certificate !== null && key !== null && isUsable({ certificate, key }, host))
+    if (certificate !== null && key !== null && isUsable({ certificate, key }, host)) {
       return new Map();
+    }
     if (!isNeeded && source.caKey === null) return new Map();
   }
   const { certificate, key } = await issueNodeCertificate(
@@ -359,6 +370,7 @@ async function assertWritable(dir: string): Promise<void> {
 }
 
 async function writeIfChanged(path: string, text: string): Promise<void> {
-  if ((await read(path).catch(() => null)) !== text)
+  if ((await read(path).catch(() => null)) !== text) {
     await replacePrivateFile(path, text, { durable: true });
+  }
 }

@@ -35,9 +35,10 @@ export async function rememberLife(
     (one) => reported.filter((other) => other === one).length >= majority(memberCount),
   );
   // Commands also work from a folder that they cannot write to.
-  if (life !== undefined)
+  if (life !== undefined) {
     await replacePrivateFile(path, `${JSON.stringify({ clusterId, configuredId, life })}\n`, {
       durable: true,
     }).catch(() => {});
+  }
   return life;
 }

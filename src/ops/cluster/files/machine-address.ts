@@ -32,10 +32,11 @@ export function parseMachineAddresses(texts: readonly string[]): readonly Machin
       (address) => `two nodes have the address ${address}`,
     ),
   ];
-  if (problems.length > 0)
+  if (problems.length > 0) {
     throw new UsageError(problems.join('; '), {
       next: 'write each node as NAME=HOST:PORT, like n1=host1:7000',
     });
+  }
   return machines;
 }
 
@@ -79,8 +80,9 @@ function parseMachineAddress(text: string): MachineAddress | string {
   const [, id = '', bracketed, plain = '', digits = ''] =
     /^([^=]*)=(?:\[(.*)\]|([^:]*)):(\d{1,5})$/.exec(text) ?? [];
   const host = bracketed ?? plain;
-  if (id === '' && host === '')
+  if (id === '' && host === '') {
     return /^[^=]+=[^:]+$/.test(text) ? 'has no port' : 'is not in the form NAME=HOST:PORT';
+  }
   if (!NODE_ID.test(id)) return 'has an invalid node name: use at most 32 letters, digits, _ and -';
   const isHost =
     bracketed === undefined ? isIP(host) === 4 || HOST_NAME.test(host) : isIP(host) === 6;

@@ -102,8 +102,9 @@ export async function createMachineFolders(
   const configs = options.machines.map((machine) => nodeConfigOf(machine, access, options));
   for (const config of configs) {
     const problem = findConfigProblem(config);
-    if (problem !== undefined)
+    if (problem !== undefined) {
       throw new ClusterError(`${config.id} could not start with these options: ${problem}`);
+    }
   }
   const files = deploymentFiles(options.deployment ?? null, configs, {
     image: options.image,
@@ -124,8 +125,9 @@ export async function createMachineFolders(
     await fsyncDir(dirname(dir));
   } catch (error) {
     await rm(draft, { recursive: true, force: true });
-    if (systemErrorCodeOf(error) === 'ENOTEMPTY' || systemErrorCodeOf(error) === 'EEXIST')
+    if (systemErrorCodeOf(error) === 'ENOTEMPTY' || systemErrorCodeOf(error) === 'EEXIST') {
       await refuseUsedFolder(dir);
+    }
     throw error;
   }
   return { ...access, dir };
@@ -147,16 +149,18 @@ async function fillDraft(
   const record = { written: access.settings, running: access.settings };
   await createPrivateFile(operatorFolderPaths.synced(draft), encodeSettingsRecord(record));
   const { deployment = null } = options;
-  if (deployment !== null)
+  if (deployment !== null) {
     await createPrivateFile(
       operatorFolderPaths.deployment(draft),
       `${JSON.stringify(deployment)}\n`,
     );
+  }
   const members = formatMembersFile({ members: access.members, configured: access.members });
   for (const machine of options.machines) {
     await writeNodeFolder(draft, machine, secrets, nodeConfigOf(machine, access, options));
-    if (isInContainers(deployment))
+    if (isInContainers(deployment)) {
       await createPrivateFile(join(draft, machine.id, MEMBERS_FILE_NAME), members);
+    }
     await options.fillDataDir?.(operatorFolderPaths.data(draft, machine.id), {
       id: machine.id,
       clusterId: access.clusterId,
@@ -258,8 +262,9 @@ async function refuseUsedFolder(dir: string): Promise<void> {
       `${dir} is not empty and will not be overwritten. Name a new folder with --out.`,
     );
   } catch (error) {
-    if (systemErrorCodeOf(error) === 'ENOTDIR')
+    if (systemErrorCodeOf(error) === 'ENOTDIR') {
       throw new ClusterError(`${dir} is a file. Name a new folder with --out.`);
+    }
     if (systemErrorCodeOf(error) !== 'ENOENT') throw error;
   }
 }

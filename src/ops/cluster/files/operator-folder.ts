@@ -78,7 +78,8 @@ export const encodeSettingsRecord = (record: SettingsRecord): string =>
 
 export async function readOperatorFile(path: string): Promise<string> {
   const text = await readPrivateFile(path, FILE_BYTES);
-  if (text === null)
+  if (text === null) {
     throw new ClusterError(`${path} is missing. Name the folder that raftkv-tui init created.`);
+  }
   return text;
 }

@@ -82,8 +82,9 @@ export async function readPrivateFile(path: string, maxBytes: number): Promise<s
     file = openSharedFile(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
   } catch (error) {
     if (systemErrorCodeOf(error) === 'ENOENT') return null;
-    if (systemErrorCodeOf(error) === 'ELOOP')
+    if (systemErrorCodeOf(error) === 'ELOOP') {
       throw new ClusterError(`${path} is a symbolic link, which is not followed.`);
+    }
     throw error;
   }
   try {
@@ -93,8 +94,9 @@ export async function readPrivateFile(path: string, maxBytes: number): Promise<s
     if ((accessBitsOf(found) & GROUP_OR_OTHERS) !== 0) {
       throw await openToOthers(path, dirname(path), '600');
     }
-    if (found.size > maxBytes)
+    if (found.size > maxBytes) {
       throw new ClusterError(`${path} has ${found.size} bytes, over the limit of ${maxBytes}.`);
+    }
     return editedText(readFileSync(file));
   } finally {
     closeSync(file);
@@ -161,16 +163,18 @@ async function openToOthers(path: string, folder: string, mode: string): Promise
   const open = modes.filter(
     (found) => found?.isFile() === true && (accessBitsOf(found) & GROUP_OR_OTHERS) !== 0,
   ).length;
-  if (open === 0)
+  if (open === 0) {
     return new ClusterError(
       `${path} is open to other users. Fix it with: chmod ${mode} ${quoteForPosixShell(path)}`,
     );
+  }
   const what = `${path} and ${open} ${open === 1 ? 'file' : 'files'} ${folder === path ? 'in' : 'beside'} it are open to other users`;
   return new ClusterError(`${what}. Fix all with: chmod -R go= ${quoteForPosixShell(folder)}`);
 }
 
 function refuseForeignOwner(path: string, uid: number): void {
   const self = process.getuid?.();
-  if (self !== undefined && uid !== self)
+  if (self !== undefined && uid !== self) {
     throw new ClusterError(`${path} belongs to another user (uid ${uid}).`);
+  }
 }

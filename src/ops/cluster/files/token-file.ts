@@ -9,10 +9,11 @@ import { readSecretFile } from '../../../store/node/config/secret-file.ts';
  */
 export function readTokenFile(path: string): string {
   const { text, problem } = readSecretFile(path, { anyOwner: true });
-  if (problem === 'open-to-others')
+  if (problem === 'open-to-others') {
     throw new ClusterError(
       `${path} is open to other users. Fix it with: chmod 600 ${quoteForPosixShell(path)}`,
     );
+  }
   if (problem !== null) throw new ClusterError(problem);
   const token = parseFirstAccessToken(text ?? '');
   if (token === '') throw new ClusterError(`There is no token in ${path}.`);

@@ -26,17 +26,19 @@ export interface TokenFile {
 export async function loadTokenFile(dir: string, kind: TokenKind): Promise<TokenFile> {
   const path = join(dir, `${kind}.token`);
   const text = await readPrivateFile(path, 2 * MAX_TOKEN_FILE_BYTES);
-  if (text === null && kind !== 'limited')
+  if (text === null && kind !== 'limited') {
     throw new ClusterError(`${path} is missing. Name the folder that raftkv-tui init created.`);
+  }
   return parse({ kind, path }, text ?? '');
 }
 
 export async function saveTokenFile(file: TokenFile, text: string): Promise<void> {
   parse(file, text);
-  if (Buffer.byteLength(text) > MAX_TOKEN_FILE_BYTES && text.length > file.text.length)
+  if (Buffer.byteLength(text) > MAX_TOKEN_FILE_BYTES && text.length > file.text.length) {
     throw new ClusterError(
       `${file.path} would have more than ${MAX_TOKEN_FILE_BYTES} bytes, so nothing was changed.`,
     );
+  }
   await replacePrivateFile(file.path, text, { durable: true });
 }
 

@@ -164,8 +164,9 @@ async function launchMissing(
   const missing = processes.filter(({ state }) => state === 'down').map(({ id }) => id);
   const wasDown = missing.length === found.nodes.length;
   const wanted = withEtcdApi(dir, found, options, wasDown);
-  if (missing.length === 0)
+  if (missing.length === 0) {
     return { file: found, launched: [], problems: [], wasDown: false, wasEmptied: false };
+  }
   const wasEmptied = wasDown && hasLostAllData(dir, found, engine);
   if (!wasDown) options.beforeChange?.();
   if (created === null) await assertNoRunningClusterCopy(dir, found, processes);
@@ -181,12 +182,14 @@ async function launchMissing(
   const free = missing.filter((id) => blocked.every(({ node }) => node !== id));
   // Faults end when all nodes are down, so a start then clears the fault ledger. Old faults in it
   // could keep the cluster from starting.
-  if (wasDown) await clearLedger(dir);
-  else
+  if (wasDown) {
+    await clearLedger(dir);
+  } else {
     await writeLedger(
       dir,
       removeNodesFromLedger(await readLedger(dir), missing.map(asNodeId), ['kill', 'power-loss']),
     );
+  }
   const failed = await launchNodes(
     dir,
     file,
@@ -293,10 +296,11 @@ function withEtcdApi(
   if (etcdApi === undefined) return config;
   const { port = known?.port, noLogin } = etcdApi;
   if (known !== undefined && known.port === port && known.noLogin === noLogin) return config;
-  if (!isStopped)
+  if (!isStopped) {
     throw new ClusterError(
       `'${config.name}' is running with different settings for etcd's API. Stop it first: ${cliCommandForCluster(dir, 'stop')}`,
     );
+  }
   beforeChange?.();
   return { ...config, options: { ...config.options, etcdApi: { port, noLogin } } };
 }

@@ -85,8 +85,9 @@ export async function createClusterFolder(
   const count = checkCount(options.count ?? DEFAULT_COUNT);
   const { engine = STORE_ENGINE } = options;
   const nodes = await engine.createMembers(count, options);
-  if (options.basePort !== undefined)
+  if (options.basePort !== undefined) {
     assertNoOccupiedPorts(await findNodesWithOccupiedPorts(nodes));
+  }
   const {
     heartbeatMs,
     electionMs,
@@ -280,8 +281,9 @@ async function createOrFind(
   } catch (error) {
     // If creating the cluster failed, a concurrent start may have created it. This start then
     // resumes it.
-    if (error instanceof ClusterError && (await readClusterConfig(dir)) !== null)
+    if (error instanceof ClusterError && (await readClusterConfig(dir)) !== null) {
       return { dir, created: null };
+    }
     throw error;
   }
 }

@@ -65,13 +65,14 @@ export async function restoreNodeConfig(dir: string, id: string): Promise<void> 
 export function findMissingConfig(dir: string, id: string): StartProblem | null {
   if (hasNodeConfig(dir, id)) return null;
   const topic = 'configuration';
-  if (isFolderLost(dir, id))
+  if (isFolderLost(dir, id)) {
     return {
       topic,
       level: 'fatal',
       text: describeLoss(dir, id),
       remedy: `if ${describeRepair(dir, id, refillCommand)}`,
     };
+  }
   const remedy = `write it again with: ${cliCommandForCluster(dir, `fault restart ${id}`)}`;
   return {
     topic,

@@ -147,8 +147,9 @@ async function waitUntilEqual(
     const statuses = await readNodeStatuses(client, file, STATUS_TIMEOUT_MS);
     const own = statuses.find(({ id }) => id === node);
     const leader = leaderOf(statuses);
-    if (own !== undefined && leader !== null && leader.id !== node && hasSameState(own, leader))
+    if (own !== undefined && leader !== null && leader.id !== node && hasSameState(own, leader)) {
       return leader.id;
+    }
     if (
       own !== undefined &&
       leader !== null &&

@@ -16,10 +16,11 @@ export async function assertCanStartAgain(dir: string, ids: readonly string[]): 
   for (const id of ids) {
     if ((await findNodeProcess(dir, id)).state === 'down') continue;
     const problem = (await findProgramProblem(dir, id)) ?? (await findConfigProblem(dir, id));
-    if (problem !== null)
+    if (problem !== null) {
       throw new ClusterError(
         `Nothing was changed, because ${id} could not start again: ${problem}`,
       );
+    }
   }
 }
 
@@ -29,8 +30,9 @@ export function adviseStart(dir: string, id: string): string {
 }
 
 export async function findProgramProblem(dir: string, id: string): Promise<string | null> {
-  if (existsSync(clusterFilePaths.etcdConfig(dir, id)))
+  if (existsSync(clusterFilePaths.etcdConfig(dir, id))) {
     return (await canRunEtcd()) ? null : 'there is no `etcd` on the PATH.';
+  }
   const missing = findMissingProgramFile(id);
   return missing === undefined
     ? null

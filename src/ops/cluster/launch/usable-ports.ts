@@ -37,14 +37,16 @@ export async function replaceOccupiedNodePorts(
   const allDown = missing.length === file.nodes.length;
   const basePort = wanted ?? file.options.basePort;
   const moved = wanted !== undefined && wanted !== file.options.basePort;
-  if (moved && fixedPortsReason !== undefined)
+  if (moved && fixedPortsReason !== undefined) {
     throw new ClusterError(
       `The ports of '${file.name}' cannot be changed: ${fixedPortsReason}. Leave out --base-port.`,
     );
-  if (moved && !allDown)
+  }
+  if (moved && !allDown) {
     throw new ClusterError(
       `'${file.name}' runs on other ports. Stop it before you move it to --base-port ${wanted}.`,
     );
+  }
   const nodes = moved
     ? consecutivePorts(wanted, file.nodes.length).map((port, index) =>
         createMemberConfig(`n${index + 1}`, port),
@@ -56,8 +58,9 @@ export async function replaceOccupiedNodePorts(
   const otherPorts =
     basePort === null ? 'start it again for other ports' : 'choose another --base-port';
   const alternative = fixedPortsReason === undefined ? otherPorts : null;
-  if (taken.length > 0 && isFixed)
+  if (taken.length > 0 && isFixed) {
     return { file, blocked: taken.map((node) => portProblem(node, alternative)) };
+  }
   if (taken.length === 0 && !moved) return { file, blocked: [] };
   beforeChange?.();
   const fresh = await findFreePorts(taken.length);

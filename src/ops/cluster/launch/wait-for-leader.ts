@@ -377,8 +377,9 @@ export function adviseComparison(
   if (
     lost.length === 0 ||
     (hasLostMajority && !lost.some(({ halted }) => isVerdict(halted?.cause)))
-  )
+  ) {
     return [];
+  }
 
   const purpose = hasLostMajority
     ? 'If the halted nodes may have the right data, compare the disks and see the choices instead:'

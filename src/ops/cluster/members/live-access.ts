@@ -152,12 +152,13 @@ async function survey(
   };
   const responses = (await Promise.all(urls.map(visit))).flat();
   const [entry] = responses;
-  if (entry === undefined)
+  if (entry === undefined) {
     throw new ClusterError(
       `No node of ${dir} answers, so nothing was changed: ${problems.join('; ')}\n` +
         'To reach them through a forwarded port, add --url wss://localhost:PORT.\n' +
         "To write only the tokens and settings into the nodes' folders, as before the first start, use sync --offline.",
     );
+  }
   // Behind a forwarded port, only one node can be reached directly.
   const unreached = entry.members.filter(
     ({ id }) => id === entry.status.leader && responses.every(({ status }) => status.id !== id),
@@ -204,26 +205,29 @@ function selectCluster(
   responses: readonly NodeResponse[],
   from: ClusterChoice,
 ): readonly NodeResponse[] {
-  if (from !== null && 'clusterId' in from)
+  if (from !== null && 'clusterId' in from) {
     return responses.filter(({ clusterId }) => clusterId === from.clusterId);
+  }
   const node = from?.id;
   const isContact = ({ status, url }: NodeResponse): boolean =>
     status.id === node && url === (from?.url ?? url);
   const isReplaced = ({ status }: NodeResponse): boolean =>
     status.halted?.recovery === 'replaced-cluster';
-  if (responses.some((response) => isContact(response) && isReplaced(response)))
+  if (responses.some((response) => isContact(response) && isReplaced(response))) {
     throw new ClusterError(
       `${node} has halted, because a restore or a recovery has replaced its cluster. Name another node.`,
     );
+  }
   const running = responses.every(isReplaced)
     ? responses
     : responses.filter((response) => !isReplaced(response));
   const clusters = [...Map.groupBy(running, ({ clusterId }) => clusterId).values()];
   const [only, ...others] = clusters.filter((nodes) => from === null || nodes.some(isContact));
-  if (only === undefined)
+  if (only === undefined) {
     throw new ClusterError(
       `${node} does not answer. Start it, or name its address: ${formatLine('argv', `sync ${node}=HOST:PORT`, [], { cluster: dir })}`,
     );
+  }
   if (others.length === 0) return only;
   const groups = clusters
     .map((nodes) => nodes.map(({ status }) => status.id).join(', '))

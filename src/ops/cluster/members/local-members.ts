@@ -174,8 +174,9 @@ async function removeLocalMember(
     await stopNode(dir, node);
     await writeMembers(dir, next);
     admin.replaceMembers(next.nodes);
-    if (!existsSync(clusterFilePaths.node(dir, node)))
+    if (!existsSync(clusterFilePaths.node(dir, node))) {
       return { text: `removed ${node} and stopped it`, fault: null };
+    }
     const movedTo = `${clusterFilePaths.node(dir, node)}-removed`;
     await rename(clusterFilePaths.node(dir, node), movedTo);
     return {
@@ -254,8 +255,9 @@ async function waitUntilRunning({ dir, admin }: LocalChangeOptions, node: NodeId
     if (
       (await admin.status(node, { deadlineMs: REQUEST_MS, retry: false }).catch(() => null)) !==
       null
-    )
+    ) {
       return;
+    }
     if ((await findNodeProcess(dir, node)).state === 'down') {
       const reason = await readNodeExitReason(dir, node);
       throw new ClusterError(
@@ -283,10 +285,11 @@ async function waitUntilVoter(
 
 async function choosePort(address: NewMemberAddress): Promise<number> {
   if (address === null) return (await findFreePorts(1))[0] ?? 0;
-  if (address.host !== '127.0.0.1' && address.host !== 'localhost')
+  if (address.host !== '127.0.0.1' && address.host !== 'localhost') {
     throw new ClusterError(
       'The nodes of this cluster run on this machine. Leave the address out, or write 127.0.0.1:PORT.',
     );
+  }
   if (await isPortFree(address.port)) return address.port;
   throw new ClusterError(`Port ${address.port} is in use by another program. Choose another one.`);
 }

@@ -80,12 +80,14 @@ async function add(
   action: Change<'add-member'>,
 ): Promise<string | readonly string[]> {
   const { address, node } = action;
-  if (node === null || address === null)
+  if (node === null || address === null) {
     throw new ClusterError('Give the name and address of the new node: member add n4=host4:7000');
+  }
   const dir = control.operatorDir;
   const { readDeployment } = await import('../deployment/deployment.ts');
-  if (dir === null || (await readDeployment(dir))?.platform !== 'kubernetes')
+  if (dir === null || (await readDeployment(dir))?.platform !== 'kubernetes') {
     return addAs(control, action, { ...address, id: node });
+  }
   const pod = podOf(node);
   const present = control.nodes().find(({ id }) => podOf(id) === pod);
   if (present !== undefined) return addAs(control, action, { ...address, id: present.id });
@@ -132,8 +134,9 @@ async function addAs(
     return `${id} may join. Start it with a node.json that has "joins": true and the members ${names}. ${then}`;
   }
   const [command] = await findApplyCommands(control.operatorDir, { id, ...address });
-  if (command !== undefined)
+  if (command !== undefined) {
     return [`${id} may join. ${then} Start it with:`, `  ${command}`, ...notes];
+  }
   const folder = resolve(control.operatorDir, id);
   return [
     `${id} may join. Copy ${folder} to ${address.host} and start it there: raftkv-tui node --config ${id}/node.json. ${then}`,
@@ -149,8 +152,9 @@ async function remove(
     control.operatorDir === null ? [] : (await readConnectionConfig(control.operatorDir)).members;
   const { notes } = await change(control, {}, (present) => {
     const members = present.filter((member) => member.id !== id);
-    if (members.length < present.length)
+    if (members.length < present.length) {
       return { members, send: () => request(control, 'cluster.removeMember', { id, force }) };
+    }
     if (listed.some((member) => member.id === id)) return { members, send: null };
     throw new UsageError(`${id} is not a member`, {
       next: `the members are ${members.map((member) => member.id).join(', ')}`,
@@ -172,8 +176,9 @@ async function move(
   action: Change<'update-member'>,
 ): Promise<string> {
   const { address, force, node: id } = action;
-  if (address === null)
+  if (address === null) {
     throw new ClusterError(`Say where ${id} will run: member update ${id}=host9:7000`);
+  }
   const url = urlOf(control, address);
   const former = control.nodes().find((node) => node.id === id)?.url ?? url;
   const { members: moved } = await change(control, { target: id }, (present) => {
@@ -187,8 +192,9 @@ async function move(
       : `copy the files of ${resolve(control.operatorDir, id)} into it, except for data`;
   if (former === url && moved.length === 1) return `${id} stays at ${url}`;
   const [command] = await findApplyCommands(control.operatorDir, { id, ...address });
-  if (command !== undefined && former !== url && moved.length > 1)
+  if (command !== undefined && former !== url && moved.length > 1) {
     return `${id} moves to ${url}. Stop it, move its data to ${address.host} if that is another machine, and run: ${command}`;
+  }
   const steps = `${id} moves to ${url}. If it is not running there yet, stop it, move its folder with its data to ${address.host}, ${update}, and start it.`;
   if (moved.length > 1) return steps;
   if (control.operatorDir === null) return steps;
@@ -301,8 +307,9 @@ async function findCluster(
     access.members.some((member) => member.id === node.id && member.url === node.url),
   );
   const isRelayed = routeOf?.(id) !== undefined;
-  if (configuredId === access.clusterId || isRecovered)
+  if (configuredId === access.clusterId || isRecovered) {
     return { clusterId, urls: isRelayed ? entryUrls : [...entryUrls, url] };
+  }
   throw new ClusterError(
     `${dir} is the folder of another cluster, so nothing was changed. Name the right one with --out.`,
   );

@@ -71,11 +71,12 @@ export async function requestMembershipChange(
     stopIfInterrupted(progress, signal);
     const isLast = performance.now() > deadline;
     if (leader === null) {
-      if (isLast)
+      if (isLast) {
         throw finalError(
           progress,
           new ClusterError('There is no leader, so nothing was changed. See status.'),
         );
+      }
       await sleep(RETRY_MS);
       continue;
     }
@@ -111,10 +112,11 @@ function stopIfInterrupted(progress: Progress, signal: AbortSignal | undefined):
 /** Throws unless `error` is the RpcError of a call to a leader that can change members. */
 function assertUnderstood(error: unknown, leader: NodeId): asserts error is RpcError {
   if (!(error instanceof RpcError)) throw error;
-  if (error.kind === 'METHOD_NOT_FOUND')
+  if (error.kind === 'METHOD_NOT_FOUND') {
     throw new ClusterError(
       `The leader ${leader} runs release 0.1.0, which cannot change members: update it first.`,
     );
+  }
 }
 
 function isRefusedAsDone(method: MembershipRpcMethod, { data }: RpcError): boolean {

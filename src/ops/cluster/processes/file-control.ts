@@ -25,8 +25,9 @@ export const FILE_CONTROL: ProcessControl = {
       inheritedFile(folder, started),
       constants.O_RDWR | constants.O_CREAT,
     );
-    if (inherited === null)
+    if (inherited === null) {
       throw new ClusterError(`Another program is starting the node in ${folder}.`);
+    }
     try {
       return { pid: await spawn(inherited), started };
     } finally {
@@ -35,8 +36,9 @@ export const FILE_CONTROL: ProcessControl = {
   },
   async stateOf(folder, pid, started) {
     const { alive, paused } = processFiles(folder, pid);
-    if (!isLockedAgainstReaders(started === undefined ? alive : inheritedFile(folder, started)))
+    if (!isLockedAgainstReaders(started === undefined ? alive : inheritedFile(folder, started))) {
       return 'down';
+    }
     return existsSync(paused) ? 'paused' : 'up';
   },
   isNode: async (folder, pid) => isLockedAgainstReaders(processFiles(folder, pid).alive),

@@ -225,8 +225,9 @@ export async function listCommandLines(): Promise<ReadonlyMap<number, string>> {
     return commands;
   }
   const table = await ps(['pid', 'command'], '-ww', '-A');
-  for (const [, pid, command = ''] of table.matchAll(/^ *(\d+) (.*)$/gm))
+  for (const [, pid, command = ''] of table.matchAll(/^ *(\d+) (.*)$/gm)) {
     commands.set(Number(pid), command);
+  }
   return commands;
 }
 

@@ -58,8 +58,9 @@ export async function findNodeProcess(dir: string, id: string): Promise<ClusterN
     record !== null &&
     recorded.pid !== null &&
     isProcessWorkingDirectory(record, folder) !== false
-  )
+  ) {
     return recorded;
+  }
   const data = clusterFilePaths.data(dir, id);
   const holder = existsSync(data)
     ? await findNodeDataLockHolder(data, (pid) => CONTROL.isNode(folder, pid))
@@ -111,8 +112,9 @@ export async function spawnNodeProcess(
   options: SpawnNodeOptions = {},
 ): Promise<NodeProcessRecord> {
   const running = await findNodeProcess(dir, id);
-  if (running.state !== 'down')
+  if (running.state !== 'down') {
     throw new ClusterError(`${id} is already running (pid ${running.pid}).`);
+  }
   await forgetOldOperations(dir, id);
   // The node may acknowledge writes that the saved memory lacks.
   await removeFile(clusterFilePaths.savedMemory(dir));
@@ -152,8 +154,9 @@ export async function spawnNodeProcess(
  */
 async function forgetOldOperations(dir: string, id: string): Promise<void> {
   const record = await readRecord(dir, id);
-  if (record === null || !CONTROL.isFromThisBoot(record.started))
+  if (record === null || !CONTROL.isFromThisBoot(record.started)) {
     await removeFile(clusterFilePaths.operations(dir, id));
+  }
 }
 
 /**

@@ -123,13 +123,15 @@ function spawnDetached(
       const { pid, stdin } = child;
       // Without this, the open pipe to the started process would keep this program from ending.
       if (stdin !== null && 'unref' in stdin && typeof stdin.unref === 'function') stdin.unref();
-      if (pid === undefined) reject(new ClusterError('The operating system gave no process id.'));
-      else
+      if (pid === undefined) {
+        reject(new ClusterError('The operating system gave no process id.'));
+      } else {
         resolve({
           pid,
           input: stdin,
           isRunning: () => child.exitCode === null && child.signalCode === null,
         });
+      }
     });
   });
 }

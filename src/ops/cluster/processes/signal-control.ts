@@ -21,8 +21,9 @@ export const SIGNAL_CONTROL: ProcessControl = {
       facts === null ||
       facts.state === 'ended' ||
       (started !== undefined && facts.started !== started)
-    )
+    ) {
       return 'down';
+    }
     return facts.state === 'stopped' ? 'paused' : 'up';
   },
   async isNode(folder, pid) {

@@ -33,26 +33,30 @@ export async function syncProxy(dir: string): Promise<readonly ProxiedMember[]> 
   const step = async (): Promise<readonly ProxiedMember[] | null> => {
     const [settings, proxy] = await Promise.all([readProxySettings(dir), findProxy(dir)]);
     const isStarting = spawned.at(-1)?.isRunning() === true;
-    if (proxy === null && settings === null)
+    if (proxy === null && settings === null) {
       return isStarting || (await isRunning(lastPid)) ? null : [];
+    }
     if (proxy === null) {
       if (isStarting) return null;
-      if (spawned.length === MAX_SPAWNS)
+      if (spawned.length === MAX_SPAWNS) {
         throw new ClusterError(`The proxy between the members cannot start: see ${logFile}`);
+      }
       spawned.push(await spawnDetachedCli(['etcd-proxy', '--dir', resolve(dir)], { logFile }));
       return null;
     }
     if (proxy.pid === null) return null;
     lastPid = proxy.pid;
     const report = await readReport(dir);
-    if (report?.pid === proxy.pid && isDeepStrictEqual(report.settings, settings))
+    if (report?.pid === proxy.pid && isDeepStrictEqual(report.settings, settings)) {
       return report.settings.members.filter(({ id }) => report.blocked.includes(id));
+    }
     trySignal(proxy.pid, 'SIGHUP');
     return null;
   };
   const blocked = await poll(step, { timeoutMs: SYNC_MS, intervalMs: POLL_MS });
-  if (blocked === null)
+  if (blocked === null) {
     throw new ClusterError(`The proxy between the members does not respond: see ${logFile}`);
+  }
   return blocked;
 }
 

@@ -70,8 +70,9 @@ async function acquireLock(isStandby: boolean): Promise<DirectoryLock | null> {
       return await acquireDirectoryLock(DIR, PROXY_LOCK);
     } catch (error) {
       if (!(error instanceof DirectoryLockHeldError)) throw error;
-      if (!isStandby || performance.now() > deadline || (await readProxySettings(DIR)) === null)
+      if (!isStandby || performance.now() > deadline || (await readProxySettings(DIR)) === null) {
         return null;
+      }
       await pause(20);
     }
   }
@@ -140,8 +141,9 @@ class ProxySupervisor {
       });
     }
     const report = JSON.stringify({ pid: process.pid, settings, blocked } satisfies ProxyReport);
-    if (report !== this.#report)
+    if (report !== this.#report) {
       await replacePrivateFile(clusterFilePaths.proxy(DIR), `${report}\n`, { durable: false });
+    }
     this.#report = report;
   }
 }

@@ -35,8 +35,14 @@ export class FrameEncoder {
     const nodes = status.nodes.flatMap((node) => this.#change(node, last, wall - now));
     const cluster = last !== null && isSameCluster(last, status) ? undefined : clusterOf(status);
     const faults = last?.faults === status.faults ? undefined : status.faults.map(toStoredFault);
-    if (cluster === undefined && nodes.length === 0 && faults === undefined && events.length === 0)
+    if (
+      cluster === undefined &&
+      nodes.length === 0 &&
+      faults === undefined &&
+      events.length === 0
+    ) {
       return null;
+    }
     return {
       time: wall,
       ...(key ? { key: true } : {}),

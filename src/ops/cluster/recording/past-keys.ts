@@ -53,10 +53,11 @@ export function atRevision(kv: KvClient, at: number): KvClient {
         options,
         async (...args) => {
           const found = await kv.call('kv.history', ...args);
-          if (found.revision < at)
+          if (found.revision < at) {
             throw new RpcError('INVALID_PARAMS', {
               detail: `that node has not reached revision ${at}`,
             });
+          }
           return { ...found, revision: asRevision(at) };
         },
       ),

@@ -179,8 +179,9 @@ export function applyRecordingFrame(
   { cluster, nodes = [], faults }: RecordingFrame,
 ): ClusterStatus {
   const known = new Map<string, ObservedNode>((before?.nodes ?? []).map((node) => [node.id, node]));
-  for (const change of nodes)
+  for (const change of nodes) {
     known.set(change.id, applyChange(known.get(change.id) ?? null, change));
+  }
   const order = cluster?.order ?? before?.nodes.map(({ id }) => id) ?? [];
   return {
     name: cluster?.name ?? before?.name ?? '',

@@ -64,10 +64,11 @@ export async function loadClusterRecording(
   const handle = await open(file, 'r');
   try {
     const { size } = await handle.stat();
-    if (size > LIMITS.recordingFileBytes)
+    if (size > LIMITS.recordingFileBytes) {
       throw new InvalidRecordingError(
         `the file has ${size} bytes; at most ${LIMITS.recordingFileBytes} are read`,
       );
+    }
     return parseClusterRecording((await handle.readFile()).toString('utf8'), onStatus);
   } finally {
     await handle.close();
@@ -83,8 +84,9 @@ export function parseClusterRecording(
   onStatus: OnStatus = () => {},
 ): ClusterRecording {
   const [first = '', ...lines] = text.split('\n');
-  if (!header().safeParse(parseJson(first)).success)
+  if (!header().safeParse(parseJson(first)).success) {
     throw new InvalidRecordingError('line 1 is not the header of a recording');
+  }
   const torn = lines.pop() ?? '';
   const recording = new ClusterRecording(LIMITS.recordingFileBytes);
   for (const [i, line] of lines.entries()) readLine(recording, line, i + 2, onStatus);
@@ -99,8 +101,9 @@ function readLine(
   number: number,
   onStatus: OnStatus,
 ): void {
-  if (line.length > LIMITS.recordingLineBytes)
+  if (line.length > LIMITS.recordingLineBytes) {
     throw new InvalidRecordingError(`line ${number} is over ${LIMITS.recordingLineBytes} bytes`);
+  }
   try {
     const earlier = recording.newestEvents;
     const status = recording.read(line);
@@ -116,8 +119,9 @@ function readLine(
 }
 
 function describeError(error: unknown): string {
-  if (!(error instanceof z.ZodError))
+  if (!(error instanceof z.ZodError)) {
     return error instanceof Error ? error.message.slice(0, 200) : String(error);
+  }
   const [issue] = error.issues;
   return issue === undefined
     ? 'invalid format'

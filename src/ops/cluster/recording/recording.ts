@@ -114,8 +114,9 @@ export class ClusterRecording {
   read(line: string): ClusterStatus {
     const frame = parseRecordingFrame(line);
     const last = this.#frames.at(-1);
-    if (last === undefined && frame.key !== true)
+    if (last === undefined && frame.key !== true) {
       throw new SyntaxError('a recording begins with a key frame');
+    }
     const before = last === undefined ? null : this.statusAt(this.#first + this.#frames.length - 1);
     const status = applyRecordingFrame(frame.key === true ? null : before, frame);
     const { time, key = false, events = [], checks, trace } = frame;
@@ -144,8 +145,9 @@ export class ClusterRecording {
     this.#frames.push(stored);
     this.#bytes += stored.line.length;
     if (stored.events.length > 0) this.#events = null;
-    while (this.#bytes > this.#limitBytes && this.#frames.some(({ key }, i) => key && i > 0))
+    while (this.#bytes > this.#limitBytes && this.#frames.some(({ key }, i) => key && i > 0)) {
       this.#evict();
+    }
   }
 
   /**
@@ -195,8 +197,9 @@ export class ClusterRecording {
     const known = this.#decoded !== null ? this.#decoded.frame - this.#first : -1;
     const reuse = this.#decoded !== null && known >= key && known <= at;
     let status = reuse ? (this.#decoded?.status ?? null) : null;
-    for (const { line } of this.#frames.slice(reuse ? known + 1 : key, at + 1))
+    for (const { line } of this.#frames.slice(reuse ? known + 1 : key, at + 1)) {
       status = applyRecordingFrame(status, parseRecordingFrame(line));
+    }
     if (status === null) throw new RangeError('the recording is empty');
     this.#decoded = { frame: this.#first + at, status };
     const { endedFaults = [] } = this.#frames[at] ?? {};

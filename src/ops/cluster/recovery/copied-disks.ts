@@ -74,8 +74,9 @@ async function readCopy(
 }
 
 function findMismatch({ folder, remains }: FolderReading, member: RecoveryState): string | null {
-  if (folder === null)
+  if (folder === null) {
     return member.last.index === 0 && remains.unreadable !== true ? null : remains.problem;
+  }
 
   const { facts, hasLostEntries, owner } = folder;
   if (owner.nodeId !== member.id) return `it belongs to ${owner.nodeId}`;
@@ -90,8 +91,9 @@ function findMismatch({ folder, remains }: FolderReading, member: RecoveryState)
   const isCutShort =
     hasLostEntries && facts.last.index < member.last.index && member.disk === 'whole';
   const hasSameEnd = facts.last.index === member.last.index && facts.last.term === member.last.term;
-  if (!hasSameEnd && !isCutShort)
+  if (!hasSameEnd && !isCutShort) {
     return `its log ends at entry ${facts.last.index}, and that of the node at ${member.last.index}`;
+  }
 
   return remains.term === member.term
     ? null

@@ -118,8 +118,9 @@ export function readCondition({
   last,
 }: DataDirectoryInspection): Pick<DiskFacts, 'disk' | 'life'> & Pick<SurvivingNodeData, 'problem'> {
   const { halt, life, outdated } = readOwnDisk(realFiles, dir) ?? {};
-  if (readDivergenceFile(realFiles, dir) !== null)
+  if (readDivergenceFile(realFiles, dir) !== null) {
     return { disk: 'diverged', life, problem: "its data have diverged from the majority's" };
+  }
   const isHalted = halt !== undefined && halt.recovery !== 'left-cluster';
   const halted = isHalted ? `halted (${halt.recovery ?? halt.cause})` : null;
   const problem =
@@ -178,8 +179,10 @@ export function replayLog(found: ReplayableLog, through: LogIndex = found.last.i
   const { entries, snapshot } = found;
   const machine = snapshot?.machine ?? new KvMachine();
   const from = snapshot?.snapshot.last.index ?? 0;
-  for (const { index, kind, data, time } of entries)
-    if (index > from && index <= through && kind === 'command')
+  for (const { index, kind, data, time } of entries) {
+    if (index > from && index <= through && kind === 'command') {
       machine.applyEntry(index, data, time);
+    }
+  }
   return machine;
 }

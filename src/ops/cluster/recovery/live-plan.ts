@@ -29,10 +29,11 @@ export interface LivePlan extends RecoveryPlan<RecoveryState> {
 
 export function planLive({ failures, states }: Survey, clusterFlags?: TypedFlags): LivePlan {
   const deployments = [...Map.groupBy(states, ({ configuredId }) => configuredId).values()];
-  if (deployments.length > 1)
+  if (deployments.length > 1) {
     throw new Obstacle(
       `nodes of different clusters answer (${describeGroups(deployments)}). Stop those of the abandoned one.`,
     );
+  }
   const copy = states.find(({ halt }) => halt === 'second-copy');
   if (copy !== undefined) throw new Obstacle(`two processes run as ${copy.id}. Stop one of them.`);
   const backup = formatLine('argv', 'backup FILE --from NODE', [], clusterFlags);
@@ -72,8 +73,9 @@ export function assertOnlyCluster(
 ): void {
   const { intact, members, silent } = plan;
   const running = destroyed.filter((id) => members.some((member) => member.id === id));
-  if (running.length > 0)
+  if (running.length > 0) {
     throw new Obstacle(`--destroyed names ${list(running)}, from which an answer came.`);
+  }
   const unknown = [...silent].filter(([id]) => !destroyed.includes(id));
   const witnesses = idsOf(intact).filter((id) => !leftBefore.includes(id));
   const isNewest = (state: RecoveryState): boolean =>

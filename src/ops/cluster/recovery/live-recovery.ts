@@ -107,8 +107,9 @@ export async function recoverLive(
   await beforeChanges(() => assertStillEmpty(options, plan));
   const final = await leaveAndFound(options, plan, start).catch((error: unknown) => {
     const left = 'Members that have left the old cluster keep their data, but do not serve';
-    if (error instanceof Obstacle)
+    if (error instanceof Obstacle) {
       throw new ClusterError(`${left}. The cluster has changed in the meantime: ${error.message}`);
+    }
     throw error instanceof RpcError
       ? new ClusterError(`${error.message}\n${left} until you repeat the command.`)
       : error;
@@ -130,8 +131,9 @@ function beforeChanges<T>(step: () => Promise<T>): Promise<T> {
  * its new cluster.
  */
 function describeEarlyFailure({ kind, message }: RpcError): string {
-  if (kind !== 'UNKNOWN_OUTCOME' && kind !== 'NO_QUORUM' && kind !== 'SHUTTING_DOWN')
+  if (kind !== 'UNKNOWN_OUTCOME' && kind !== 'NO_QUORUM' && kind !== 'SHUTTING_DOWN') {
     return `${message} Nothing was changed.`;
+  }
   const advice =
     'If an earlier run was interrupted, the members may still be finishing it. Wait a few seconds, and repeat the command.';
   return `${message} This run has changed nothing.\n${advice}`;
@@ -241,8 +243,9 @@ function findRestored(plan: LivePlan, { again, mode }: LiveRestore): RecoverySta
     best.keys === 0 ||
     awaitsNewCluster(plan) ||
     mode === 'empty'
-  )
+  ) {
     return null;
+  }
   return isWorking(plan) || countLaterChanges(best) > 0 || best.hasUnappliedWrites ? best : null;
 }
 
@@ -252,13 +255,15 @@ function admitBackup(
   { advice, mode }: LiveRestore,
   plan: LivePlan,
 ): RecoveryState {
-  if (mode === 'empty' && plan.silent.size > 0)
+  if (mode === 'empty' && plan.silent.size > 0) {
     throw new Obstacle(
       `there is no answer from ${list([...plan.silent.keys()])}, which may have data. Start every member.`,
     );
+  }
   assertOnlyCluster(plan, destroyed, leftIn(plan));
-  if (mode !== 'replace')
+  if (mode !== 'replace') {
     assertEmpty(plan.members, isWorking(plan) ? advice.whileServing : advice.whileHalted);
+  }
   return chooseReceiver(plan);
 }
 
@@ -294,8 +299,9 @@ async function resume(
 ): Promise<Omit<LiveResult, 'plan'>> {
   const clusterId = clusterIdOf(begun);
   const { successor } = begun;
-  if (successor === undefined || isFresh(begun))
+  if (successor === undefined || isFresh(begun)) {
     return waitForMembers(options, clusterId, begun.members);
+  }
   return { successor, members: members.filter((state) => clusterIdOf(state) === clusterId) };
 }
 
@@ -318,12 +324,15 @@ async function leaveAndFound(
   const plan = planLive({ states, failures: shown.silent }, clusterFlags);
   assertOnlyCluster(plan, destroyed, leftIn(shown));
   const isRestore = restore !== undefined;
-  if (isRestore && restore.mode !== 'replace')
+  if (isRestore && restore.mode !== 'replace') {
     assertEmpty(plan.members, restore.advice.whileHalted);
-  if (!isRestore && losesNothing(shown) && !losesNothing(plan))
+  }
+  if (!isRestore && losesNothing(shown) && !losesNothing(plan)) {
     throw new Obstacle('writes may be lost. Repeat the command.');
-  if (!isRestore && start.hasUpload && !hasSameLogs(shown, plan))
+  }
+  if (!isRestore && start.hasUpload && !hasSameLogs(shown, plan)) {
     throw new Obstacle('the copies are out of date. Copy them again.');
+  }
   const founder = start.hasUpload ? start.founder : chooseSurvivor(plan, clusterFlags);
   const { joining = [], learners = [], removed = [] } = plan.best?.configuration ?? {};
   options.onStage?.('founding');

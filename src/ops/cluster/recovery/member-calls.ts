@@ -119,8 +119,9 @@ export class MemberCalls {
     params: RpcMethodParamsInput<M>,
   ): Promise<RpcMethodResult<M>> {
     const connection = this.#connections.get(id);
-    if (connection?.open !== true)
+    if (connection?.open !== true) {
       throw new RpcError('NO_QUORUM', { detail: `The connection to ${id} has closed.` });
+    }
     return parseRpcResult(method, await connection.request(method, params, STEP_MS));
   }
 
@@ -158,10 +159,11 @@ export class MemberCalls {
       }
     };
     await Promise.all(this.#access.urls.map(ask));
-    if (states.size === 0)
+    if (states.size === 0) {
       throw new NoAnswerError(
         `No node answers, and --live needs running nodes: ${problems.join('; ')}`,
       );
+    }
     return states;
   }
 
@@ -193,9 +195,11 @@ const readState = async (connection: NodeConnection): Promise<RecoveryState> =>
 
 /** A node that refuses is running, so it must not count as silent, or as destroyed. */
 function explainRefusal(url: string, { kind, message }: RpcError): string | null {
-  if (kind === 'METHOD_NOT_FOUND')
+  if (kind === 'METHOD_NOT_FOUND') {
     return `the node at ${url} runs a release before 0.6.0, which cannot leave its cluster. Upgrade it, or work without --live.`;
-  if (kind === 'FORBIDDEN' || kind === 'UNAUTHENTICATED')
+  }
+  if (kind === 'FORBIDDEN' || kind === 'UNAUTHENTICATED') {
     return `--live needs the admin token, and ${url} refuses: ${message}`;
+  }
   return kind === 'MEMBERSHIP_REFUSED' ? message : null;
 }

@@ -108,7 +108,8 @@ async function load({ file, revision, savedAt }: SavedMemory): Promise<KvMachine
   for await (const bytes of createReadStream(file)) loader.push(bytes);
 
   const { description, machine } = loader.end();
-  if (description.revision !== revision || description.time !== savedAt)
+  if (description.revision !== revision || description.time !== savedAt) {
     throw new Error('another backup has taken its place');
+  }
   return machine;
 }

@@ -104,10 +104,11 @@ function chooseHistory<Disk extends DiskFacts>(
   const known = lives.filter(([first]) => first?.life !== undefined);
   if (known.length < 2) return newest;
   const withKeys = known.filter((life) => life.some(mayHaveKeys));
-  if (withKeys.length > 1)
+  if (withKeys.length > 1) {
     throw new Obstacle(
       `the members hold different stores (${describeGroups(withKeys)}). ${advice}`,
     );
+  }
   return withKeys[0] ?? known[0] ?? [];
 }
 
@@ -118,8 +119,9 @@ function describeConflict(disks: readonly DiskFacts[]): string | null {
       (other) =>
         other !== one && (areInConflict(one.lineage, other.lineage) || haveForked(one, other)),
     );
-    if (rival !== undefined)
+    if (rival !== undefined) {
       return `${one.id} and ${rival.id} have committed different entries. One of them may have a folder from a rehearsal.`;
+    }
   }
   return null;
 }

@@ -111,8 +111,9 @@ async function moveContents(from: string, to: string, spared: readonly string[])
     (name) => !LOCK.test(name) && !NOT_DATA.test(name) && !isSpared(name),
   );
   if (names.length === 0) return;
-  if ((await mkdir(to, { recursive: true, mode: 0o700 })) !== undefined)
+  if ((await mkdir(to, { recursive: true, mode: 0o700 })) !== undefined) {
     await copyOwner(from, [to]);
+  }
   await moveData(realFiles, nodeFsDisk, from, to, names);
 }
 

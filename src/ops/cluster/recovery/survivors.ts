@@ -90,7 +90,7 @@ export async function planFromFolders(
   const { plan, ...ofLogs } = await planUnlessIntact(readings);
 
   const { chosen, reasons } = await chooseMemory(plan?.best ?? null, memory);
-  if (chosen !== null)
+  if (chosen !== null) {
     return {
       best: chosen.facts,
       memory: chosen,
@@ -101,12 +101,14 @@ export async function planFromFolders(
       leftBehind: 0,
       reasons,
     };
+  }
 
   const unused = { leftBehind: ofLogs.leftBehind, reasons: [...ofLogs.reasons, ...reasons] };
-  if (plan === null)
+  if (plan === null) {
     throw new ClusterError(
       explainMissingLog(nodes, unused, adviseWithoutData(members.length, local)),
     );
+  }
   return { ...plan, ...unused };
 }
 
@@ -187,12 +189,13 @@ function explainMissingLog(
     const summary = `Nothing was changed: the data of ${joinWithConjunction(unreadable)} cannot be read, but may be intact. Do not delete them.`;
     return [summary, ...problems].join('\n');
   }
-  if (nodes.every(({ state }) => state !== 'damaged'))
+  if (nodes.every(({ state }) => state !== 'damaged')) {
     return [
       `No disk has any data left. ${lastResort}`,
       ...describeUnusedRecords(unused),
       ...problems,
     ].join('\n');
+  }
   const summary =
     'Nothing was changed: no disk has a usable snapshot, or a log that can be used from its first entry on.';
   return [summary, ...describeUnusedRecords(unused), lastResort, ...problems].join('\n');

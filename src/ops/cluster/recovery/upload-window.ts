@@ -40,8 +40,9 @@ export class UploadWindow {
     stored.catch(() => {});
     this.#inflight.push({ offset, stored });
     this.#link.onSent(this.#clock.now(), end, this.#inflightBytes);
-    while (this.#inflight.length > 0 && this.#inflightBytes + bytes.length / 2 > this.#maxBytes)
+    while (this.#inflight.length > 0 && this.#inflightBytes + bytes.length / 2 > this.#maxBytes) {
       await this.#inflight.shift()?.stored;
+    }
   }
 
   async finish(): Promise<void> {

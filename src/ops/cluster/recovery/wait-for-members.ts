@@ -63,8 +63,9 @@ export async function waitForMembers(
     const text = `waiting for ${list(missing)} to join the new cluster${describeTransfers(peers)}`;
     if (text !== shown) onProgress(text);
     shown = text;
-    if (clock.now() - changedAt >= STALLED_MS + STALLED_MS_PER_KEY * (successor?.keys ?? 0))
+    if (clock.now() - changedAt >= STALLED_MS + STALLED_MS_PER_KEY * (successor?.keys ?? 0)) {
       throw giveUp(text, successor, answers, clusterFlags);
+    }
   }
 }
 

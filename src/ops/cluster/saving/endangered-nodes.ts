@@ -188,8 +188,9 @@ export class StopSurvey {
     const hasSilent = members.some(
       (member) => this.#isStopping(member.id) && this.#isAwaited(member),
     );
-    if (hasSilent)
+    if (hasSilent) {
       void this.#awaitMajority(config, signal).then((serves) => serves && ended.abort());
+    }
 
     const found = await answers;
     const serves = ended.signal.aborted;

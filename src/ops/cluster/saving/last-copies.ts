@@ -50,8 +50,9 @@ export async function saveLastCopies(dir: string, request: StopRequest): Promise
     const danger = await survey.findDanger(config);
     const finish = (): Promise<readonly string[]> => undo().then(() => []);
     if (danger === null || signal.aborted) return { ...NONE, finish };
-    if (!mayNeedRecovery(danger))
+    if (!mayNeedRecovery(danger)) {
       return { ...NONE, failures: danger.silent.map(describeSilent), finish };
+    }
     return await saveEndangered({ client, dir, config, signal, undo }, danger);
   } catch (error) {
     await undo();
@@ -123,8 +124,9 @@ async function saveEach(
 function placeInLog({ copy, savedAt, status }: SavedNode): readonly SavedMemory[] {
   const { appliedIndex: index, divergence, durableIndex, halted, life } = status;
   const term = findAppliedTerm(status);
-  if (term === undefined || divergence?.stopped === true || halted?.cause === 'log-conflict')
+  if (term === undefined || divergence?.stopped === true || halted?.cause === 'log-conflict') {
     return [];
+  }
   return [{ ...copy, savedAt, life, applied: { index, term }, durableIndex }];
 }
 

@@ -95,8 +95,9 @@ class RevisionReader {
         .catch(() => null);
       if (page === null) break;
       const more = page.next !== null;
-      if (page.kvs.length > 0 || !more)
+      if (page.kvs.length > 0 || !more) {
         yield { kvs: decodeWireKeyValues(page.kvs), count, more, revision };
+      }
       if (page.next === null) return;
       start = page.next;
     }
@@ -112,9 +113,10 @@ class RevisionReader {
   }
 
   async close(): Promise<void> {
-    if (this.#view !== null)
+    if (this.#view !== null) {
       await this.#kv
         .call('view.close', {}, { node: this.#view.node, retry: false })
         .catch(() => null);
+    }
   }
 }

@@ -71,8 +71,9 @@ export class WriteHold {
 
   async #renew(member: RunningMember): Promise<void> {
     const { signal } = this.#released;
-    for (await pause(RENEW_MS, signal); !signal.aborted; await pause(RENEW_MS, signal))
+    for (await pause(RENEW_MS, signal); !signal.aborted; await pause(RENEW_MS, signal)) {
       await this.#push(member, true);
+    }
   }
 
   async #insist(member: RunningMember, holds: boolean): Promise<boolean> {

@@ -153,8 +153,9 @@ export class MessageLog {
       isRoutine: isRoutine && (half?.isRoutine ?? true),
     };
     if (half === null) this.#open.set(key, [...(this.#open.get(key) ?? []), row]);
-    if (end?.isElection === false)
+    if (end?.isElection === false) {
       this.#receivedOnly += Number(sent === null) - Number(half?.sent === null);
+    }
     return row;
   }
 
@@ -186,8 +187,9 @@ export class MessageLog {
     const { kind, from, to, fields } = record.message;
     if (record.type === 'dropped') return record.reason !== 'by-user';
     const isQuiet = record.type === 'sent' || QUIET_VERDICTS.has(record.verdict);
-    if (kind !== 'append-reply' && kind !== 'append' && kind !== 'heartbeat')
+    if (kind !== 'append-reply' && kind !== 'append' && kind !== 'heartbeat') {
       return isQuiet && ROUTINE_KINDS.has(kind);
+    }
     const name = record.type === 'sent' ? `${from} ${to}` : `${to} ${from}`;
     if (kind !== 'append-reply') {
       // The trace may begin with this request.
@@ -208,9 +210,11 @@ export class MessageLog {
       const kind = classOf(row);
       // The pre-votes just before an election belong to it.
       beforeElection = kind === 'election' ? 100 : beforeElection - Number(kind === 'preVote');
-      if (room[kind === 'preVote' && beforeElection > 0 ? 'election' : kind]-- > 0)
+      if (room[kind === 'preVote' && beforeElection > 0 ? 'election' : kind]-- > 0) {
         retained.push(row);
-      else if (row.type === 'message' && (row.sent === null || row.end === null)) this.#close(row);
+      } else if (row.type === 'message' && (row.sent === null || row.end === null)) {
+        this.#close(row);
+      }
     }
     this.#rows = retained.reverse();
   }
@@ -222,8 +226,9 @@ function keyOf({ id, kind, from, to, fields }: TracedMessage): string | number {
 
 function classOf(row: TraceRow): keyof typeof MAX_ROWS {
   if (row.type === 'note') return 'other';
-  if (row.type === 'role')
+  if (row.type === 'role') {
     return row.role === 'leader' || row.role === 'candidate' ? 'election' : 'preVote';
+  }
   if (row.message.kind.startsWith('pre-')) return 'preVote';
   if (row.sent?.isElection || row.end?.isElection) return 'election';
   return row.isRoutine ? 'routine' : 'other';

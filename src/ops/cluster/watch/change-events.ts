@@ -44,13 +44,14 @@ export function describeRunChange(
         },
       ]
     : [];
-  if (state === 'paused' && (isNew || old.state !== 'paused'))
+  if (state === 'paused' && (isNew || old.state !== 'paused')) {
     events.push({
       severity: 'warn',
       text: `paused (pid ${pid})`,
       time: isNew ? context.wall : datePause(old, context),
       action: 'pause',
     });
+  }
   if (state !== 'up' || old.state !== 'paused' || isNew) return { events };
   const since = context.events.findLast((event) => isProcessEventOf(old, event))?.time;
   const isThisPause = (fault: ActiveFault): boolean =>

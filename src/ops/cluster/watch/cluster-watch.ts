@@ -76,9 +76,11 @@ export class ClusterWatch {
 
   constructor(options: ClusterMonitorOptions) {
     this.#options = options;
-    if (options.dir === null)
-      for (const { id } of options.statuses.status.nodes)
+    if (options.dir === null) {
+      for (const { id } of options.statuses.status.nodes) {
         options.statuses.updateNode(id, { unknown: 'it has not been asked yet' });
+      }
+    }
   }
 
   start(): void {
@@ -98,8 +100,9 @@ export class ClusterWatch {
     }
     // A local cluster is replaced when its folder says so.
     const onOtherCluster = (): void => {
-      if (dir === null)
+      if (dir === null) {
         statuses.updateReplaced([...this.#nodes.values()].every(({ connected }) => !connected));
+      }
     };
     for (const id of ids) {
       if (this.#nodes.has(id)) continue;
@@ -135,8 +138,9 @@ export class ClusterWatch {
 
   /** Replays the past events, sorted by time and not by arrival, then reports each new one. */
   onEvent(listener: (event: ClusterEvent) => void): () => void {
-    for (const event of this.#past.toSorted((a, b) => a.time - b.time || a.seq - b.seq))
+    for (const event of this.#past.toSorted((a, b) => a.time - b.time || a.seq - b.seq)) {
       listener(event);
+    }
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
@@ -164,8 +168,9 @@ export class ClusterWatch {
     this.#noteSilence(id, silence);
     // The peers probe an address that only they reach.
     const node = statuses.node(id);
-    if (dir === null && node !== null && node.route === undefined && !isUntried(silence))
+    if (dir === null && node !== null && node.route === undefined && !isUntried(silence)) {
       this.#probes.noteFailure(id, node.url, silence);
+    }
   }
 
   /**
@@ -192,8 +197,9 @@ export class ClusterWatch {
   #judgeSilentNodes(): void {
     const { dir, statuses } = this.#options;
     const { nodes } = statuses.status;
-    for (const node of nodes)
+    for (const node of nodes) {
       statuses.updateNode(node.id, judgeSilentNode(node, nodes, dir !== null));
+    }
   }
 
   breach(text: string): void {
@@ -282,11 +288,13 @@ export class ClusterWatch {
         { state, pid, isStopped },
         this.#nodes.get(id)?.connected ?? false,
       );
-      if (state !== 'down') statuses.updateNode(id, { exitReason: undefined });
-      else if (!isStopped)
+      if (state !== 'down') {
+        statuses.updateNode(id, { exitReason: undefined });
+      } else if (!isStopped) {
         statuses.updateNode(id, {
           exitReason: (await findNodeExitError(dir, id))?.slice(0, 1_000),
         });
+      }
       if (!first) await this.#reportProcess(old, { state, pid });
       if (state === 'up') this.#nodes.get(id)?.retryNow();
     }
@@ -301,8 +309,9 @@ export class ClusterWatch {
     for (const { id, kind, label, since } of now) {
       // The event for a new fault has the time of injection: effects of the fault may be reported
       // before the ledger is read.
-      if (!old.some((each) => each.id === id))
+      if (!old.some((each) => each.id === id)) {
         this.#emit(null, 'fault', 'warn', label, { fault: id, time: since, action: kind });
+      }
     }
     for (const fault of old) {
       if (now.some(({ id }) => id === fault.id)) continue;
@@ -333,8 +342,9 @@ export class ClusterWatch {
     };
     const { events, outsidePause } = describeRunChange(old, { state, pid }, context);
     if (outsidePause !== undefined) statuses.addOutsidePause(outsidePause);
-    for (const { severity, text, ...details } of events)
+    for (const { severity, text, ...details } of events) {
       this.#emit(id, 'process', severity, text, details);
+    }
     if (old.state === 'paused') this.#options.onPoll();
   }
 
@@ -352,8 +362,9 @@ export class ClusterWatch {
     }
     const isRemoved =
       this.#configuration !== null && !listMembers(this.#configuration).includes(id);
-    if (isRemoved)
+    if (isRemoved) {
       return this.#emit(id, 'process', 'info', `stopped after its removal (pid ${pid})`, { time });
+    }
     const startedAt = (status?.wallTime ?? Date.now()) - (status?.uptimeMs ?? 0);
     const isOrderly =
       statuses.node(id)?.isStopped === true || (await hasNodeStoppedInOrder(dir, id, startedAt));
@@ -371,21 +382,25 @@ export class ClusterWatch {
       if (!connected) void this.poll();
       return;
     }
-    if (connected) this.#options.statuses.updateReplaced(false);
-    else
+    if (connected) {
+      this.#options.statuses.updateReplaced(false);
+    } else {
       this.#noteSilence(
         id,
         this.#options.statuses.node(id)?.silence ?? 'its connection was closed',
       );
+    }
     const via = this.#options.routeOf?.(id)?.via;
-    if (connected)
+    if (connected) {
       this.#emit(
         id,
         'process',
         'info',
         via === undefined ? 'connected' : `connected through ${via}`,
       );
-    else this.#emit(id, 'process', 'warn', 'not reachable');
+    } else {
+      this.#emit(id, 'process', 'warn', 'not reachable');
+    }
   }
 
   #followMembers(status: MemberStatus): void {
@@ -423,11 +438,12 @@ export class ClusterWatch {
           voters,
           this.#isRemoved(event.node),
         );
-        if (words !== null)
+        if (words !== null) {
           this.#emit(event.node, words.kind, words.severity, words.text, {
             time: event.time,
             raft: event.event,
           });
+        }
         // The election may be over before the silence of a frozen leader is noticed.
         const lost = findLeaderLoss({ node: event.node, raft: event.event })?.leader;
         if (dir !== null && this.#lookedOnce && lost === statuses.status.leader) void this.poll();
@@ -467,11 +483,13 @@ export class ClusterWatch {
     now: StateDivergence | undefined,
   ): void {
     if (now?.stopped === before?.stopped) return;
-    if (now === undefined)
+    if (now === undefined) {
       this.#emit(node, 'note', 'info', 'has the same data as the others again');
+    }
     // An event is shown after the name of its node.
-    else
+    else {
       this.#emit(node, 'note', 'error', describeStateDivergence(node, now).replace(`${node} `, ''));
+    }
   }
 
   #emit(
@@ -493,8 +511,9 @@ export class ClusterWatch {
       ...details,
     };
     this.#past.push(event);
-    if (this.#past.length > 2 * REMEMBERED_EVENTS)
+    if (this.#past.length > 2 * REMEMBERED_EVENTS) {
       this.#past = this.#past.slice(-REMEMBERED_EVENTS);
+    }
     for (const listener of [...this.#listeners]) listener(event);
   }
 }

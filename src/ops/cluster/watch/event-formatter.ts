@@ -48,8 +48,9 @@ export class EventFormatter {
     switch (event.type) {
       case 'role':
         // A node calls itself a learner whenever it has no vote.
-        if (isRemoved && event.role === 'learner')
+        if (isRemoved && event.role === 'learner') {
           return info('role', 'is no longer a member, and can be stopped');
+        }
         return this.#describeRole(node, time, event, voters);
       case 'election':
         return this.#describeElection(node, time, event);
@@ -106,8 +107,9 @@ export class EventFormatter {
         // The event that names the new leader follows, and says it all.
         if (leader === null && !led && kind === 'rival-won') return null;
         if (leader === null && led) return info('role', stepsDown, 'warn');
-        if (leader === null && (kind === 'newer-term' || kind === 'newer-candidate'))
+        if (leader === null && (kind === 'newer-term' || kind === 'newer-candidate')) {
           return info('role', `enters term ${term}${because(reason, node)}`);
+        }
         const what =
           leader === null
             ? `has no leader yet in term ${term}`
@@ -139,8 +141,9 @@ export class EventFormatter {
     event: RaftEvent & { readonly type: 'election' },
   ): ClusterEventDescription {
     const { term, preVote, reason } = event;
-    if (preVote)
+    if (preVote) {
       return info('election', `asks for pre-votes for term ${term}${because(reason, node)}`);
+    }
     this.#candidacies.set(node, { term, since: time, votes: new Set([node]) });
     return info('election', `starts an election for term ${term}${because(reason, node)}`);
   }

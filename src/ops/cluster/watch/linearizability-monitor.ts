@@ -150,12 +150,12 @@ export class LinearizabilityMonitor {
     this.#omit(gaveUp);
     const checked = this.#status.checked + linearizable;
     this.#status = { ...this.#status, checked, lastAt: asWallClockTime(Date.now()) };
-    if (culprit !== null)
+    if (culprit !== null) {
       this.#reportViolation(
         culprit.violations[0]?.text ?? 'no order explains the answers',
         culprit,
       );
-    else if (this.#status.verdict !== 'not-linearizable') {
+    } else if (this.#status.verdict !== 'not-linearizable') {
       this.#status = { ...this.#status, verdict: checked > 0 ? 'linearizable' : 'gave-up' };
     }
     this.#options.onVerdict();

@@ -140,12 +140,16 @@ export class LiveInvariants {
 
   /** Votes count once the candidate has received them: the voter cannot take them back. */
   event(node: NodeId, event: RaftEvent): void {
-    if (event.type === 'role' && event.role === 'leader') this.#checker.leads(node, event.term);
-    else if (event.type === 'vote-received' && event.granted && !event.preVote) {
+    if (event.type === 'role' && event.role === 'leader') {
+      this.#checker.leads(node, event.term);
+    } else if (event.type === 'vote-received' && event.granted && !event.preVote) {
       this.#onVote(event.from, { term: event.term, candidate: node });
       this.#onVote(node, { term: event.term, candidate: node });
-    } else if (event.type === 'repair' && event.state === 'begun') this.#onDiskLost(node);
-    else return;
+    } else if (event.type === 'repair' && event.state === 'begun') {
+      this.#onDiskLost(node);
+    } else {
+      return;
+    }
     this.#count();
   }
 

@@ -60,8 +60,9 @@ export class MemberTracker {
     if (local !== null || role !== 'leader' || this.#isFetching) return false;
     const members = listMemberIds(configuration);
     const known = statuses.status.nodes;
-    if (members.length === known.length && known.every((node) => members.includes(node.id)))
+    if (members.length === known.length && known.every((node) => members.includes(node.id))) {
       return false;
+    }
     this.#isFetching = true;
     try {
       const present =

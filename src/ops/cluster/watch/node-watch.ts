@@ -106,8 +106,9 @@ export class NodeWatch {
   }
 
   #checkLate(): void {
-    if (!this.#stopped && this.#connected && performance.now() - this.#heardAt > LATE_MS / 2)
+    if (!this.#stopped && this.#connected && performance.now() - this.#heardAt > LATE_MS / 2) {
       this.#options.onLate();
+    }
   }
 
   #onEnd(): void {

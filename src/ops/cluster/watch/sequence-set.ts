@@ -29,7 +29,9 @@ export class SequenceSet {
     } else if (number === this.#first - 1) {
       this.#first = number;
       while (this.#apart.size > 0 && this.#apart.delete(this.#first - 1)) this.#first -= 1;
-    } else this.#apart.add(number);
+    } else {
+      this.#apart.add(number);
+    }
     return true;
   }
 }

@@ -59,8 +59,9 @@ export class ClusterStatusStore {
     if (
       nodes.length === old.length &&
       nodes.every(({ id, url }, index) => old[index]?.id === id && old[index]?.url === url)
-    )
+    ) {
       return false;
+    }
     const views = nodes.map(
       ({ id, url }): ObservedNode => ({ ...(this.node(id) ?? unseenNode(id, url)), url }),
     );
@@ -131,8 +132,9 @@ export class ClusterStatusStore {
     if (
       old?.requestsPerSecond === polling.requestsPerSecond &&
       old.isSlowedDown === polling.isSlowedDown
-    )
+    ) {
       return;
+    }
     this.#status = { ...this.#status, polling };
     this.#announce();
   }
@@ -187,8 +189,9 @@ function isSame(view: ObservedNode, change: Partial<ObservedNode>): boolean {
 export function leaderOf(nodes: readonly ObservedNode[]): NodeId | null {
   let leader: ObservedNode | null = null;
   for (const node of nodes) {
-    if (node.state !== 'up' || node.silence !== undefined || node.status?.role !== 'leader')
+    if (node.state !== 'up' || node.silence !== undefined || node.status?.role !== 'leader') {
       continue;
+    }
     if (leader === null || node.status.term > (leader.status?.term ?? 0)) leader = node;
   }
   return leader?.id ?? namedLeader(nodes);

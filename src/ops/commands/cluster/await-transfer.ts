@@ -42,8 +42,9 @@ export async function awaitTransfer(
   // The leader's own limit is followed by the time for the target's election.
   const timeoutMs = LIMITS.backlogWaitMs + 2 * electionMs + REFRESH_MS;
   const end = await poll(findEnd, { timeoutMs, intervalMs: RETRY_MS, signal });
-  if (end === 'transferred')
+  if (end === 'transferred') {
     return { ...accepted, lines: [...accepted.lines, `${to} is now the leader`] };
+  }
 
   const command = (name: string): string => formatCommand(context, name);
   if (end === null) {
@@ -65,16 +66,18 @@ export async function awaitTransfer(
       1,
     );
   const target = end.peers.find(({ id }) => id === to);
-  if (target !== undefined && (target.heardAgoMs === null || target.heardAgoMs > electionMs))
+  if (target !== undefined && (target.heardAgoMs === null || target.heardAgoMs > electionMs)) {
     return fail(
       `${to} does not answer ${end.id}`,
       `choose another node, or find the cause: ${command('doctor')}`,
     );
-  if (target !== undefined && target.matchIndex < end.lastIndex)
+  }
+  if (target !== undefined && target.matchIndex < end.lastIndex) {
     return fail(
       `${to} is still catching up`,
       `try again when it has caught up; to see its progress: ${command('status')}`,
     );
+  }
   return fail(
     `${to} was not elected in time`,
     `try again, or find the cause: ${command('doctor')}`,

@@ -40,15 +40,17 @@ export const CAN_STOP_COMMAND = defineCommand({
       return verdict.canStop;
     };
     const timeoutMs = args.flags.wait;
-    if (timeoutMs !== null && !verdict.canStop)
+    if (timeoutMs !== null && !verdict.canStop) {
       await poll(recheck, { timeoutMs, intervalMs: RETRY_MS, signal });
-    if (driver.status().nodes.some(isReporting))
+    }
+    if (driver.status().nodes.some(isReporting)) {
       return {
         lines: [verdict.text, ...verdict.reasons, ...describeSecondHand(driver.status())],
         json: { nodes, ...verdict },
         exit: verdict.canStop ? 0 : 1,
         prose: true,
       };
+    }
     const text = 'No node answers, so it is unknown whether the cluster serves.';
     return { lines: [text], json: { nodes, ...verdict, text }, exit: 4, prose: true };
   },

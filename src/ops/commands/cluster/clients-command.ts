@@ -44,8 +44,9 @@ export const CLIENTS_COMMAND = defineCommand({
   examples: ['clients'],
   effect: 'reads',
   run: async ({ driver, surface = 'shell' }) => {
-    if (driver.clients === undefined)
+    if (driver.clients === undefined) {
       throw new UsageError(NO_CLIENT_LIST, { next: 'try it after raftkv-tui start' });
+    }
     // The number of leases comes from the status, which in a script may be old.
     if (surface === 'shell') await driver.refresh(1_000);
     const list = await driver.clients();

@@ -105,8 +105,9 @@ function memberActionOf(context: CommandContext, args: Args): MembershipChangeAc
     return { type: 'add-member', node, address, out, staysLearner: args.flags.learner, force };
   }
   if (name === null) throw new UsageError(`which node?`, { next: `member ${change} n2` });
-  if (change === 'remove' && context.driver.hasFolderOf?.(name) === true)
+  if (change === 'remove' && context.driver.hasFolderOf?.(name) === true) {
     return { type: 'remove-member', node: asNodeId(name), force };
+  }
   const node = parseMember(context, name, change);
   if (change === 'update') return { type: 'update-member', node, address, out, force };
   return change === 'remove'
@@ -149,10 +150,11 @@ function parseNode(
   dialect: Dialect = {},
 ): readonly [string | null, NewMemberAddress] {
   if (text === null || !text.includes('=')) return [text, null];
-  if (change !== 'add' && change !== 'update')
+  if (change !== 'add' && change !== 'update') {
     throw new UsageError(`member ${change} needs no address`, {
       next: `member ${change} ${text.split('=')[0]}`,
     });
+  }
   const freeName = dialect.hasFreeMemberNames ? /^\w[\w.-]*(?==)/.exec(text)?.[0] : undefined;
   const [machine] = parseMachineAddresses([
     freeName === undefined ? text : `NAME${text.slice(freeName.length)}`,

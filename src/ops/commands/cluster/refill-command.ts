@@ -35,19 +35,22 @@ export const REFILL_NODE_COMMAND = defineCommand({
   effect: ({ flags }) => (flags.yes ? 'changes' : 'reads'),
   run: async (context, args) => {
     const { driver } = context;
-    if (driver.dialect?.cannotRefill)
+    if (driver.dialect?.cannotRefill) {
       throw new ClusterError(
         'refill does not work on this cluster: a member cannot rejoin without its data. To replace one, see raftkv-tui member --help.',
       );
+    }
     await driver.refresh(REFRESH_MS);
     const node = parseSingleNodeId(getRequiredArgument(args, 'node'), nodeScope(context));
     const { leader, nodes } = driver.status();
-    if (leader === null)
+    if (leader === null) {
       throw new UsageError('there is no leader to copy the data from', { next: 'see status' });
-    if (leader === node)
+    }
+    if (leader === node) {
       throw new UsageError(`${node} is the leader, so it is the source of the data`, {
         next: 'transfer makes another node leader',
       });
+    }
     const isUp = nodes.some(({ id, state }) => id === node && state === 'up');
     const own = isUp ? await compareDataWithLeader(driver, node) : null;
     const uncomparedEntries = own === null ? null : countUncompared(driver.status(), node);
@@ -63,8 +66,9 @@ export const REFILL_NODE_COMMAND = defineCommand({
       uncomparedEntries,
     };
     const needsFolder = nodes.some((each) => each.id === node && isOutdated(each));
-    if (!driver.actionGroups?.includes('process-faults'))
+    if (!driver.actionGroups?.includes('process-faults')) {
       return manualSteps(node, report, json, needsFolder);
+    }
     return fill(context, node, report, json, args.flags.yes);
   },
 });
@@ -123,8 +127,9 @@ async function reportProgress(
       .nodes.some((each) => each.id === node && isReporting(each) && each.status.repairing);
     const progress = isFilling ? describeFillProgress(driver.status(), node) : null;
     const notice = `${node} has received ${progress}`;
-    if (progress !== null && progress !== last)
+    if (progress !== null && progress !== last) {
       await emit({ lines: [notice], json: null, raw: '', notice });
+    }
     last = progress;
   }
 }
@@ -185,12 +190,13 @@ function ownLines(
       : [
           `${formatCountWithNoun(missing, 'key')} of ${leader} ${missing === 1 ? 'is' : 'are'} missing on ${node}.`,
         ];
-  if (keys.length === 0)
+  if (keys.length === 0) {
     return [
       `Every ${uncompared === 0 ? '' : 'applied '}key and value of ${node} is on ${leader} as well.`,
       ...lacks,
       ...warning,
     ];
+  }
   const rest = keys.length - MAX_LISTED;
   return [
     `${formatCountWithNoun(keys.length, 'key')} ${keys.length === 1 ? 'has a value' : 'have values'} that only ${node} has, up to its revision ${revision}:`,

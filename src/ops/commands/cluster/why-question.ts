@@ -42,20 +42,23 @@ export function answerWhyQuestion(
   );
   if (about === null) return [...whyNow(context), ...linesFor(() => true)];
   if (about === 'leader' || about === 'election') return [...explainLeadership(context), ...alarms];
-  if (about === 'refused' || about === 'request')
+  if (about === 'refused' || about === 'request') {
     return [...explainRefusedRequest(context), ...alarms];
+  }
   if (/^\d+$/.test(about)) {
     const index = Number(about);
-    if (index < 1 || !Number.isSafeInteger(index))
+    if (index < 1 || !Number.isSafeInteger(index)) {
       throw new UsageError('entries count from 1', { next: 'write why 1286' });
+    }
     return explainLogEntry(context, index);
   }
   const term = context.status.nodes.some(({ id }) => id === about) ? null : explainTerm(about);
   if (term !== null) return term;
   const lessons = isNodeName(about, context) ? [] : findLessonFaqEntries(about);
   if (lessons.length > 0) return lessons.slice(0, MAX_LESSONS).flatMap(lessonLines);
-  if (!isNodeName(about, context) && !/^n\d+$|[,!]/.test(about))
+  if (!isNodeName(about, context) && !/^n\d+$|[,!]/.test(about)) {
     throw new UsageError(`there is no node or term "${about}"`, { next: suggestTerm(about) });
+  }
   const id = parseSingleNodeId(about, { status: context.status, ...scope, random: () => 0 });
   const own = problems.filter(({ nodes }) => nodes.includes(id));
   // The explanation begins with the node's state.

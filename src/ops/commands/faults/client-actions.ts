@@ -43,25 +43,29 @@ export function parseClientLink(
   const isSender = isClient(from);
   const isReceiver = isClient(to);
   if (!isSender && !isReceiver) return null;
-  if (isSender && isReceiver)
+  if (isSender && isReceiver) {
     throw new UsageError('one end of a link must be a node', {
       next: 'write clients n1, or n1 clients',
     });
+  }
   const scope = isSender ? parseScope(context, from, to) : parseScope(context, to, from);
   const { bothWays, delayMs, drop, duplicate, forMs, instead, only } = effect;
-  if ((drop > 0 && drop < 1) || duplicate > 0 || only !== undefined)
+  if ((drop > 0 && drop < 1) || duplicate > 0 || only !== undefined) {
     throw new UsageError(
       "a client's connection delivers all its messages once and in order, or it breaks",
       {
         next: 'use cut, link --delay, or lose-reply --share 30%',
       },
     );
-  if (instead === true)
+  }
+  if (instead === true) {
     throw new UsageError('--instead works only between nodes', {
       next: 'heal the old fault first',
     });
-  if (drop === 0 && (delayMs[1] === 0 || delayMs[1] > MAX_DELAY_MS))
+  }
+  if (drop === 0 && (delayMs[1] === 0 || delayMs[1] > MAX_DELAY_MS)) {
     throw new UsageError('the delay must be between 1ms and 60s', { next: 'add --delay 200ms' });
+  }
   const direction = isSender ? 'requests' : 'replies';
   return {
     type: 'client-link',
@@ -85,14 +89,17 @@ export function parseLoseReply(
   [clients = 'clients', nodes = 'all']: readonly (string | undefined)[],
   flags: LoseReplyFlags,
 ): LoseReplyFaultAction {
-  if (flags.share === 0)
+  if (flags.share === 0) {
     throw new UsageError('--share cannot be 0', { next: 'write a probability: 0.3 or 30%' });
+  }
   const count = flags.count ?? (flags.share === null ? 1 : null);
   const { method, nth, prefix, seed, share } = flags;
-  if (nth !== null && share !== null)
+  if (nth !== null && share !== null) {
     throw new UsageError('--nth and --share exclude each other', { next: 'leave one out' });
-  if (seed !== null && share === null)
+  }
+  if (seed !== null && share === null) {
     throw new UsageError('--seed needs --share', { next: 'add --share 30%' });
+  }
   const action: LoseReplyFaultAction = {
     type: 'lose-reply',
     ...parseScope(context, clients, nodes),
@@ -109,10 +116,11 @@ export function parseLoseReply(
   if (
     (prefix?.length ?? 0) > MAX_FAULT_PREFIX_LENGTH ||
     formatFaultCommand(action).length > MAX_FAULT_COMMAND_LENGTH
-  )
+  ) {
     throw new UsageError('the prefix is too long', {
       next: `use at most ${MAX_FAULT_PREFIX_LENGTH} plain characters of it`,
     });
+  }
   return action;
 }
 
@@ -121,12 +129,14 @@ function parseScope(
   clients: string,
   nodes: string,
 ): Pick<LoseReplyFaultAction, 'client' | 'nodes'> {
-  if (!context.driver.actionGroups?.includes('client-faults'))
+  if (!context.driver.actionGroups?.includes('client-faults')) {
     throw new UsageError(NO_CLIENT_FAULTS, { next: 'try it on a cluster of raftkv-tui start' });
+  }
   const end = parseClientEnd(clients);
-  if (end === null || end.client === '' || (end.client?.length ?? 0) > MAX_CLIENT_NAME_LENGTH)
+  if (end === null || end.client === '' || (end.client?.length ?? 0) > MAX_CLIENT_NAME_LENGTH) {
     throw new UsageError(`"${clients}" names no client`, {
       next: 'write clients, or client:NAME with a name that the command clients lists',
     });
+  }
   return { ...end, nodes: parseNodeSet(nodes, faultScope(context)) };
 }

@@ -451,14 +451,17 @@ function linkAction(
   const receiver = getRequiredArgument(args, 'to');
   const effect = { bothWays: args.flags.both, ...impairment, forMs: args.flags.for };
   const ofClients = parseClientLink(context, sender, receiver, effect);
-  if (ofClients !== null)
+  if (ofClients !== null) {
     return seed === null || ofClients.delayMs === null ? ofClients : { ...ofClients, seed };
-  if (seed !== null)
+  }
+  if (seed !== null) {
     throw new UsageError('--seed works only with clients at one end', { next: 'leave it out' });
+  }
   const from = parseLinkEnd(context, sender);
   const to = parseLinkEnd(context, receiver);
-  if (from === to)
+  if (from === to) {
     throw new UsageError('a link needs two different nodes', { next: 'name two different nodes' });
+  }
   return { type: 'link', from, to, ...effect };
 }
 

@@ -192,13 +192,15 @@ function findRefusal(
   { flags }: Args,
 ): { readonly exit: 2 | 3; readonly problem: string } | null {
   const existing = flags.overwrite ? null : describeExisting(plan);
-  if (existing !== null)
+  if (existing !== null) {
     return { exit: 3, problem: `it would replace ${existing}; --overwrite allows that` };
-  if (pending.length > 1 && !flags.inBatches)
+  }
+  if (pending.length > 1 && !flags.inBatches) {
     return {
       exit: 2,
       problem: `it takes ${pending.length} transactions; --in-batches allows that`,
     };
+  }
   return null;
 }
 
@@ -294,28 +296,32 @@ async function runCopy(
     return resultOf(context, args, refused, [describeProgress(refused)], advice);
   };
   if (plan.changes.length === 0) {
-    if (args.flags.resume !== null)
+    if (args.flags.resume !== null) {
       return resultOf(context, args, run, [`Nothing is left to ${verb}.`]);
+    }
     const [name] = namesOf(args);
     const pattern = prefixFromGlobPattern(name);
-    if (pattern)
+    if (pattern) {
       return refuse(
         `there is no such key, and ${verb} takes no pattern`,
         adviseOnFolder(verb, context, args, pattern),
       );
+    }
     if (args.flags.prefix) return refuse('no key has this prefix');
     const folder = await findFolder(context.driver.kv, name, options);
-    if (folder !== null)
+    if (folder !== null) {
       return refuse(describeFolder(name), adviseOnFolder(verb, context, args, folder));
+    }
     return refuse('there is no such key; for a folder, add --prefix');
   }
   if (args.flags.dryRun) return listChanges(verb, context, args, run);
   const refusal = findRefusal(run, args);
   if (refusal?.exit === 3) return refuse(refusal.problem);
-  if (refusal !== null)
+  if (refusal !== null) {
     throw new UsageError(`these keys take ${run.pending.length} transactions`, {
       next: 'add --in-batches; other clients may then see the change half done',
     });
+  }
   const outcome = await execute(context, plan, options);
   const { applied, stop, newKeys } = outcome;
   const isHalfDone = stop !== null && (applied.length > 0 || stop.type === 'unknown');

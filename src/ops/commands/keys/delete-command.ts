@@ -90,13 +90,15 @@ export const DELETE_COMMAND = defineCommand({
         ? counted
         : withAdvice(context, counted, await explainMissingKey(context, args, name));
     }
-    if (range !== null)
+    if (range !== null) {
       return deleteRange(context, args, range, await planUnseen(context, args, range));
+    }
     assert(key !== undefined, 'the parser wants a key where no flag replaces it');
-    if (args.flags.inBatches)
+    if (args.flags.inBatches) {
       throw new UsageError('--in-batches is for a range', {
         next: `write ${formatCommand(context, 'del', [key], { 'dry-run': args.flags.dryRun, 'if-revision': args.flags.ifRevision })}`,
       });
+    }
     const revision = args.flags.ifRevision;
     return revision === null
       ? deleteKey(context, args, key)
@@ -114,22 +116,26 @@ function rangeFromFlags(args: Args): KeyRange | null {
   };
   const isAll = args.flags.all;
   if (!isAll && Object.keys(bounds).length === 0) return null;
-  if (args.values.has('key'))
+  if (args.values.has('key')) {
     throw new UsageError('del takes either a key or a range', {
       next: 'write del KEY, del --prefix P, or del --from A --to B',
     });
-  if (args.flags.ifRevision !== null)
+  }
+  if (args.flags.ifRevision !== null) {
     throw new UsageError('--if-revision is for one key', { next: 'write del KEY --if-revision N' });
-  if (isAll && Object.keys(bounds).length > 0)
+  }
+  if (isAll && Object.keys(bounds).length > 0) {
     throw new UsageError('--all cannot be combined with a range', {
       next: 'leave --all out to delete these keys only',
     });
+  }
   // `del` refuses a range whose bounds are all empty texts: a script with an empty variable would
   // delete everything.
-  if (!isAll && Object.values(bounds).every((bound) => bound === ''))
+  if (!isAll && Object.values(bounds).every((bound) => bound === '')) {
     throw new UsageError('an empty bound would match all keys', {
       next: 'write del --all to delete them',
     });
+  }
   return isAll ? { prefix: '' } : bounds;
 }
 
@@ -145,10 +151,12 @@ async function explainMissingKey(
       'dry-run': args.flags.dryRun,
     });
   const prefix = prefixFromGlobPattern(key);
-  if (prefix !== null)
+  if (prefix !== null) {
     return `del takes no pattern; to delete these keys, write: ${advise(prefix)}`;
-  if (key.includes('*'))
+  }
+  if (key.includes('*')) {
     return `del takes no pattern; to list the keys that match it: ${formatCommand(context, 'search', [key], {})}`;
+  }
   return explainFolder(
     context,
     key,
@@ -196,7 +204,7 @@ async function deleteUnchangedKey(
     ...(changedAt === null ? {} : { modRevision: changedAt }),
   };
   const trailer = `rev ${answer.revision}  ${elapsedSince(started)}`;
-  if (changedAt === null)
+  if (changedAt === null) {
     return {
       lines: ['(integer) 1'],
       raw: '1\n',
@@ -205,6 +213,7 @@ async function deleteUnchangedKey(
       trailer,
       written: writtenKey(key, answer.revision, false),
     };
+  }
   const why = changedAt === 0 ? 'there is no such key' : `the key was changed at rev ${changedAt}`;
   return { lines: [`(unchanged) ${why}`], raw: '0\n', json, exit: 3, trailer, notice: why };
 }
@@ -226,10 +235,11 @@ async function countRange(
   args: Args,
   range: KeyRange,
 ): Promise<CommandResult> {
-  if (args.flags.ifRevision !== null)
+  if (args.flags.ifRevision !== null) {
     throw new UsageError('--dry-run and --if-revision exclude each other', {
       next: `to see its revision: ${formatCommand(context, 'get KEY')}`,
     });
+  }
   const { plan, text, details, isRevertible } = await previewRange(context, args, range);
   const keys = countKeys(plan.changes);
   const json = { keys, deleted: 0, revision: plan.revision, revertible: isRevertible };

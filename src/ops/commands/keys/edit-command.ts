@@ -28,18 +28,20 @@ export const EDIT_COMMAND = defineCommand({
   run: async (context, args) => {
     const { driver, editor, signal } = context;
     const key = getRequiredArgument(args, 'key');
-    if (editor === undefined && context.console === undefined)
+    if (editor === undefined && context.console === undefined) {
       throw new UsageError('edit needs a terminal', { next: 'in a script, use put or cas' });
+    }
     const { kv } = await driver.kv.get(key, { signal });
     const problem = findEditProblem(kv?.value ?? '', clusterFlagsOf(context));
     if (problem !== null) throw new UsageError(problem);
-    if (editor === undefined)
+    if (editor === undefined) {
       return {
         lines: [],
         json: null,
         exit: 0,
         toEdit: { key, kv, discardsDraft: args.flags.discard },
       };
+    }
     if (args.flags.discard) editor.drafts.delete(key);
     const opened = editor.drafts.get(key) ?? beginDraft(kv);
     const edited = await editor.open(opened.text);
@@ -79,8 +81,9 @@ async function save(context: CommandContext, key: string, draft: Draft): Promise
   const question =
     findJsonWarning(draft) ??
     (driver.confirmsChanges ? `This writes the value to ${driver.status().name}` : null);
-  if (question !== null && !(await ask(context, question)))
+  if (question !== null && !(await ask(context, question))) {
     return resultOf(1, 'Nothing was saved.');
+  }
   for (let { base } = draft; ; ) {
     const outcome = await saveValue(driver.kv, key, base, valueOfDraft(draft));
     if (outcome.type === 'failed') return resultOf(1, outcome.problem);
@@ -97,7 +100,8 @@ async function save(context: CommandContext, key: string, draft: Draft): Promise
     base = outcome.current;
     const effect =
       base === null ? 'Saving creates it again' : `Saving replaces ${describeVersion(base)}`;
-    if (!(await ask(context, effect, describeConflict(base))))
+    if (!(await ask(context, effect, describeConflict(base)))) {
       return resultOf(3, 'Nothing was saved.');
+    }
   }
 }

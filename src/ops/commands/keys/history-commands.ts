@@ -150,10 +150,11 @@ async function listPrefixHistory(
   args: CommandArgs<typeof HISTORY_FLAGS>,
   prefix: string,
 ): Promise<CommandResult> {
-  if (args.values.has('key'))
+  if (args.values.has('key')) {
     throw new UsageError('history takes either a key or --prefix', {
       next: 'write history KEY, or history --prefix P',
     });
+  }
   const started = performance.now();
   const options = readOptions(context, args);
   const { before } = args.flags;
@@ -337,8 +338,9 @@ async function warnOfFolder(
   const notice = await explainFolder(context, key, options, advise);
   const found =
     notice === null ? null : await context.driver.kv.get(key, options).catch(() => null);
-  if (notice !== null && found?.kv === null)
+  if (notice !== null && found?.kv === null) {
     await context.emit?.({ lines: [notice], json: null, raw: '', notice });
+  }
 }
 
 function watchQuery(args: CommandArgs<typeof WATCH_FLAGS>): WatchQuery {

@@ -43,8 +43,9 @@ export async function previewKeyChange(
       : `sets ${name}, ${current}, to ${shorten(value)}`;
   try {
     const { kv } = await context.driver.kv.get(key, callOptions(context, args));
-    if (kv !== null)
+    if (kv !== null) {
       return describe(`which holds ${shorten(kv.value)} since rev ${kv.modRevision}`);
+    }
     return value === undefined ? null : `creates ${name} with ${shorten(value)}`;
   } catch (error) {
     // A user may have the right to write a key without the right to read it.

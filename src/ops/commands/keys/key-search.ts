@@ -41,8 +41,9 @@ export function parseKeySearch(text: string): KeySearch {
       for (const { isExcluded, find } of tests) {
         const found = find(kv);
         if ((found === null) !== isExcluded) return null;
-        if (found !== null)
+        if (found !== null) {
           match = { name: match.name ?? found.name, value: match.value ?? found.value };
+        }
       }
       return match;
     },

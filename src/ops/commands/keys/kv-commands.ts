@@ -130,17 +130,19 @@ async function putWithLease(
       ? null
       : parseLeaseId(args.flags.lease, context.driver.dialect);
   if (ttlMs === null) {
-    if (id === null)
+    if (id === null) {
       return { written: await context.driver.kv.put(key, value, options), lease: null };
+    }
     return {
       written: await requireTransactionalStore(context).put(key, value, { ...options, lease: id }),
       lease: { id, ttlMs },
     };
   }
-  if (id !== null)
+  if (id !== null) {
     throw new UsageError('--ttl and --lease exclude each other', {
       next: '--ttl grants a lease for this key alone',
     });
+  }
   const store = requireTransactionalStore(context);
   const lease = await store.grantLease(ttlMs, options);
   try {
@@ -148,8 +150,9 @@ async function putWithLease(
   } catch (error) {
     // If the key was definitely not written, its new lease is revoked. After an unknown outcome the
     // key may exist, so the lease is left to expire.
-    if (error instanceof RpcError && error.outcome === 'definite')
+    if (error instanceof RpcError && error.outcome === 'definite') {
       await store.revokeLease(lease.id).catch(() => undefined);
+    }
     throw error;
   }
 }
@@ -209,14 +212,16 @@ const cas = defineCommand({
     const started = performance.now();
     const absent = args.flags.absent;
     const second = args.values.get('new');
-    if (absent && second !== undefined)
+    if (absent && second !== undefined) {
       throw new UsageError('OLD cannot be given with --absent', {
         next: 'write cas KEY NEW --absent',
       });
-    if (!absent && second === undefined)
+    }
+    if (!absent && second === undefined) {
       throw new UsageError('cas needs NEW', {
         next: 'write cas KEY OLD NEW, or cas KEY NEW --absent',
       });
+    }
     const value = second ?? getRequiredArgument(args, 'old');
     const expect = absent ? null : getRequiredArgument(args, 'old');
     const answer = await context.driver.kv.cas(

@@ -89,8 +89,9 @@ export const LEASE_COMMAND = defineCommand({
     const action = leaseActionOf(args);
     const operand = args.values.get('lease');
     if (action === 'ls') {
-      if (operand !== undefined)
+      if (operand !== undefined) {
         throw new UsageError('lease ls takes no id', { next: `write lease ttl ${operand}` });
+      }
       return listLeases(context, args);
     }
     const store = requireTransactionalStore(context);
@@ -113,10 +114,11 @@ function leaseActionOf(args: Args): LeaseAction {
   const typed = args.values.get('action') ?? 'ls';
   const own = Object.hasOwn(LEASE_ACTION_ALIASES, typed) ? LEASE_ACTION_ALIASES[typed] : typed;
   const action = LEASE_ACTIONS.find((known) => known === own);
-  if (action === undefined)
+  if (action === undefined) {
     throw new UsageError(`unknown action "${typed}" for lease`, {
       next: didYouMean(typed, LEASE_ACTIONS) ?? LEASE_ACTIONS.join(', '),
     });
+  }
   return action;
 }
 
@@ -144,7 +146,7 @@ async function revokeLease(
 ): Promise<CommandResult> {
   const { deleted, revoked } = await store.revokeLease(id, callOptions(context, args));
   const json = { revoked, deleted };
-  if (!revoked)
+  if (!revoked) {
     return {
       lines: ['(nil)'],
       raw: '',
@@ -152,6 +154,7 @@ async function revokeLease(
       exit: 3,
       trailer: 'no such lease: it has expired, was revoked, or was never granted',
     };
+  }
   return {
     lines: ['OK'],
     json,
@@ -256,10 +259,11 @@ async function keepLeaseAlive(
     let waitMs = RETRY_MS;
     try {
       const [ttlMs = null] = await store.keepLeasesAlive([id], options);
-      if (ttlMs === null)
+      if (ttlMs === null) {
         throw new RpcError('LEASE_NOT_FOUND', {
           detail: `Lease ${id} has expired, was revoked, or was never granted`,
         });
+      }
       const line = `lease ${id} has ${formatDuration(ttlMs)} again`;
       if (args.flags.once) return { lines: [line], raw: `${ttlMs}\n`, json: json(ttlMs), exit: 0 };
       await emit?.({ lines: [line], raw: `${id}\t${ttlMs}\n`, json: json(ttlMs) });

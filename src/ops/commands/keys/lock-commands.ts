@@ -121,14 +121,16 @@ export const ELECTION_CLAIM_COMMAND = defineCommand({
     const name = getRequiredArgument(args, 'name');
     const value = args.values.get('value');
     const isReading = args.flags.owner || args.flags.listen;
-    if (isReading && value !== undefined)
+    if (isReading && value !== undefined) {
       throw new UsageError('--owner and --listen take no value or program', {
         next: `write ${formatCommand(context, 'claim', [name], { owner: true })}`,
       });
-    if (!isReading && value === undefined)
+    }
+    if (!isReading && value === undefined) {
       throw new UsageError('claim needs VALUE', {
         next: `write ${formatCommand(context, 'claim', [name, 'VALUE'])}; ${formatCommand(context, 'claim', [name], { owner: true })} shows the value of the current leader`,
       });
+    }
     if (value !== undefined) return ownName(context, args, name, value);
     return args.flags.listen ? observeOwners(context, name) : showOwner(context, name);
   },
@@ -155,16 +157,19 @@ async function ownName(
   value: string,
 ): Promise<CommandResult> {
   const store = requireTransactionalStore(context);
-  if (args.rest.length > 0 && context.runExternalProgram === undefined)
+  if (args.rest.length > 0 && context.runExternalProgram === undefined) {
     throw programAtPromptError(context, args);
-  if (args.rest[0] === '')
+  }
+  if (args.rest[0] === '') {
     throw new UsageError('the name of the program is empty', {
       next: 'check for an empty variable',
     });
+  }
   // Without a list of processes, the program could outlive the lock.
   if (args.rest.length > 0) assertUnix('A lock or claim with a program');
-  if (args.rest.length === 0 && args.flags.leaveBackground)
+  if (args.rest.length === 0 && args.flags.leaveBackground) {
     throw new UsageError('--leave-background needs a program to run', { next: 'add -- COMMAND' });
+  }
   const locks = new Locks(store);
   const waiting = new AbortController();
   try {
@@ -189,19 +194,23 @@ async function ownName(
       ? runWhileOwned(context, name, owned, args)
       : holdUntilStopped(context, name, owned));
   } catch (error) {
-    if (context.signal.aborted)
+    if (context.signal.aborted) {
       return { lines: [`(stopped) ${name} was not acquired`], json: { owned: false }, exit: 1 };
-    if (error instanceof UnansweredClaimError)
+    }
+    if (error instanceof UnansweredClaimError) {
       return failedResult('FAILED', 'definite', error.message, NO_QUORUM_ADVICE, 4);
+    }
     const owner =
       args.flags.try && error instanceof ClaimTimeoutError ? await findOwner(store, name) : null;
-    if (owner !== null)
+    if (owner !== null) {
       return {
         ...commandResultFromError(new Error(`'${name}' is held by ${owner}`), false),
         exit: 4,
       };
-    if (error instanceof ClaimTimeoutError || error instanceof LeaseLostError)
+    }
+    if (error instanceof ClaimTimeoutError || error instanceof LeaseLostError) {
       return { ...commandResultFromError(error, false), exit: 4 };
+    }
     throw error;
   } finally {
     waiting.abort();
@@ -251,8 +260,9 @@ async function holdUntilStopped(
     json: { name, key, token },
   });
   const stopped = AbortSignal.any([signal, owned.signal]);
-  if (!stopped.aborted)
+  if (!stopped.aborted) {
     await new Promise((resolve) => stopped.addEventListener('abort', resolve, { once: true }));
+  }
   if (!signal.aborted) throw owned.signal.reason;
   const isReleased = await owned.release().then(
     () => true,
@@ -279,8 +289,9 @@ async function runWhileOwned(
     const options = { env, signal: owned.signal, leavesBackground: flags.leaveBackground };
     const programExit = (await runExternalProgram?.(command, options)) ?? 0;
     const { reason } = owned.signal;
-    if (reason instanceof LeaseLostError)
+    if (reason instanceof LeaseLostError) {
       throw new LeaseLostError(`'${name}' was lost while the program ran: ${reason.message}`);
+    }
     owned.signal.throwIfAborted();
     return { lines: [], raw: '', json: null, exit: 0, programExit };
   } finally {
@@ -312,8 +323,9 @@ async function showOwner(context: CommandContext, name: string): Promise<Command
     signal: context.signal,
   });
   const json = ownerToJson(name, owner);
-  if (owner === null)
+  if (owner === null) {
     return { lines: ['(nil)'], raw: '', json, exit: 3, trailer: `no program claims ${name}` };
+  }
   return {
     lines: [formatStoredValue(owner.value)],
     raw: owner.value,
@@ -358,8 +370,9 @@ export const LOCKS_COMMAND = defineCommand({
     const store = requireTransactionalStore(context);
     const { signal } = context;
     const name = args.values.get('name');
-    if (name !== undefined)
+    if (name !== undefined) {
       return listClaimsOn(name, (await listClaims(store, name, { signal })).claims);
+    }
     const leases = await fetchClusterLeases(store, Number.POSITIVE_INFINITY, { signal });
     const names = await readHeldLocksAndElections(store, leases, { signal });
     const rows = names.map(({ claims, name: owned }) => {

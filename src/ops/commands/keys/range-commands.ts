@@ -96,13 +96,15 @@ export const KEYS_COMMAND = defineCommand({
     const found = await list(text);
     // `keys` uses its text first as a literal prefix, since keys may contain `*`. Only if no key
     // matches does it read the text as a pattern.
-    if (text === null || !isKeyGlobPattern(text) || found.exit !== 0 || found.raw !== '')
+    if (text === null || !isKeyGlobPattern(text) || found.exit !== 0 || found.raw !== '') {
       return found;
+    }
     const prefix = prefixFromGlobPattern(text);
-    if (prefix === null)
+    if (prefix === null) {
       throw new UsageError(`unsupported pattern "${text}"`, {
         next: 'write PREFIX*, or the beginning alone',
       });
+    }
     return list(prefix);
   },
 });
@@ -132,7 +134,7 @@ async function listRange(
     revision,
   };
   const trailer = `rev ${revision}  ${elapsedSince(started)}`;
-  if (query.countOnly === true)
+  if (query.countOnly === true) {
     return noteReadablePart(driver, query.prefix ?? '', {
       lines: [`(integer) ${count}`],
       raw: `${count}\n`,
@@ -140,6 +142,7 @@ async function listRange(
       exit: 0,
       trailer,
     });
+  }
   const raw = kvs.map((kv) => `${formatTsvRow(fieldsOf(kv, columns))}\n`).join('');
   const left = more ? `${count - kvs.length} more: raise --limit, or start at the last key` : '';
   const isCut = more && limit === null;

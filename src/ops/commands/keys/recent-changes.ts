@@ -67,8 +67,9 @@ export async function readRecentChanges(
       const since = isCut ? (changes.at(-1)?.revision ?? from) : from;
       return { changes, more: isCut || (from === first && first > 1), since, revision, isComplete };
     } catch (error) {
-      if (!(error instanceof RpcError) || error.kind !== 'COMPACTED' || attempt === MAX_ATTEMPTS)
+      if (!(error instanceof RpcError) || error.kind !== 'COMPACTED' || attempt === MAX_ATTEMPTS) {
         throw error;
+      }
       from = Math.max(from, error.data.compactedBelow ?? from) + 4 ** attempt;
     }
   }

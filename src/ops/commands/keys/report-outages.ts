@@ -14,8 +14,9 @@ export function reportOutages({ emit }: CommandContext): WatchOptions {
       if (
         !hasStarted &&
         (isClientLimit(error) || (error instanceof RpcError && !isTransient(error)))
-      )
+      ) {
         return;
+      }
       if (!isLost) report(`${error.message.replace(/\.$/, '')}; retrying from rev ${revision + 1}`);
       isLost = true;
     },

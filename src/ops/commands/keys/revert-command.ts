@@ -131,21 +131,25 @@ function scopeOf({ rest, flags: { prefix, all, to, until } }: Args): readonly Ke
     ...prefix.map((name) => ({ name, isPrefix: true })),
   ];
   // A script with an empty variable would revert every key.
-  if (scope.some(({ name }) => name === ''))
+  if (scope.some(({ name }) => name === '')) {
     throw new UsageError('a key or prefix is empty', { next: 'for all keys, write --all' });
-  if (all && scope.length > 0)
+  }
+  if (all && scope.length > 0) {
     throw new UsageError('--all cannot be combined with a key or a prefix', {
       next: 'leave --all out to revert these keys only',
     });
-  if (until !== null && (to === null || until <= to))
+  }
+  if (until !== null && (to === null || until <= to)) {
     throw new UsageError('--until needs --to with an earlier revision', {
       next: 'write --to EARLIER --until LATER',
     });
+  }
   // In etcdctl, revision 0 means the newest.
-  if (to === 0 && until === null)
+  if (to === 0 && until === null) {
     throw new UsageError('--to 0 needs --until, because it deletes keys', {
       next: 'to take back revision 1, add --until 1',
     });
+  }
   return all ? [{ name: '', isPrefix: true }] : scope;
 }
 
@@ -157,11 +161,13 @@ async function readRevert(context: CommandContext, args: Args): Promise<CheckedR
   const [first] = scope;
   if (first === undefined) {
     const next = 'write revert KEY, or for the recent changes of a folder, revert --prefix P';
-    if (to !== null || context.journal === undefined)
+    if (to !== null || context.journal === undefined) {
       throw new UsageError('revert needs a key or a prefix', { next });
+    }
     const last = await planLastRevert(kv, context.journal, dropsLeases, options);
-    if (last === null)
+    if (last === null) {
       throw new UsageError('there is no change from this shell or console to take back', { next });
+    }
     return { ...last, warnings: [] };
   }
   const typed = {
@@ -291,8 +297,9 @@ async function adviseNext(
         : []),
     ];
   }
-  if ('entry' in revert)
+  if ('entry' in revert) {
     return outcome.stop === null ? [] : [`To finish: ${formatRevert(context, [], lease)}`];
+  }
   const { scope, to } = revert;
   if (outcome.stop === null) return adviseRevert(context, outcome, scope, options);
   const isReadable = await hasRevision(context.driver.kv, plan, to, options);

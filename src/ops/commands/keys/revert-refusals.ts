@@ -46,20 +46,22 @@ async function readRevisions({
   // A revision from such a list would also take back the changes that are missing from it.
   if (lists.some(({ isComplete }) => !isComplete)) throw new ClusterError(INCOMPLETE_LIST);
   const changes = lists.flatMap((found) => found.changes);
-  for (const change of changes.filter(({ key }) => scope.some((each) => isIn(key, each))))
+  for (const change of changes.filter(({ key }) => scope.some((each) => isIn(key, each)))) {
     revisions.set(
       change.revision,
       (revisions.get(change.revision) ?? new Map()).set(change.key, change),
     );
+  }
   return [...revisions].sort(([a], [b]) => b - a).map(([, byKey]) => [...byKey.values()]);
 }
 
 function describeRevision(changes: readonly PutOrDeleteEvent[]): string {
   const [only, second] = changes;
-  if (only !== undefined && second === undefined)
+  if (only !== undefined && second === undefined) {
     return only.kv === null
       ? `del ${quoteWordIfNeeded(only.key)}`
       : `put ${quoteWordIfNeeded(only.key)} ${shorten(only.kv.value)}`;
+  }
   return [...Map.groupBy(changes, ({ type }) => (type === 'put' ? 'put' : 'del'))]
     .map(
       ([verb, group]) =>
@@ -113,11 +115,12 @@ async function refusalOf(
     ...rows,
     ...(revisions.length > listed.length ? [`For older ones: ${history}`] : []),
   ];
-  if (newest === 1 || (await countKeysAt(typed, scope[0], newest - 1)) === null)
+  if (newest === 1 || (await countKeysAt(typed, scope[0], newest - 1)) === null) {
     return new UsageError(message, {
       details: [...details, 'The history has no earlier revision to return to.'],
       next: `to list these changes: ${history}`,
     });
+  }
   return new UsageError(message, {
     details: [
       ...details,
@@ -187,8 +190,12 @@ export async function checkNames(
   const folders = new Map<KeySelection, string>();
   const unknown: KeySelection[] = [];
   for (const each of scope) {
-    if ((await countKeysAt(typed, each, to)) !== 0 || (await countKeysAt(typed, each, until)) !== 0)
+    if (
+      (await countKeysAt(typed, each, to)) !== 0 ||
+      (await countKeysAt(typed, each, until)) !== 0
+    ) {
       continue;
+    }
     unknown.push(each);
     // A prefix that ends in a star was meant as a pattern too.
     const mayBeFolder = !each.isPrefix || each.name.endsWith('*');
@@ -204,10 +211,11 @@ export async function checkNames(
       { to, ...flags },
     );
   const [first] = folders.keys();
-  if (first !== undefined && unknown.length === scope.length)
+  if (first !== undefined && unknown.length === scope.length) {
     throw new UsageError(describeFolder(first.name), {
       next: `to revert its keys: ${lineFor([...folders.values()])}`,
     });
+  }
   const warnings = [...folders].map(
     ([{ name }, folder]) => `${describeFolder(name)}; to revert its keys too: ${lineFor([folder])}`,
   );

@@ -30,8 +30,9 @@ export async function saveValue(
       ? { type: 'saved', revision }
       : { type: 'conflict', current: results[0]?.kv ?? null };
   } catch (error) {
-    if (error instanceof RpcError && error.kind === 'UPGRADE_NEEDED')
+    if (error instanceof RpcError && error.kind === 'UPGRADE_NEEDED') {
       return swapValue(kv, key, base, value).catch(toFailure);
+    }
     return toFailure(error);
   }
 }

@@ -96,16 +96,18 @@ export function prepareCommandAt(
 
 function assertCanIsolate({ name }: Target, context: CommandContext): void {
   const { driver } = context;
-  if (driver.debugger !== undefined)
+  if (driver.debugger !== undefined) {
     throw new UsageError(
       '--isolate is not needed in virtual time, where the leader waits for you',
       {
         next: `write isolate ${name}, and then this line without --isolate`,
       },
     );
+  }
   if (driver.kvAt === undefined) throw explainMissingAccess(context);
-  if (!capabilitiesOf(driver).has('link-faults'))
+  if (!capabilitiesOf(driver).has('link-faults')) {
     throw new UsageError(explainMissingCapability('isolate', 'link-faults'));
+  }
 }
 
 /**
@@ -140,8 +142,9 @@ function afterIsolating(
 }
 
 function explainMissingAccess({ readOnlyReason, wall }: CommandContext): UsageError {
-  if (wall !== undefined && readOnlyReason !== undefined)
+  if (wall !== undefined && readOnlyReason !== undefined) {
     return new UsageError(`at needs the live cluster. ${readOnlyReason}`);
+  }
   return new UsageError(
     'the members of this cluster forward every request, so at cannot ask one alone',
     {

@@ -127,8 +127,9 @@ function formatStepResult(
   result: TransactionStepResult,
 ): readonly string[] {
   if (result.deleted !== undefined) return [`(integer) ${result.deleted}`];
-  if (result.kv !== undefined)
+  if (result.kv !== undefined) {
     return [result.kv === null ? '(nil)' : formatStoredValue(result.kv.value)];
+  }
   if (result.kvs === undefined) return ['OK'];
   return isCount(step)
     ? [`(integer) ${result.count ?? 0}`]

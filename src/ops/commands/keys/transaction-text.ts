@@ -113,18 +113,22 @@ export function parseTransactionStatements(
   for (const text of statements) {
     const statement = text.trim();
     const keyword = statement.toLowerCase();
-    if (keyword === 'then' && steps === null) steps = success;
-    else if (keyword === 'else' && steps !== failure) steps = failure;
-    else if (statement !== '') {
+    if (keyword === 'then' && steps === null) {
+      steps = success;
+    } else if (keyword === 'else' && steps !== failure) {
+      steps = failure;
+    } else if (statement !== '') {
       const comparison = parseComparison(statement, dialect);
       if (comparison === null) {
         steps ??= success;
         steps.push(parseOperation(statement, dialect));
-      } else if (steps === null) compare.push(comparison);
-      else
+      } else if (steps === null) {
+        compare.push(comparison);
+      } else {
         throw new UsageError(`the comparison ${statement} must come before the operations`, {
           next: 'write all comparisons first',
         });
+      }
     }
   }
   if (success.length + failure.length === 0) {
@@ -154,12 +158,14 @@ function parseComparison(statement: string, dialect: Dialect): Comparison | null
   const compared = singleWord(keyText, statement);
   const operand = singleWord(operandText, statement);
   if (target === 'value') return { key: compared, value: expect(operator, operand, statement) };
-  if (target === 'lease' && dialect.hasHexLeaseIds && operand !== '0')
+  if (target === 'lease' && dialect.hasHexLeaseIds && operand !== '0') {
     return { key: compared, lease: expect(operator, parseLeaseId(operand, dialect), statement) };
-  if (!/^\d+$/.test(operand))
+  }
+  if (!/^\d+$/.test(operand)) {
     throw new UsageError(`${name}(${compared}) must be compared with a number, not "${operand}"`, {
       next: `write ${name}(${compared}) = 0`,
     });
+  }
   return { key: compared, [target]: expect(operator, Number(operand), statement) };
 }
 
@@ -192,8 +198,9 @@ function parseOperation(statement: string, dialect: Dialect): TransactionStep {
   const words = splitCommandLine(statement);
   const [name, ...rest] = words;
   const syntax = OPERATIONS.find((known) => known.name === operationName(name));
-  if (syntax === undefined)
+  if (syntax === undefined) {
     throw new UsageError(`"${statement}" is not allowed in a transaction`, { next: EXAMPLE });
+  }
   return syntax.parse(rest, dialect);
 }
 

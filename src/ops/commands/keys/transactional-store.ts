@@ -31,10 +31,11 @@ export function requireTransactionalStore({
 export function parseTimeToLive(text: string): number {
   const inHours = text.replace(/^(\d+)d$/, (_, days: string) => `${24 * Number(days)}h`);
   const ttlMs = parseDuration(/^\d+$/.test(text) ? `${text}s` : inHours, Number.POSITIVE_INFINITY);
-  if (ttlMs > LIMITS.maxLeaseTtlMs)
+  if (ttlMs > LIMITS.maxLeaseTtlMs) {
     throw new UsageError(`"${text}" is too long`, {
       next: `the longest duration is ${formatDuration(LIMITS.maxLeaseTtlMs)}`,
     });
+  }
   if (ttlMs >= LIMITS.minLeaseTtlMs) return ttlMs;
   const least = formatDuration(LIMITS.minLeaseTtlMs);
   throw new UsageError(`a time to live cannot be "${text}"`, { next: `the shortest is ${least}` });
@@ -53,10 +54,11 @@ export function parseLeaseId(text: string, { hasHexLeaseIds }: Dialect = {}): nu
       { next },
     );
   }
-  if (!(hasHexLeaseIds ? /^(?!0+$)[\da-f]{1,16}$/i : /^\d+$/).test(text))
+  if (!(hasHexLeaseIds ? /^(?!0+$)[\da-f]{1,16}$/i : /^\d+$/).test(text)) {
     throw new UsageError(`"${text}" is not the id of a lease`, {
       next: 'lease ls lists the leases',
     });
+  }
   return hasHexLeaseIds
     ? hexLeaseId(text)
     : parseIntegerInRange(text, 'the id of a lease', 1, Number.MAX_SAFE_INTEGER);

@@ -29,8 +29,9 @@ export const PREFIX_USAGE_COMMAND = defineCommand({
   examples: ['usage', 'usage user:'],
   effect: 'reads',
   run: async ({ driver, signal, wall }, args) => {
-    if (driver.usage === undefined)
+    if (driver.usage === undefined) {
       throw new UsageError('usage needs a running cluster', { next: 'attach to one' });
+    }
     const prefix = args.values.get('prefix') ?? '';
     const report = await driver.usage(prefix, { needsBytes: true, signal });
     return noteReadablePart(driver, prefix, {
@@ -46,12 +47,13 @@ async function formatUsage(
   prefix: string,
   wall: number,
 ): Promise<readonly string[]> {
-  if (rows.length === 0)
+  if (rows.length === 0) {
     return [
       prefix === ''
         ? 'The store is empty.'
         : `No key begins with ${quoteConsoleShellWord(prefix)}.`,
     ];
+  }
   const total = rows.reduce((sum, { bytes }) => sum + (bytes ?? 0), 0);
   const cells = rows.map(({ bytes, keys: count, prefix: name, writers, writes }) => [
     quoteConsoleShellWord(name),

@@ -30,8 +30,9 @@ export interface ValueEditor {
 
 /** Null if the value can be edited as text. */
 export function findEditProblem(value: string, clusterFlags: TypedFlags = {}): string | null {
-  if (parseKubernetesObjectName(value) !== null)
+  if (parseKubernetesObjectName(value) !== null) {
     return 'This is a Kubernetes object: change it with kubectl edit.';
+  }
   if (!isNonUtf8ByteText(value)) return null;
   return `This value is not text. In a terminal: ${formatLine('argv', 'put', ['KEY', '-'], clusterFlags)} < FILE`;
 }

@@ -28,9 +28,12 @@ export async function readWriterNames(
     for (const prefix of new Set([name, parentOf(name), parentOf(parentOf(name)), ''])) {
       if (unnamed.size === 0 || done.signal.aborted) return;
       const report = await driver.usage?.(prefix).catch(() => null);
-      for (const { session, name: writer } of report?.rows.flatMap(({ writers }) => writers) ?? [])
-        if (session !== null && writer !== null && unnamed.delete(session))
+      for (const { session, name: writer } of report?.rows.flatMap(({ writers }) => writers) ??
+        []) {
+        if (session !== null && writer !== null && unnamed.delete(session)) {
           names.set(session, writer);
+        }
+      }
     }
   };
   await Promise.race([read(), pause(DEADLINE_MS, done.signal)]);

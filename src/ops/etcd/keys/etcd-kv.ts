@@ -127,8 +127,9 @@ async function range(
 ): Result<'kv.range'> {
   const limit = query.limit || LIMITS.rangeRows;
   try {
-    if (query.reverse && !query.countOnly)
+    if (query.reverse && !query.countOnly) {
       return await lastKeys(caller, { ...query, limit }, options);
+    }
     const request = {
       ...encodeRange(query),
       limit,
@@ -143,8 +144,9 @@ async function range(
       options.needsLeases === true &&
       kvs.length > 0 &&
       kvs.every(({ lease }) => lease === 0)
-    )
+    ) {
       return await range(caller, { ...query, keysOnly: false }, options);
+    }
     return {
       kvs: kvs.map(decodeKeyValue),
       count: Number(count),

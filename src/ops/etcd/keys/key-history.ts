@@ -84,8 +84,9 @@ export class EtcdKeyHistory {
     const found = await this.#readBefore(key, version, options);
     this.#predecessors.set(name, found);
     const [oldest] = this.#predecessors.keys();
-    if (this.#predecessors.size > REMEMBERED_VERSIONS && oldest !== undefined)
+    if (this.#predecessors.size > REMEMBERED_VERSIONS && oldest !== undefined) {
       this.#predecessors.delete(oldest);
+    }
     return found;
   }
 
@@ -94,8 +95,9 @@ export class EtcdKeyHistory {
     version: KeyVersionWithOptionalOrigin,
     options: ReadOptions,
   ): Promise<Predecessor> {
-    if (version.type === 'put' && version.kv.version === 1)
+    if (version.type === 'put' && version.kv.version === 1) {
       return this.#lastDeletion(key, version.revision, options);
+    }
     try {
       const { kv } = await this.#kv.get(key, { ...options, revision: version.revision - 1 });
       return kv === null
@@ -126,19 +128,22 @@ export class EtcdKeyHistory {
           if (type === 'delete') deletion = asRevision(revision);
         },
       );
-      if (!isComplete)
+      if (!isComplete) {
         throw new RpcError('NO_QUORUM', {
           detail: "etcd has not sent the key's older versions in time.",
         });
+      }
     } catch (error) {
       if (!(error instanceof RpcError) || error.kind !== 'COMPACTED') throw error;
       const { compactedBelow = last + 1 } = error.data;
-      if (compactedBelow > from && compactedBelow <= last)
+      if (compactedBelow > from && compactedBelow <= last) {
         return this.#lastDeletion(key, last, options, compactedBelow);
+      }
       return { version: null, compactedBelow: asRevision(compactedBelow) };
     }
-    if (deletion !== null)
+    if (deletion !== null) {
       return { version: { type: 'delete', revision: deletion, key, origin: null } };
+    }
     return { version: null, compactedBelow: asRevision(from === 1 ? 0 : from) };
   }
 }

@@ -39,9 +39,11 @@ export async function readEtcdKeyTreeLevel(
       { prefix: parent, start, limit: PAGE_KEYS, keysOnly: true },
       { consistency: 'stale' },
     );
-    for (const [index, { key }] of page.kvs.entries())
-      if (prefixOf(key) !== found.at(-1)?.prefix)
+    for (const [index, { key }] of page.kvs.entries()) {
+      if (prefixOf(key) !== found.at(-1)?.prefix) {
         found.push({ prefix: prefixOf(key), keysFrom: page.count - index });
+      }
+    }
     const last = found.at(-1)?.prefix ?? parent;
     const isBranch = last !== parent && SEPARATORS.includes(last.at(-1) ?? '');
     if (!page.more) start = null;

@@ -49,8 +49,9 @@ export async function findStartOfLastEtcdKeys({
     for (let step = 1; no > 0 && yes < 0; step *= 2) {
       const index = Math.max(0, no - step);
       const next = await keysFrom(points[index] ?? low);
-      if (next.count < wanted) no = index;
-      else {
+      if (next.count < wanted) {
+        no = index;
+      } else {
         yes = index;
         found = next;
       }
@@ -59,8 +60,9 @@ export async function findStartOfLastEtcdKeys({
     while (no - yes > 1 && !isEnough(found)) {
       const middle = Math.floor((yes + no) / 2);
       const next = await keysFrom(points[middle] ?? low);
-      if (next.count < wanted) no = middle;
-      else {
+      if (next.count < wanted) {
+        no = middle;
+      } else {
         yes = middle;
         found = next;
       }
@@ -78,8 +80,9 @@ function listEtcdKeySearchPrefixes(key: Buffer): readonly Buffer[] {
   const branches: Buffer[] = [];
   for (let shared = key.length; shared >= 0; shared -= 1) {
     const min = shared === key.length ? 0 : (key[shared] ?? 0) + 1;
-    for (let byte = min; byte <= 0xff; byte += 1)
+    for (let byte = min; byte <= 0xff; byte += 1) {
       branches.push(Buffer.concat([key.subarray(0, shared), Buffer.from([byte])]));
+    }
   }
   return branches;
 }

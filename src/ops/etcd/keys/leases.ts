@@ -110,7 +110,8 @@ async function readLease(
 
 async function mapInBatches<T, R>(items: readonly T[], map: (item: T) => Promise<R>): Promise<R[]> {
   const results: R[] = [];
-  for (let at = 0; at < items.length; at += PARALLEL_CALLS)
+  for (let at = 0; at < items.length; at += PARALLEL_CALLS) {
     results.push(...(await Promise.all(items.slice(at, at + PARALLEL_CALLS).map(map))));
+  }
   return results;
 }

@@ -105,8 +105,9 @@ function followDeletes(
       caller,
       { ...keys, fromRevision: from },
       options,
-    ))
+    )) {
       if (revision <= last) deletes.newest = revision;
+    }
   };
   read().then(resolve, reject);
   // A replay that reaches its last revision does not ask for the deletes.

@@ -55,8 +55,9 @@ export async function* watchEtcdKeys(
     let isServed = false;
     try {
       // Renews an expired token, which etcd would report to a watch as a missing permission.
-      if (transport.hasLogin)
+      if (transport.hasLogin) {
         await transport.call(address, 'Range', { ...ownKey, serializable: true }, timing);
+      }
       const create_request = {
         ...range,
         start_revision: next,
@@ -126,8 +127,9 @@ async function* readResponses(
 }
 
 function cancellationOf({ compact_revision, cancel_reason }: WatchResponse): Error {
-  if (compact_revision > 0)
+  if (compact_revision > 0) {
     return new RpcError('COMPACTED', { compactedBelow: Number(compact_revision) });
+  }
   const message = `etcd ended the watch: ${cancel_reason || 'without a reason'}`;
   return new EtcdCallError(message, { wasSent: true, grpcCode: GRPC_CODES.invalidArgument });
 }

@@ -115,20 +115,23 @@ export interface EtcdCallFailure {
 export function classifyEtcdFailure(error: unknown, changes: boolean): EtcdCallFailure {
   if (error instanceof RpcError) return { error, mayRetry: false };
   const detail = errorMessageOf(error);
-  if (!(error instanceof EtcdCallError))
+  if (!(error instanceof EtcdCallError)) {
     return {
       error: new RpcError(changes ? 'UNKNOWN_OUTCOME' : 'INTERNAL', { detail }),
       mayRetry: false,
     };
+  }
   const refusal = error.grpcCode === null ? null : definiteError(error.grpcCode, detail);
   if (refusal !== null) return { error: refusal, mayRetry: refusal.kind === 'OVERLOADED' };
-  if (changes && error.wasSent && !NOT_PROPOSED.test(detail))
+  if (changes && error.wasSent && !NOT_PROPOSED.test(detail)) {
     return {
       error: new RpcError('UNKNOWN_OUTCOME', { detail, reason: 'no-session' }),
       mayRetry: false,
     };
-  if (error.problem === 'oversized')
+  }
+  if (error.problem === 'oversized') {
     return { error: new RpcError('TOO_LARGE', { detail }), mayRetry: false };
+  }
   return { error: new RpcError('NO_QUORUM', { detail }), mayRetry: error.problem !== 'final' };
 }
 

@@ -123,9 +123,10 @@ export class GatewayChannel implements Channel {
         if (options.signal?.aborted !== true) this.isOpen = false;
         throw error;
       });
-    if (response.socket instanceof TLSSocket)
+    if (response.socket instanceof TLSSocket) {
       this.certificateEndsAt =
         Date.parse(response.socket.getPeerCertificate().valid_to) || this.certificateEndsAt;
+    }
     if (response.statusCode === 200) return response;
     throw this.#refusal(response.statusCode, await readBody(response, options));
   }
@@ -141,28 +142,31 @@ export class GatewayChannel implements Channel {
   }
 
   #refusal(status: number | undefined, text: string): EtcdCallError {
-    if (/CommonName of client/.test(text))
+    if (/CommonName of client/.test(text)) {
       return new EtcdCallError(NAMED_CERTIFICATE, {
         wasSent: false,
         grpcCode: GRPC_CODES.invalidArgument,
       });
+    }
     try {
       const json: unknown = JSON.parse(text);
       const failure = streamLineSchema.safeParse(json).data?.error ?? failureSchema.parse(json);
-      if (/^connection error: .*tls:/.test(failure.message ?? ''))
+      if (/^connection error: .*tls:/.test(failure.message ?? '')) {
         return new EtcdCallError(`${this.#url}: ${SERVER_CERTIFICATE}`, {
           wasSent: false,
           problem: 'final',
         });
+      }
       if (failure.message !== 'Not Found') return toError(failure);
     } catch {
       // The text is not from the gateway.
     }
-    if (status === 404)
+    if (status === 404) {
       return new EtcdCallError(`${this.#url}: HTTP 404`, {
         wasSent: false,
         grpcCode: GRPC_CODES.unimplemented,
       });
+    }
     // A proxy may have forwarded the request before it failed with 5xx.
     const wasSent = (status ?? 500) >= 500;
     return new EtcdCallError(`${this.#url}: HTTP ${status}: ${text.trim().slice(0, 200)}`, {

@@ -90,8 +90,9 @@ export class GrpcChannel implements Channel {
       state = channel.getConnectivityState(true)
     ) {
       if (state === connectivityState.READY) return true;
-      if (state === connectivityState.TRANSIENT_FAILURE || state === connectivityState.SHUTDOWN)
+      if (state === connectivityState.TRANSIENT_FAILURE || state === connectivityState.SHUTDOWN) {
         return false;
+      }
       const late = await new Promise((resolve) =>
         channel.watchConnectivityState(state, deadline, resolve),
       );
@@ -180,8 +181,9 @@ export class GrpcChannel implements Channel {
 
   #convert({ code, details, message }: ServiceError, timeoutMs: number): EtcdCallError {
     const text = details ?? message;
-    if (ETCD_TEXT.test(text) || (code !== undefined && !AMBIGUOUS_CODES.includes(code)))
+    if (ETCD_TEXT.test(text) || (code !== undefined && !AMBIGUOUS_CODES.includes(code))) {
       return new EtcdCallError(text, { wasSent: true, grpcCode: code });
+    }
     if (code === DEADLINE_EXCEEDED) return timeoutError(this.#url, timeoutMs, true);
     const problem =
       code === GRPC_CODES.resourceExhausted && /larger than max/.test(text) ? 'oversized' : null;

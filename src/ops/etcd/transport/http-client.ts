@@ -94,14 +94,16 @@ function responseTo(
       )
         ? 'final'
         : null;
-      if (isLate) reject(timeoutError(url, timing.timeoutMs, wasSent));
-      else
+      if (isLate) {
+        reject(timeoutError(url, timing.timeoutMs, wasSent));
+      } else {
         reject(
           new EtcdCallError(`${url}: ${describeConnectionFailure(url, cause)}`, {
             wasSent,
             problem,
           }),
         );
+      }
     });
     request.once(
       'close',
@@ -113,8 +115,9 @@ function responseTo(
 
 export function describeConnectionFailure(url: string, error: unknown): string {
   const code = systemErrorCodeOf(error) ?? '';
-  if (/ALERT_(?:BAD_CERTIFICATE|CERTIFICATE_REQUIRED|UNKNOWN_CA)/.test(code))
+  if (/ALERT_(?:BAD_CERTIFICATE|CERTIFICATE_REQUIRED|UNKNOWN_CA)/.test(code)) {
     return 'the server requires a client certificate signed by its authority: --cert FILE --key FILE';
+  }
   const text = describeConnectError(url.replace(/^http/, 'ws'), error).replace(
     /\bws(s?):\/\//g,
     'http$1://',
@@ -132,8 +135,9 @@ export async function readBody(response: IncomingMessage, { timeoutMs }: Timing)
   try {
     for await (const chunk of response) {
       bytes += chunk.length;
-      if (bytes > MAX_RESPONSE_BYTES)
+      if (bytes > MAX_RESPONSE_BYTES) {
         throw new Error(`it has more than ${MAX_RESPONSE_BYTES} bytes`);
+      }
       chunks.push(chunk);
     }
   } catch (error) {

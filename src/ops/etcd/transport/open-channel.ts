@@ -69,8 +69,9 @@ export async function identify(channel: Channel, timing: ChannelOptions): Promis
       isMissing(error) ||
       !error.wasSent ||
       !/etcdserver: |auth: /.test(error.message)
-    )
+    ) {
       throw error;
+    }
     return channel.call('MemberList', {}, timing).catch(nullIfRefused);
   });
   return { channel, header: response?.header ?? null };

@@ -212,8 +212,9 @@ export class EtcdTransport {
         channel.protocol === 'gRPC' &&
         error instanceof EtcdCallError &&
         error.problem !== 'timeout'
-      )
+      ) {
         return null;
+      }
       throw error;
     });
   }
@@ -318,8 +319,9 @@ export class EtcdTransport {
   #findMismatch({ url, memberId }: Address, { header, pageId }: Connection): string | null {
     if (this.endpoints.includes(url)) return null;
     const id = header === null ? pageId : toHex(header.member_id);
-    if (id === null)
+    if (id === null) {
       return 'it reports its id only after a login, and serves neither /debug/vars nor /metrics';
+    }
     return id === memberId ? null : 'another member answers there';
   }
 
@@ -349,16 +351,18 @@ export class EtcdTransport {
       ).token;
     } catch (error) {
       if (isRefusal(error) && /authentication is not enabled/.test(error.message)) return null;
-      if (lacksLeader(error))
+      if (lacksLeader(error)) {
         throw new EtcdCallError(`${url}: it answers, but has no leader, so the login fails`, error);
+      }
       throw error;
     }
   }
 
   /** True if `error` asks for a new login, and there is a user. */
   #dropToken(error: unknown, used: string | null): boolean {
-    if (this.#login === null || !isRefusal(error) || !error.wasSent || !needsLogin(error.message))
+    if (this.#login === null || !isRefusal(error) || !error.wasSent || !needsLogin(error.message)) {
       return false;
+    }
     if (this.#token === used) this.#token = undefined;
     return true;
   }

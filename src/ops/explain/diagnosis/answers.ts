@@ -51,10 +51,11 @@ export function isDisplaced(cluster: ClusterStatus, node: ObservedNode): boolean
   const kinds = listAnswers(cluster, node.id).map(({ kind }) => kind);
   // A local node is known to have no process, so whatever accepts its connections is something
   // else.
-  if (isLocal(cluster))
+  if (isLocal(cluster)) {
     return (
       node.state === 'down' && kinds.some((kind) => kind === 'other-program' || kind === 'node')
     );
+  }
   return node.state === 'down' && kinds.includes('other-program');
 }
 
@@ -124,8 +125,9 @@ function describeOtherProgram(cluster: ClusterStatus, id: NodeId): Displacement 
   const address = addressOf(cluster, id);
   const text = `Another program answers at ${address}, the address of ${id}.`;
   const free = onMachines(cluster, [id], `end the program that uses the port of ${id}`);
-  if (isLocal(cluster))
+  if (isLocal(cluster)) {
     return { severity: 'warn', text, remedy: [free, startNodes(cluster, [id])] };
+  }
   const remedy = [
     onMachines(cluster, [id], `check where ${address} leads: DNS, forwarded ports and proxies`),
     { ...free, when: `if it is not a proxy, and runs on the machine of ${id}` },
@@ -146,12 +148,13 @@ function describeOtherMember(cluster: ClusterStatus, id: NodeId): Displacement |
   );
   // Peers hear a node only if it has its own certificate.
   const links = cluster.nodes.flatMap((peer) => reportOn(peer, id) ?? []);
-  if (links.some((link) => isPeerHeard(link) || reachesOtherMember(link)))
+  if (links.some((link) => isPeerHeard(link) || reachesOtherMember(link))) {
     return {
       severity: 'error',
       text: `At ${address}, the address of ${id}, ${other} answers.`,
       remedy: [check],
     };
+  }
   const text = `The certificate of ${other} answers at ${address}: either that address leads to ${other}, or ${id} has the files of ${other}.`;
   const replace = {
     ...replaceFiles(cluster, [id], ['node.json', ...CERTIFICATE_FILES], 'repair'),

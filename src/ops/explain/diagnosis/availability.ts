@@ -169,12 +169,13 @@ function mergeSteps(
 
 function findSymptom(cluster: ClusterStatus): Symptom | null {
   const { isReplaced, nodes } = cluster;
-  if (isReplaced)
+  if (isReplaced) {
     return {
       kind: 'replaced',
       text: 'The cluster was recovered or replaced.',
       remedy: [byHand('quit, and attach again')],
     };
+  }
   if (nodes.length === 0) return null;
   const links = observeConnectivity(cluster);
   const { voters } = links;
@@ -183,18 +184,20 @@ function findSymptom(cluster: ClusterStatus): Symptom | null {
   const unknown = nodes
     .filter((node) => node.unknown !== undefined && voters.includes(node.id))
     .map(({ id }) => id);
-  if (unknown.length > 0 && reporting.length === 0)
+  if (unknown.length > 0 && reporting.length === 0) {
     return {
       kind: 'no-contact',
       text: 'No node can be asked, so it is unknown whether the cluster serves.',
     };
+  }
   if (nodes.every(needsStart)) {
     const wording = no('node is running: no reads, no writes');
     if (
       cluster.faults.length > 0 ||
       (isLocal(cluster) && !nodes.every(({ isStopped }) => isStopped === true))
-    )
+    ) {
       return { kind: 'quorum', ...wording };
+    }
     return {
       kind: 'quorum',
       ...wording,
@@ -312,8 +315,9 @@ function findWhyLeaderless(
     ];
     return { kind, ...no(`leader: ${waitsFor}`), evidence: ['No node has any data.'], firstSteps };
   }
-  if (waitsFor !== undefined && (intact >= quorum || !hasHalted))
+  if (waitsFor !== undefined && (intact >= quorum || !hasHalted)) {
     return { kind, ...no(`leader: ${waitsFor}`), ...endWait(cluster, unknown) };
+  }
   if (intact < quorum) {
     const rest =
       intact === 0
@@ -324,7 +328,7 @@ function findWhyLeaderless(
     const remedy = [...mountMissingVolumes(cluster), ...recoverFromLostDisks(cluster)];
     return { kind, nodes: damaged, ...writesAre('stopped', cause), evidence, remedy };
   }
-  if (unknown.length > 0)
+  if (unknown.length > 0) {
     return {
       kind,
       ...no(
@@ -332,14 +336,16 @@ function findWhyLeaderless(
       ),
       ignores: ['slow-disk', 'disk-full'],
     };
+  }
   const hung = findHungMajority(cluster);
-  if (hung !== null)
+  if (hung !== null) {
     return {
       kind,
       nodes: hung.nodes,
       ...writesAre('stopped', hung.clause),
       ignores: ['slow-disk'],
     };
+  }
   const candidates = reporting
     .filter(({ status }) => status.role === 'candidate' || status.role === 'pre-candidate')
     .map(

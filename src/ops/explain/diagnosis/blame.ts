@@ -20,8 +20,9 @@ export function blameNodes(
     all.filter((other) =>
       links.some(([a, b]) => (a === id && b === other) || (a === other && b === id)),
     );
-  if (all.length > 1 && all.every((id) => peersOf(id, pairs).length === all.length - 1))
+  if (all.length > 1 && all.every((id) => peersOf(id, pairs).length === all.length - 1)) {
     return [{ nodes: all, peers: [] }];
+  }
   const groups = new Map<string, Blamed>();
   for (let left = pairs; ; ) {
     const weight = (id: string): number =>

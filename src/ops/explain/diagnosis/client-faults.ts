@@ -30,10 +30,12 @@ export function findClientFaults({ faults }: ClusterStatus): readonly Finding[] 
 function describe(action: ClientFaultAction, lostReplies: number | undefined): string {
   const clients = action.client === null ? 'clients' : `the client ${action.client}`;
   const nodes = action.nodes.join(', ');
-  if (action.type === 'lose-reply' && lostReplies === action.count)
+  if (action.type === 'lose-reply' && lostReplies === action.count) {
     return `The fault has lost ${formatCountWithNoun(lostReplies, 'reply', 'replies')} to ${clients}, and will lose no more.`;
-  if (action.type === 'lose-reply')
+  }
+  if (action.type === 'lose-reply') {
     return `Writes of ${clients} on ${nodes} may commit without a reply.`;
+  }
   const effect = action.delayMs === null ? 'lost' : 'delayed';
   if (action.bothWays) return `Messages between ${clients} and ${nodes} are ${effect}.`;
   return action.direction === 'requests'

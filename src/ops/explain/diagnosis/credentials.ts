@@ -254,12 +254,13 @@ function findMisnamedCertificates(
       evidence: [...describeAnswers(cluster, id), ...listed, ...describeAll(found)],
     };
     const renew = renewCertificates(cluster, [id]);
-    if (names?.includes(id))
+    if (names?.includes(id)) {
       return {
         ...finding,
         text: `The certificate of ${id} does not name its address.`,
         remedy: renew,
       };
+    }
     const remedy = [
       byHand(`check that ${address} leads to ${id}`),
       ...renew.map((step) => ({ ...step, when: 'if it does' })),
@@ -322,7 +323,7 @@ function findUntrustedCertificates(
     if (
       cluster.nodes.some((node) => nodes.includes(node.id) && isReporting(node)) ||
       answers.length === 0
-    )
+    ) {
       return {
         ...finding,
         nodes,
@@ -330,6 +331,7 @@ function findUntrustedCertificates(
         evidence: [...answers, ...evidence],
         remedy: [replace],
       };
+    }
     const stop = {
       ...onMachines(
         cluster,

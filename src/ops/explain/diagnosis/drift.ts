@@ -82,8 +82,9 @@ function compareSetting(
   const evidence = name === 'quotaBytes' ? ["The leader's quota applies."] : [];
   const finding = { kind: 'settings', severity: 'warn', nodes: ids, text, evidence } as const;
   // `start` writes each node.json of a local cluster from its cluster.json.
-  if (isLocal(cluster))
+  if (isLocal(cluster)) {
     return [{ ...finding, remedy: [runCommand('stop'), runCommand('start', '--detach')] }];
+  }
   // Nodes that disagree on leaseReads refuse each other.
   const restart =
     name === 'leaseReads' && ids.length > 1
@@ -366,8 +367,9 @@ export function listUncompared(
         audit?.checks?.has(id) === false && (audit.credentials.has(id) || audit.errors.has(id)),
     );
   const uncompared = [...Map.groupBy(failed, (id) => audit?.errors.get(id))].map(([kind, ids]) => {
-    if (kind === 'METHOD_NOT_FOUND')
+    if (kind === 'METHOD_NOT_FOUND') {
       return `Settings, tokens and authorities of ${list(ids)} were not compared: releases before 0.4.0 do not report them.`;
+    }
     const reason =
       kind === 'FORBIDDEN' || kind === 'UNAUTHENTICATED'
         ? 'that needs the admin token'

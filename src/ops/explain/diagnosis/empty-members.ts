@@ -24,8 +24,9 @@ export function findEmptyMembers(cluster: ClusterStatus): Finding | null {
     !waitsToJoin ||
     !areKnown ||
     silent.length >= reporting.length
-  )
+  ) {
     return null;
+  }
   const ids = reporting.map(({ id }) => id);
   const down = silent.map(({ id }) => id);
   const clause = `no running node has data (${ids.join(', ')})`;

@@ -23,14 +23,16 @@ export function checkPath(
       : '';
   const cause = classifyConnectFailure(failure);
   if (cause === 'no-such-host') return byHand(`check the DNS entry of ${address} on ${from}`);
-  if (cause === 'not-listening')
+  if (cause === 'not-listening') {
     return onMachines(
       cluster,
       [id],
       `check that ${id} listens at ${address}, that this address leads to its machine, and that nothing rejects connections from ${from}, such as a firewall${hint}`,
     );
-  if (isSilentFailure(failure))
+  }
+  if (isSilentFailure(failure)) {
     return byHand(`check the network path from ${from} to ${address}, including any firewall`);
+  }
   return onPlatform(
     cluster,
     [id],

@@ -121,8 +121,9 @@ function findOldCluster(
 }
 
 function retireOldNode(cluster: ClusterStatus, id: string): readonly RemedyStep[] {
-  if (!cluster.nodes.some((node) => node.id === id))
+  if (!cluster.nodes.some((node) => node.id === id)) {
     return [byHand(`stop ${id} and disable its service, since it is not a member`)];
+  }
   const recover = {
     ...runCommand('recover', '--live'),
     when: 'if the new cluster has lost its majority',
@@ -162,8 +163,9 @@ function describeOutdated(
       ? []
       : [backUp(id), ...refillNodes(cluster, [id])].map((step) => ({ ...step, when }));
   const finding = { ...HALTED, nodes: [id], text };
-  if (cluster.leader !== null && hasWholeMajority(cluster))
+  if (cluster.leader !== null && hasWholeMajority(cluster)) {
     return { ...finding, evidence, remedy: [...start, ...byOperator] };
+  }
   const sides = cluster.nodes
     .filter((node) => node.id === id || node.id === halted?.peer)
     .flatMap(describeData);

@@ -98,8 +98,9 @@ function findFewInodes(
     space === undefined ||
     !lacksInodes(space, WARNING) ||
     (fullDisk !== undefined && space.freeInodes === 0)
-  )
+  ) {
     return null;
+  }
   const { dir, freeInodes = 0, totalInodes = 0 } = space;
   return {
     kind: 'inodes',
@@ -129,8 +130,9 @@ function findFullGroup(cluster: ClusterStatus, node: ReportingNode): Finding | n
     status.groupMemory === undefined ||
     !isGroupNearlyFull(node) ||
     status.shortage?.kind === 'memory'
-  )
+  ) {
     return null;
+  }
   const { group, limitBytes, usedBytes } = status.groupMemory;
   return {
     kind: 'memory',
@@ -192,12 +194,13 @@ function replaceDamagedFiles(cluster: ClusterStatus, id: string): readonly Remed
 
 /** Only a look at the stopped disks tells whether a start needs the damaged part of a file. */
 function recoverFromMemory(cluster: ClusterStatus): readonly RemedyStep[] {
-  if (isLocal(cluster))
+  if (isLocal(cluster)) {
     return [
       runCommand('stop'),
       { ...runCommand('recover'), when: 'if stop advises it' },
       runCommand('start', '--detach'),
     ];
+  }
   if (canRecoverLive(cluster)) return recoverFromLostDisks(cluster);
   return [
     runCommand('backup', 'rescue.backup'),

@@ -105,8 +105,9 @@ export const hasQuorum = (margin: Margin): boolean => countExtraVotes(margin) >=
 export function countTolerated(margin: Margin): number {
   let count = countExtraVotes(margin);
   // With cut links, the only node that reaches a majority may be the one that fails.
-  while (count > 0 && margin.cuts.size > 0 && !survives(margin, [...margin.running], count))
+  while (count > 0 && margin.cuts.size > 0 && !survives(margin, [...margin.running], count)) {
     count -= 1;
+  }
   return count;
 }
 

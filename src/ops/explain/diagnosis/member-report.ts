@@ -53,8 +53,9 @@ export function reportOnMembers(
 }
 
 function describeState(node: ObservedNode): string {
-  if (!isReporting(node))
+  if (!isReporting(node)) {
     return `cannot be asked: ${withoutTlsHint(node.silence ?? node.unknown ?? `its process is ${node.state}`)}`;
+  }
   const { halted, lastIndex, role, term, uptimeMs } = node.status;
   const via = node.route === undefined ? '' : ` (asked through ${node.route.via})`;
   return `is ${halted === undefined ? role : 'halted'} in term ${term} at entry ${lastIndex}, up for ${formatAge(uptimeMs)}${via}`;

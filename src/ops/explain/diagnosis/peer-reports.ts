@@ -51,8 +51,9 @@ function findMove(cluster: ClusterStatus, node: ObservedNode): Finding | null {
     url === undefined ||
     movesTo === undefined ||
     links.some((link) => link.movesTo === undefined)
-  )
+  ) {
     return null;
+  }
   // A relay reaches the node at its old address too.
   if (isReporting(node) && node.route === undefined && sameUrl(node.url, movesTo)) return null;
   const from = hostOf(url);

@@ -68,15 +68,16 @@ function diagnoseNode(cluster: ClusterStatus, node: ObservedNode): Finding | nul
     ...cluster.nodes.flatMap((other) => describeLink(cluster, other, node)),
   ];
   const finding = { severity: 'warn', nodes: [id], evidence } as const;
-  if (unknown !== undefined)
+  if (unknown !== undefined) {
     return { ...finding, kind: 'unknown', ...describeUnknown(cluster, node, unknown) };
+  }
   if (state === 'up' && silence !== undefined) {
     const localStep = isSilentFailure(silence) ? WAIT_FOR_STATUS : runCommand('restart', id);
     const remedy = [isLocal(cluster) ? localStep : restoreRoute(cluster, node, silence)];
     const text = `${id} cannot be asked from here, but its peers hear it: ${describeFailedRoute(node, silence)}.`;
     return { ...finding, kind: 'unknown', text, remedy };
   }
-  if (isLoading(node))
+  if (isLoading(node)) {
     return {
       ...finding,
       kind: 'node-down',
@@ -84,6 +85,7 @@ function diagnoseNode(cluster: ClusterStatus, node: ObservedNode): Finding | nul
       text: `${id} is starting.`,
       remedy: [],
     };
+  }
   const down = {
     ...finding,
     kind: 'node-down',
@@ -91,8 +93,9 @@ function diagnoseNode(cluster: ClusterStatus, node: ObservedNode): Finding | nul
   } as const;
   if (state === 'paused') {
     const inspect = onMachines(cluster, [id], `check the process and the disk of ${id}`);
-    if (silence !== undefined)
+    if (silence !== undefined) {
       return { ...down, text: `${id} does not answer: ${silence}.`, remedy: [inspect] };
+    }
     return {
       ...down,
       text: `${id} is paused.`,
@@ -101,13 +104,14 @@ function diagnoseNode(cluster: ClusterStatus, node: ObservedNode): Finding | nul
     };
   }
   const failed = findFailedOperation(cluster, node);
-  if (failed !== null)
+  if (failed !== null) {
     return {
       ...down,
       text: `${id} is down after a failed ${failed}.`,
       nodeState: `down after a failed ${failed}`,
       remedy: [],
     };
+  }
   const cause = exitReason ?? silence;
   const hasFailedStart = describeFailedStart(cluster, id).length > 0;
   const remedy = bringBack(cluster, node, hasFailedStart);
@@ -147,8 +151,9 @@ function findBypassedPath(cluster: ClusterStatus, { id, route }: ObservedNode): 
 
 function describeFailedRoute({ route }: ObservedNode, failure: string): string {
   if (route === undefined) return withoutTlsHint(failure);
-  if (route.isUnsupported)
+  if (route.isUnsupported) {
     return `${withoutTlsHint(failure)}, and ${route.via} runs an older release, which does not relay calls`;
+  }
   return `${route.via} was asked to connect to it, and ${withoutTlsHint(failure)}`;
 }
 
@@ -157,10 +162,11 @@ function restoreRoute(
   { id, route }: ObservedNode,
   failure: string,
 ): RemedyStep {
-  if (route?.isUnsupported)
+  if (route?.isUnsupported) {
     return byHand(
       `upgrade ${route.via}, or run this command where ${addressOf(cluster, id)} can be reached`,
     );
+  }
   return checkPath(cluster, route?.via ?? 'this machine', id, failure);
 }
 
@@ -219,8 +225,9 @@ function describeUnknown(
   }
   const links = cluster.nodes.flatMap((other) => reportOn(other, id) ?? []);
   const isHeard = links.some(isPeerHeard);
-  if (isHeard || !isSilentFailure(unknown))
+  if (isHeard || !isSilentFailure(unknown)) {
     return { text, remedy: [restoreRoute(cluster, node, unknown)] };
+  }
   const answers = listAnswers(cluster, id);
   if (answers.length > 0 && answers.every(({ kind }) => kind === 'mute')) {
     const inspect = `check whether ${id} is paused or hangs, and resume it (SIGCONT) or restart it; if it does not run, end the program on its port`;
@@ -240,8 +247,9 @@ function describeLink(
 ): readonly string[] {
   const link = reportOn(node, peer.id);
   if (link === undefined) return [];
-  if (reachesHaltedPeer(link))
+  if (reachesHaltedPeer(link)) {
     return [`${node.id} reaches only a halted process of ${peer.id}, such as an old copy.`];
+  }
   const details = [
     ...(isPeerSilent(link)
       ? [`has not heard from ${peer.id} for ${Math.floor((link.silentMs ?? 0) / 1_000)} s`]
@@ -274,9 +282,11 @@ function findBrokenLinks(
   const { leader } = cluster;
   const cuts = new Set(observeConnectivity(cluster).cuts);
   // A follower notices a silent leader at its election timeout, long before it misses a ping.
-  for (const { id, status } of nodes.filter(isReporting))
-    if (leader !== null && (status.role === 'pre-candidate' || status.role === 'candidate'))
+  for (const { id, status } of nodes.filter(isReporting)) {
+    if (leader !== null && (status.role === 'pre-candidate' || status.role === 'candidate')) {
       cuts.add(`${leader}>${id}`);
+    }
+  }
   const pairs = all.flatMap((from) =>
     all.filter((to) => cuts.has(`${from}>${to}`)).map((to) => [from, to] as const),
   );
@@ -347,8 +357,9 @@ function checkLinks(
   if (
     isLocal(cluster) &&
     broken.every((pair) => !observeConnectivity(cluster).cuts.has(pair.join('>')))
-  )
+  ) {
     return [];
+  }
   const failures = broken.flatMap(([from, to]) => {
     const failure = cluster.nodes
       .filter(({ id }) => id === from)
@@ -392,8 +403,9 @@ function findFailingDialer(
   const needsOtherStep = failures.every(
     ({ failure }) => classifyConnectFailure(failure) === 'no-such-host',
   );
-  if (dialer === undefined || needsOtherStep || failures.some(({ from }) => from !== dialer))
+  if (dialer === undefined || needsOtherStep || failures.some(({ from }) => from !== dialer)) {
     return null;
+  }
   const peers = idsOf(cluster.nodes.filter(isReporting)).filter((id) => id !== dialer);
   const failsAlone = (peer: NodeId): boolean =>
     !isConnected(cluster, dialer, peer) &&
@@ -412,8 +424,9 @@ function findCut(blamed: Blamed, broken: readonly (readonly [string, string])[])
 export function describeCuts(cuts: readonly Cut[]): string {
   const hasVerb = cuts.slice(0, 1).some(({ peers, isOneWay }) => peers.length > 0 && !isOneWay);
   const clauses = cuts.map(({ nodes, peers, isOneWay }, at) => {
-    if (isOneWay)
+    if (isOneWay) {
       return `${list(nodes)} ${nodes.length === 1 ? 'gets' : 'get'} no messages from ${list(peers)}`;
+    }
     if (peers.length === 0) return `${list(nodes)} cannot reach each other`;
     return `${at > 0 && hasVerb ? list(nodes) : `${are(nodes)} cut off`} from ${list(peers)}`;
   });

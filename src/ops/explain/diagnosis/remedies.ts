@@ -59,14 +59,16 @@ export function startNodes(cluster: ClusterStatus, ids: readonly string[]): Reme
   const { deployment } = cluster;
   const names = joinWithConjunction(ids);
   if (foreignEngineOf(cluster) !== null) return onMachines(cluster, ids, `start ${names}`);
-  if (deployment === undefined)
+  if (deployment === undefined) {
     return onMachines(cluster, ids, `start ${names}; if a node does not stay up, its log says why`);
+  }
   const repair = `read the log of ${names}${formatLogCommands(cluster, ids)} and fix any error there`;
   const start = platformCommands(deployment).start(ids);
-  if (deployment.platform === 'kubernetes')
+  if (deployment.platform === 'kubernetes') {
     return byHand(
       `${repair}; Kubernetes restarts pods by itself, and says why one does not start (${start})`,
     );
+  }
   return onPlatform(cluster, ids, `${repair}, then start ${names} (${start})`);
 }
 
@@ -117,15 +119,17 @@ export function describePlannedRestart(cluster: ClusterStatus, ids: readonly str
   const restart = describeRestart(cluster, ids);
   if (isLocal(cluster) || cluster.leader === null) return restart;
   const voters: readonly string[] = listVoters(cluster);
-  if (voters.length <= 2 && ids.some((id) => voters.includes(id)))
+  if (voters.length <= 2 && ids.some((id) => voters.includes(id))) {
     return `${restart}; writes stop while a voter is down`;
+  }
   // `can-stop` counts no such node, so it would refuse the very restarts that end the shortage.
   if (
     cluster.nodes.some(
       ({ status }) => status?.shortage?.kind === 'memory' && status.shortage.refusesWrites,
     )
-  )
+  ) {
     return `${restart}, but only while status shows all other nodes up`;
+  }
   const id = nameOrPlaceholder(ids);
   const commands = cluster.deployment === undefined ? null : platformCommands(cluster.deployment);
   const line = commands === null ? '' : ` (${commands.canStop(id)} && ${commands.restart(id)})`;
@@ -153,10 +157,12 @@ function describeDelivery(
     operatorDir === undefined
       ? "the operator's folder"
       : joinWithConjunction(ids.map((id) => `${operatorDir}/${id}`));
-  if (deployment?.platform === 'compose')
+  if (deployment?.platform === 'compose') {
     return `check ${names} in ${source}, which the containers read in place (sync writes the tokens, and renew the certificates)`;
-  if (deployment?.platform === 'kubernetes')
+  }
+  if (deployment?.platform === 'kubernetes') {
     return `run kubectl apply -k ${quoteForUserShell(operatorDir ?? '.')} to deliver ${names}`;
+  }
   const replace = `replace ${names} of ${joinWithConjunction(ids)} with the ${files.length === 1 ? 'one' : 'ones'} in ${source}`;
   return deployment === undefined
     ? replace
@@ -237,8 +243,9 @@ function copyDataFolder(cluster: ClusterStatus, id: string): RemedyStep {
 export function recoverFromLostDisks(cluster: ClusterStatus): readonly RemedyStep[] {
   const engine = foreignEngineOf(cluster);
   if (engine !== null) return [byHand(engine.restore)];
-  if (isLocal(cluster))
+  if (isLocal(cluster)) {
     return [runCommand('stop'), runCommand('recover'), runCommand('start', '--detach')];
+  }
   if (canRecoverLive(cluster)) return [...reachAllMembers(cluster), ...recoverOnMachines(cluster)];
   // An old disk may have reached a higher term than the intact one.
   const refusals = ({ id, status }: ReportingNode): number =>
@@ -252,12 +259,13 @@ export function recoverFromLostDisks(cluster: ClusterStatus): readonly RemedySte
         b.status.lastIndex - a.status.lastIndex,
     );
   if (best === undefined) return [];
-  if (best.status.lastIndex === 0)
+  if (best.status.lastIndex === 0) {
     return [
       byHand(
         'no running node has data: run raftkv-tui recover with the folder of a stopped node that has, or restore a backup',
       ),
     ];
+  }
   const { id } = best;
   return [
     ...stopRefusedNodes(cluster),
@@ -298,10 +306,12 @@ export function mountMissingVolumes(cluster: ClusterStatus): readonly RemedyStep
 }
 
 export function describeRemount({ deployment }: ClusterStatus): string {
-  if (deployment?.platform === 'compose')
+  if (deployment?.platform === 'compose') {
     return 'start the project under the name that its volumes have (docker volume ls)';
-  if (deployment?.platform === 'kubernetes')
+  }
+  if (deployment?.platform === 'kubernetes') {
     return `bind the pod's claim to its old volume (kubectl -n ${deployment.namespace} get pvc,pv)`;
+  }
   return 'stop the node, mount its data volume, and start it again';
 }
 

@@ -96,8 +96,9 @@ export function isConnected(cluster: ClusterStatus, id: NodeId, peer: NodeId): b
     other !== undefined &&
     isLocalEtcdMember(node) &&
     isLocalEtcdMember(other)
-  )
+  ) {
     return !isBlocked(cluster, id, peer) || !isBlocked(cluster, peer, id);
+  }
   return node?.status?.links.find((link) => link.peer === peer)?.connected ?? true;
 }
 
@@ -110,15 +111,17 @@ export function observeLink(
   from: ObservedNode,
   to: ObservedNode,
 ): ObservedLinkState {
-  if (isLocalEtcdMember(from) && isLocalEtcdMember(to))
+  if (isLocalEtcdMember(from) && isLocalEtcdMember(to)) {
     return isBlocked(cluster, from.id, to.id) ? 'cut' : 'ok';
+  }
   const sent = reportOn(from, to.id);
   const received = reportOn(to, from.id);
   if (sent?.connected === false) return 'lost';
-  if (received?.silentMs !== undefined)
+  if (received?.silentMs !== undefined) {
     return isPeerSilent(received) || isNewlyCut(cluster, from.id, to, received.silentMs)
       ? 'cut'
       : 'ok';
+  }
   // Simulated nodes, older releases and their recordings do not report what arrives.
   if (isBlocked(cluster, from.id, to.id)) return 'cut';
   return sent === undefined ? 'unknown' : 'ok';

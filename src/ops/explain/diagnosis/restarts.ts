@@ -78,8 +78,9 @@ function findReportedLoop(cluster: ClusterStatus, { id, status }: ReportingNode)
 function findSeenLoop(cluster: ClusterStatus, node: ObservedNode): Finding | null {
   const { id, state, unknown } = node;
   // The peers cannot know which restarts of a local cluster were commands.
-  if (isLocal(cluster) || state !== 'down' || unknown !== undefined || isDisplaced(cluster, node))
+  if (isLocal(cluster) || state !== 'down' || unknown !== undefined || isDisplaced(cluster, node)) {
     return null;
+  }
   const countOf = (peer: ObservedNode): number => reportOn(peer, id)?.shortRuns ?? 0;
   const count = Math.max(...cluster.nodes.map(countOf));
   if (count < MIN_SHORT_RUNS) return null;
@@ -113,10 +114,11 @@ function describeEnds(runs: readonly EndedRun[]): readonly string[] {
 }
 
 function readLog(cluster: ClusterStatus, id: string): RemedyStep {
-  if (isLocal(cluster))
+  if (isLocal(cluster)) {
     return byHand(
       `find out what ends ${id}: read ${cluster.dir}/${id}/node.log and the kernel's log`,
     );
+  }
   return onPlatform(
     cluster,
     [id],
@@ -130,8 +132,9 @@ function adviseOn(
   runs: readonly EndedRun[],
   fatal: FatalError | undefined,
 ): readonly RemedyStep[] {
-  if (runs.some((run) => run.isOutOfMemory))
+  if (runs.some((run) => run.isOutOfMemory)) {
     return [onMachines(cluster, [id], `give ${id} more memory`)];
+  }
   return [
     fatal === undefined
       ? readLog(cluster, id)

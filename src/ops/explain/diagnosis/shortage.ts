@@ -73,8 +73,9 @@ function freeMemory(
   const ids = nodes.map(({ id }) => id);
   const raise = onMachines(cluster, ids, `give ${list(ids)} more memory`);
   // Only the data count toward the size of a file.
-  if (nodes.some(isNearFileSizeLimit))
+  if (nodes.some(isNearFileSizeLimit)) {
     return deleteKeysOr(onMachines(cluster, ids, 'raise ulimit -f'));
+  }
   const isHeldBy = (
     setting: 'historyChanges' | 'snapshotEntries',
     part: 'historyBytes' | 'logBytes',
@@ -88,11 +89,12 @@ function freeMemory(
     ...(isHeldBy('historyChanges', 'historyBytes') ? ['historyChanges'] : []),
     ...(isHeldBy('snapshotEntries', 'logBytes') ? ['snapshotEntries'] : []),
   ];
-  if (settings.length > 0)
+  if (settings.length > 0) {
     return [
       changeSetting(cluster, `remove ${list(settings)} from`),
       { ...raise, when: 'if the settings must stay' },
     ];
+  }
   const hasFewKeys = nodes.every(
     ({ status }) => (status.dataBytes ?? status.memoryBytes) < NOTABLE_SHARE * status.memoryBytes,
   );

@@ -167,10 +167,11 @@ function findStuckNode(cluster: ClusterStatus, { id, status }: ReportingNode): F
   const evidence = [
     'It is not ready and ends its watches, so that clients move to other nodes. Its stale reads return old data.',
   ];
-  if (status.etcdApi !== undefined)
+  if (status.etcdApi !== undefined) {
     evidence.push(
       "On etcd's port, it also refuses writes, linearizable reads and locks. It still forwards renewals of leases.",
     );
+  }
   const remedy = [
     onMachines(
       cluster,
@@ -201,13 +202,15 @@ function findCatchUp(cluster: ClusterStatus, node: ReportingNode): Finding | nul
     status.waitsFor !== undefined ||
     status.fullDisk !== undefined ||
     isDetached(node)
-  )
+  ) {
     return null;
+  }
   const evidence = ['It fails /readyz until it has caught up.'];
-  if (status.etcdApi !== undefined)
+  if (status.etcdApi !== undefined) {
     evidence.push(
       `While it is ${MAX_LAG_MS / 1_000} s behind, it refuses new writes and linearizable reads on etcd's port.`,
     );
+  }
   const remedy = [
     onMachines(cluster, [id], `if this lasts, check the disk of ${id} and its link to the leader`),
   ];
@@ -276,8 +279,9 @@ function findOverdueSnapshot(
 ): Finding | null {
   const { isSnapshotOverdue, snapshotFailure, repairing, halted } = status;
   // These causes have findings of their own.
-  if (!isSnapshotOverdue || snapshotFailure !== undefined || repairing || halted !== undefined)
+  if (!isSnapshotOverdue || snapshotFailure !== undefined || repairing || halted !== undefined) {
     return null;
+  }
   const logSize = formatCountWithNoun(status.lastIndex - status.compactedIndex, 'entry', 'entries');
   const evidence = [
     `Its log has ${logSize} and grows until it takes one.`,
@@ -378,8 +382,9 @@ function describeProgress(cluster: ClusterStatus, id: string): readonly string[]
 
 function findLag(cluster: ClusterStatus, node: ReportingNode): Finding | null {
   const leader = findLeaderNode(cluster)?.status;
-  if (leader == null || leader.id === node.id || isDetached(node) || node.status.repairing)
+  if (leader == null || leader.id === node.id || isDetached(node) || node.status.repairing) {
     return null;
+  }
   const { id } = node;
   const lag = countLaggingEntries(node, cluster);
   const isFilling = leader.peers.some((peer) => peer.id === id && peer.snapshot !== undefined);

@@ -69,8 +69,9 @@ export function summarizeHealth(
       ? findings.filter(({ kind }) => kind === 'faults')
       : problems;
   if (first?.severity === 'error') {
-    if (formatRemedy === undefined || first.remedy.length === 0)
+    if (formatRemedy === undefined || first.remedy.length === 0) {
       return { severity: 'error', texts: [describeFinding(first), first.text] };
+    }
     const next = describeNextStep(first, formatRemedy);
     return {
       severity: 'error',
@@ -146,10 +147,11 @@ function describeMargin(
   hasProblem: boolean,
 ): { readonly text: string; readonly short: string } {
   const both = (text: string) => ({ text, short: text });
-  if (cluster.nodes.length === 1)
+  if (cluster.nodes.length === 1) {
     return both(
       hasProblem ? '' : 'A single node: while it is down, there are no reads and no writes.',
     );
+  }
   const spare = countSpareNodes(cluster);
   if (spare === null || spare < 0) return both('');
   const hasUnknown = cluster.nodes.some(({ unknown }) => unknown !== undefined);

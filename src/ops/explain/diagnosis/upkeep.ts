@@ -96,10 +96,12 @@ function findBusyNodes(
 
 function adviseOnStalls(scheduling: ReportingNode['status']['scheduling']): string {
   const { runningShare = 0, waitingShare = 0 } = scheduling ?? {};
-  if (waitingShare > MAX_STALLED_SHARE)
+  if (waitingShare > MAX_STALLED_SHARE) {
     return 'raise its CPU limit, or move other work off the machine';
-  if (runningShare > BUSY_SHARE)
+  }
+  if (runningShare > BUSY_SHARE) {
     return 'send fewer or smaller requests, or use a faster processor; the command clients shows who calls';
+  }
   return 'find out what holds the process up: a lack of CPU time, swapping, pauses of the process or its machine, or a blocked log';
 }
 

@@ -39,8 +39,9 @@ export function findJourney(
   const { index, term, leader } = entry;
   if (listMemberIds(entry.members).length === 1) return journeyOfOnlyNode(entry);
   const stretch = findStretch(trace, entry);
-  if (stretch === null)
+  if (stretch === null) {
     return trace.some(({ type }) => type === 'gap') ? 'gap' : 'start-not-traced';
+  }
   const { steps, startTime, cutBy } = stretch;
   const proof = steps.find((step) => commitIndexBefore(step) >= index);
   if (proof === undefined) return cutBy ?? 'commit-not-traced';
@@ -135,14 +136,17 @@ function findCommit(
   // New members can turn the existing copies into a majority, so nothing follows about the leader's
   // disk.
   if (waitedForOwnDisk && members !== entry.members) return null;
-  if (isQuorum(answered))
+  if (isQuorum(answered)) {
     return { ...byAnswer, copies: answered, isBeforeOwnDisk: waitedForOwnDisk };
-  if (waitedForOwnDisk || last.type === 'sent' || last.verdict !== 'committed')
+  }
+  if (waitedForOwnDisk || last.type === 'sent' || last.verdict !== 'committed') {
     return { ...byBound, cause: 'own-disk', node: leader };
+  }
   // The verdict may concern an earlier entry, and the leader's disk may have finished just after
   // it.
-  if (commitIndexBefore(last) < entry.index - 1)
+  if (commitIndexBefore(last) < entry.index - 1) {
     return { ...byBound, cause: 'answer-or-disk', node: peerOf(last) };
+  }
   return { ...byAnswer, copies, isBeforeOwnDisk: false };
 }
 
@@ -180,8 +184,9 @@ function isUnreachable(trace: readonly TappedRecord[], node: NodeId): boolean {
 }
 
 function isStep(record: TappedRecord): record is Step {
-  if (record.type === 'sent')
+  if (record.type === 'sent') {
     return record.message.kind === 'append' || record.message.kind === 'heartbeat';
+  }
   return record.type === 'received';
 }
 

@@ -89,8 +89,9 @@ function describeNotices({ leader, legs }: Journey): string {
   const notified = legs.filter(
     ({ answeredMs, notifiedMs }) => answeredMs !== null && notifiedMs !== null,
   );
-  if (notified.length === 0)
+  if (notified.length === 0) {
     return `${leader} tells the followers of the commit with its next messages.`;
+  }
   const time = formatPreciseTime(Math.max(...notified.map(({ notifiedMs }) => notifiedMs ?? 0)));
   const isAll = notified.length === legs.length && legs.length > 2;
   const nodes = isAll ? 'all followers' : joinWithConjunction(notified.map(({ node }) => node));

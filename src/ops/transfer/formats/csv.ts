@@ -88,8 +88,9 @@ export function sampleCsv(
     const found = split(sample, declared);
     const rows = found.rows.slice(1);
     if (headerRows !== null || rows.some(names)) return { ...found, rows, hasDeclaration: true };
-    if (separator === null)
+    if (separator === null) {
       return `no header with the columns key and value follows "sep=${declared}": add --header-rows`;
+    }
   }
   if (separator !== null) return split(sample, separator);
   const samples = SEPARATORS.map((each) => split(sample, each));
@@ -186,14 +187,16 @@ class RowReader {
   }
 
   async push(text: string): Promise<readonly Item[]> {
-    if (!this.#failed)
+    if (!this.#failed) {
       await new Promise<void>((resolve) => this.#parser.write(text, () => resolve()));
+    }
     return this.#takeItems();
   }
 
   async end(): Promise<readonly Item[]> {
-    if (!this.#failed)
+    if (!this.#failed) {
       await new Promise<void>((resolve) => this.#parser.once('close', resolve).end());
+    }
     return this.#takeItems();
   }
 

@@ -79,11 +79,12 @@ export function findInvalidUtf8(head: Buffer, isComplete: boolean): ImportWarnin
   if (isUtf8(complete)) return null;
   let at = 0;
   for (const bytes of cutAfterLines(complete)) {
-    if (!isUtf8(bytes))
+    if (!isUtf8(bytes)) {
       return {
         message: describeInvalid(bytes, 'utf-8'),
         line: 1 + countLineEnds(head.toString('latin1', 0, at)),
       };
+    }
     at += bytes.length;
   }
   return null;

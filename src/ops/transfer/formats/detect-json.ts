@@ -69,8 +69,9 @@ function isEtcdRecord(each: JsonObject): boolean {
 function byRecords(texts: readonly string[], plain: ImportFormat): Detection {
   const votes = new Set(texts.map((text) => voteOf(objectOf(text))));
   const dump = (['etcd', 'consul'] as const).find((format) => votes.has(format));
-  if (dump === undefined)
+  if (dump === undefined) {
     return votes.has('empty') && !votes.has('plain') && !votes.has('word') ? 'consul' : plain;
+  }
   return votes.has('plain') ? [dump, plain] : dump;
 }
 
@@ -82,8 +83,9 @@ function voteOf(each: JsonObject): 'etcd' | 'consul' | 'plain' | 'empty' | 'word
   const { key, flags, value } = each;
   if (isEtcdRecord(each)) return 'etcd';
   if (typeof key !== 'string' || value === undefined) return null;
-  if (typeof flags !== 'number' && !(typeof flags === 'string' && /^\d+$/.test(flags)))
+  if (typeof flags !== 'number' && !(typeof flags === 'string' && /^\d+$/.test(flags))) {
     return 'plain';
+  }
   const bytes = fromBase64(value ?? '');
   if (bytes === null) return 'plain';
   if (!isUtf8(bytes) && WORD_OR_NUMBER.test(String(value))) return 'word';
@@ -115,8 +117,9 @@ export function isSequence(sample: Sample): boolean {
 }
 
 export function mayBeJson(sample: Sample, firstLine: string): boolean {
-  if (firstParts({ text: firstLine, isComplete: false }).some(({ type }) => type === 'problem'))
+  if (firstParts({ text: firstLine, isComplete: false }).some(({ type }) => type === 'problem')) {
     return false;
+  }
   const [first] = firstParts(sample);
   if (first === undefined) return true;
   return (

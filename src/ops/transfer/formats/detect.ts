@@ -59,7 +59,7 @@ export function detectFormat(
       next: `say which with --format ${found.join(' or --format ')}; --dry-run shows the result`,
     });
   }
-  if (found === 'unnamed YAML')
+  if (found === 'unnamed YAML') {
     throw new UsageError(
       `${name} looks like YAML, which needs the ending .yaml or .yml, or --format yaml`,
       {
@@ -68,12 +68,14 @@ export function detectFormat(
         ),
       },
     );
+  }
   if (found !== 'TOML or INI' && found !== 'XML') return found;
   const message = `${name} looks like ${found}, which import does not read; if it is not, add --format`;
-  if (found === 'XML')
+  if (found === 'XML') {
     throw new UsageError(message, {
       next: advise(`convert it: jc --xml < FILE | ${IMPORT_CONVERTED}`),
     });
+  }
   throw new UsageError(message, {
     details: [advise(`convert INI with: jc --ini < FILE | ${IMPORT_CONVERTED}`)],
     next: advise(`convert TOML with: tomlq . FILE | ${IMPORT_CONVERTED}`),
@@ -83,14 +85,16 @@ export function detectFormat(
 function candidates(named: ImportFormat | ForeignFormat | undefined, sample: Sample): Detection {
   if (named === 'csv' || named === 'tsv') return named;
   const hasBracket = /^\s*[{[]/.test(sample.text);
-  if (hasBracket && (named === 'ndjson' || named === 'json'))
+  if (hasBracket && (named === 'ndjson' || named === 'json')) {
     return detectJson(sample, named === 'ndjson');
+  }
   const lines = firstLines(sample, SAMPLE_LINES).filter((line) => /[^ ]/.test(line));
   const [first = ''] = lines;
   // The content outranks the other names: `export` writes any format under any of them.
   if (hasBracket && !SECTION.test(first)) return byBracket(sample, first, named === 'yaml');
-  if (named !== undefined && named !== 'json' && named !== 'ndjson')
+  if (named !== undefined && named !== 'json' && named !== 'ndjson') {
     return asExported(lines, named) ?? named;
+  }
   return named === 'json' && first.includes('\t') ? 'tsv' : (named ?? byLines(lines));
 }
 
@@ -125,8 +129,9 @@ function byLines(lines: readonly string[]): Detection {
   if (/^<[?!]?[a-z][^,;\t]*>\s*(?:<|$)/i.test(first)) return 'XML';
   if (SECTION.test(first)) return 'TOML or INI';
   if (ASSIGNMENT.test(first)) return byAssignments(data);
-  if (YAML.test(first))
+  if (YAML.test(first)) {
     return data.some((line) => /^[\w.-]+ *=/.test(line)) ? 'properties' : 'unnamed YAML';
+  }
   if (first.includes('\t') && data.every((line) => /[,;]/.test(line))) return ['tsv', 'csv'];
   return data.find((line) => /[\t,;]/.test(line))?.includes('\t') === false ? 'csv' : 'tsv';
 }
@@ -135,8 +140,9 @@ function byAssignments(lines: readonly string[]): Detection {
   if (lines.some((line) => SECTION.test(line))) return 'TOML or INI';
   const names = lines.flatMap((line) => ASSIGNMENT.exec(line)?.[0] ?? []);
   const likely = names.some((name) => name.includes('.')) ? 'properties' : 'env';
-  if (lines.every((line) => /[,;]/.test(line)))
+  if (lines.every((line) => /[,;]/.test(line))) {
     return names.length * 2 < lines.length ? 'csv' : [likely, 'csv'];
+  }
   if (lines[0]?.trim().includes('\t') === true) return [likely, 'tsv'];
   if (names.every((name) => /^\s*(?:export\s|[A-Z\d_]+\s*=)/.test(name))) return 'env';
   const readsDifferently =

@@ -32,10 +32,11 @@ function markerOf([name, content]: Field): Marker | null {
   const word = String(content).trim().toLowerCase();
   const label = name.trim().toLowerCase();
   const encoded = ENCODING_FIELD.exec(label)?.[1];
-  if (encoded !== undefined)
+  if (encoded !== undefined) {
     return TEXT_ENCODING.test(word)
       ? { encoding: word.replace(/^(?:base64url|b64)$/, 'base64'), subject: encoded }
       : null;
+  }
   const subject = BASE64_SWITCH.exec(label)?.[1];
   if (subject === undefined) return null;
   if (['false', '0', 'no'].includes(word)) return { encoding: 'plain', subject };
@@ -83,11 +84,12 @@ export function recordWithFields(
   ];
   const encoding = [...new Set(used.map(({ marker }) => marker?.encoding))].join('+');
   if (encoding === '') return record(key, value, all);
-  if (encoding !== 'base64' && encoding !== 'hex')
+  if (encoding !== 'base64' && encoding !== 'hex') {
     return problem(
       `the value is encoded as ${excerpt(encoding)}, and only base64 and hex can be read: decode it first`,
       key,
     );
+  }
   const digits = value.replace(/[\r\n]/g, '');
   const isWhole = digits.replace(/={1,2}$/, '').length % (encoding === 'hex' ? 2 : 4) !== 1;
   return isWhole && ALPHABETS[encoding].test(digits)

@@ -26,8 +26,9 @@ export function envParser(raw: boolean): LineParser {
     parse: (text) => {
       if (NO_VALUE.test(text)) return null;
       const [, name, value] = ASSIGNMENT.exec(text) ?? [];
-      if (name === undefined || value === undefined)
+      if (name === undefined || value === undefined) {
         return problem('not NAME=value', text.split('=', 1)[0]?.trim());
+      }
       if (raw) return record(name, value, remarkIf(/^\s*["']/.test(value), 'raw-quotes', name));
       if (quote !== undefined) return parseQuoted(name, value.trim(), quote);
       return parsePlain(name, value, /^\s*export\s/.test(text));
@@ -57,11 +58,12 @@ function parseQuoted(name: string, source: string, quote: string): Parsed {
   if (end === 0) return fatal(`the quote ${quote} is never closed`, name);
   if (!/^(?:$|\s+#)/.test(source.slice(end))) {
     // The lines in between may be records of their own, which --skip-bad would lose.
-    if (source.includes('\n'))
+    if (source.includes('\n')) {
       return fatal(
         `the quote ${quote} is not closed on this line, and text follows the next one`,
         name,
       );
+    }
     return problem(
       'text follows the closing quote: use a kind of quote that the value does not contain, or --raw',
       name,

@@ -28,8 +28,9 @@ export async function* readFlatJson(
 }
 
 function flattenJson(text: string): readonly Leaf[] {
-  if (/^\s*\[/.test(text))
+  if (/^\s*\[/.test(text)) {
     throw new UnreadableError('--flatten needs an object, but the file is an array', 1);
+  }
   const excess = findJsonComplexityProblem(text, NESTED_LIMITS);
   if (excess === 'too-deep') throw new UnreadableError(TOO_DEEP, 1);
   if (excess === 'too-many-tokens') throw new UnreadableError(describeExcess('tokens'), 1);
@@ -52,7 +53,9 @@ function addMembers(object: string, folder: string, firstLine: number, add: AddL
     if (OBJECT_WITH_MEMBERS.test(source)) {
       const beforeValue = part.text.trim().slice(0, -source.length);
       addMembers(source, `${key}/`, line + countLineEnds(beforeValue), add);
-    } else add({ key, value: readValue(source, key, line), line, remarks: remarksOn(key, source) });
+    } else {
+      add({ key, value: readValue(source, key, line), line, remarks: remarksOn(key, source) });
+    }
   }
 }
 

@@ -165,8 +165,9 @@ export function findWarning(sample: TableSample, options: TableOptions): ImportW
   const top = sample.rows.slice(0, countComments(sample.rows) + TOP_ROWS);
   if (top[0] === undefined || options.headerRows !== null) return null;
   if (hasTitle(top)) return checkTop(top, options) ?? warn(top, 0, 'a title', 0);
-  if (!mayHaveHeader(sample) && !hasNames(options.columns))
+  if (!mayHaveHeader(sample) && !hasNames(options.columns)) {
     return mayBeExport(sample) && !namesColumns(top[0].cells) ? null : checkTop(top, options);
+  }
   const header = parseHeader(top[0].cells, options.columns);
   return isHeader(header) ? checkBelow(header, sample, options) : checkTop(top, options);
 }
@@ -183,8 +184,9 @@ function hasTitle([first, second, third]: readonly Row[]): boolean {
 function checkTop(rows: readonly Row[], { columns, skipBad }: TableOptions): ImportWarning | null {
   const comments = countComments(rows);
   const named = rows.findIndex(({ cells }) => isHeader(parseHeader(cells, columns)));
-  if (hasNames(columns))
+  if (hasNames(columns)) {
     return warn(rows, named < 0 && comments > 0 ? comments : named, 'a header', null);
+  }
   // Further down, a pair of types is a record.
   const isLabelled = ({ cells }: Row, i: number): boolean =>
     cells.length === 2 && (i < comments + 2 ? looksLikeHeader(...cells) : hasLabels(cells));
@@ -193,10 +195,12 @@ function checkTop(rows: readonly Row[], { columns, skipBad }: TableOptions): Imp
   if (skipBad && rows.slice(0, comments).every(({ cells }) => cells.length !== 2)) return null;
   const below = comments === 0 ? [] : (rows[comments]?.cells ?? []);
   // A table with more than two columns cannot be read without its header.
-  if (below.length > 2)
+  if (below.length > 2) {
     return warn(rows, comments, 'a header', null, ' with --key-column and --value-column');
-  if (hintsAtHeader(below[0] ?? '', below[1] ?? ''))
+  }
+  if (hintsAtHeader(below[0] ?? '', below[1] ?? '')) {
     return warn(rows, comments, 'a header', comments);
+  }
   return warn(rows, comments - 1, 'a comment', 0);
 }
 

@@ -129,8 +129,9 @@ export function record(
 
 /** Null for anything but base64. */
 export function fromBase64(text: unknown): Buffer | null {
-  if (typeof text !== 'string' || !/^[A-Za-z0-9+/]*={0,2}$/.test(text) || text.length % 4 !== 0)
+  if (typeof text !== 'string' || !/^[A-Za-z0-9+/]*={0,2}$/.test(text) || text.length % 4 !== 0) {
     return null;
+  }
   return Buffer.from(text, 'base64');
 }
 

@@ -95,8 +95,9 @@ export class JsonSplitter {
       const code = text.charCodeAt(at);
       if (this.#inString) this.#stepString(code, members);
       else if (this.#stepOutside(text.charAt(at), members, text, from, at)) from = at + 1;
-      if (code === CARRIAGE_RETURN || (code === LINE_FEED && this.#previous !== CARRIAGE_RETURN))
+      if (code === CARRIAGE_RETURN || (code === LINE_FEED && this.#previous !== CARRIAGE_RETURN)) {
         this.#line += 1;
+      }
       this.#previous = code;
     }
     if (!this.#failed) this.#append(text.slice(from), members);
@@ -115,11 +116,15 @@ export class JsonSplitter {
   }
 
   #stepString(code: number, members: Part[]): void {
-    if (this.#escaped) this.#escaped = false;
-    else if (code === BACKSLASH) this.#escaped = true;
-    else if (code === QUOTE) this.#inString = false;
-    else if (code === LINE_FEED || code === CARRIAGE_RETURN)
+    if (this.#escaped) {
+      this.#escaped = false;
+    } else if (code === BACKSLASH) {
+      this.#escaped = true;
+    } else if (code === QUOTE) {
+      this.#inString = false;
+    } else if (code === LINE_FEED || code === CARRIAGE_RETURN) {
       this.#fail('a JSON string does not end on its line: a quote is missing', members);
+    }
   }
 
   /**
@@ -138,8 +143,9 @@ export class JsonSplitter {
     if (character === '"') this.#inString = true;
     const opens = character === '{' || character === '[';
     const closes = character === '}' || character === ']';
-    if (character === '[' && this.#depth === 1 && this.#opensInner(text.slice(from, at)))
+    if (character === '[' && this.#depth === 1 && this.#opensInner(text.slice(from, at))) {
       return true;
+    }
     if (opens) this.#depth += 1;
     if (closes) this.#depth -= 1;
     return (closes || character === ',') && this.#stepEnd(character, members, text.slice(from, at));
@@ -154,8 +160,9 @@ export class JsonSplitter {
       return true;
     }
     const base = this.#containers.length;
-    if (!(character === ',' && this.#depth === base) && !(closes && this.#depth < base))
+    if (!(character === ',' && this.#depth === base) && !(closes && this.#depth < base)) {
       return false;
+    }
     const container = this.#containers.at(-1);
     if (closes && (character === ']') !== (container === '[')) {
       this.#fail(`${container} is closed by ${character}`, members);

@@ -61,8 +61,9 @@ function plainDialect(): Dialect {
     parse: ({ type, text }) => {
       const parsed = type === 'element' ? parseRecord(text) : parseMember(text);
       if (parsed?.type !== 'record') return parsed;
-      if (type === 'member' && (parsed.key === 'key' || parsed.key === 'value'))
+      if (type === 'member' && (parsed.key === 'key' || parsed.key === 'value')) {
         recordNames.add(parsed.key);
+      }
       const bytes = areAllBase64 && type === 'element' ? fromBase64(parsed.value) : null;
       areAllBase64 = bytes !== null;
       // `true` and `8080` are valid base64 too, but neither padded nor the encoding of text.
@@ -118,8 +119,9 @@ export function parseRecord(text: string): Parsed | null {
   // For a value that is not UTF-8, `get --json` writes an empty `value` and the bytes in `base64`.
   const hasBytes =
     base64 !== undefined && typeof base64 !== 'boolean' && (value === undefined || value === '');
-  if (shown === undefined || !(hasBytes || value !== undefined))
+  if (shown === undefined || !(hasBytes || value !== undefined)) {
     return problem('not an object with "key" and "value"', shown);
+  }
   if (typeof shown !== 'string') return problem('"key" is not a string');
   const key = typeof keyBase64 === 'string' ? readBinaryKey(shown, keyBase64) : shown;
   if (typeof key !== 'string') return key;
@@ -175,8 +177,9 @@ function parseEtcdRecord(text: string): Parsed {
   const key = fromBase64(parsed['key']);
   const value = fromBase64(parsed['value'] ?? '');
   if (key === null) return problem('the key is not in base64, as etcdctl writes it', parsed['key']);
-  if (value === null)
+  if (value === null) {
     return problem('the value is not in base64, as etcdctl writes it', key.toString());
+  }
   return record(bytesToText(key), value, [
     ...remarkIf(isSet(parsed['lease']), 'lease'),
     ...remarkIf(parsed['value'] === undefined, 'no-value'),
@@ -205,8 +208,9 @@ const unknownFields = (object: JsonObject, known: readonly string[]): Remark[] =
 /** Returns a message for anything but an object. */
 export function parseObject(text: string): JsonObject | string {
   const shape = text.length > BOUNDS.depth ? findJsonComplexityProblem(text, BOUNDS) : null;
-  if (shape !== null)
+  if (shape !== null) {
     return shape === 'unbalanced' ? 'not JSON' : `a value has at most ${LIMITS.valueBytes} bytes`;
+  }
   try {
     const parsed: unknown = JSON.parse(text);
     return typeof parsed === 'object' && parsed !== null && !Array.isArray(parsed)

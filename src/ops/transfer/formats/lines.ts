@@ -77,13 +77,16 @@ class LineSplitter {
     if (this.#buffered > MAX_RECORD_LENGTH) {
       this.#tooLong = true;
       this.#parts = [];
-    } else this.#parts.push(part);
+    } else {
+      this.#parts.push(part);
+    }
   }
 
   #take(): RawLine {
     let bytes: RawLine['bytes'] = null;
-    if (!this.#tooLong)
+    if (!this.#tooLong) {
       bytes = this.#parts.length === 1 ? (this.#parts[0] ?? null) : Buffer.concat(this.#parts);
+    }
     this.#parts = [];
     this.#buffered = 0;
     this.#tooLong = false;
@@ -109,8 +112,9 @@ class LineJoiner {
     // Where records span lines, the end of an unreadable one is unknown.
     const refuse = this.#parser.continues === undefined ? problem : fatal;
     if (bytes === null) return [{ ...refuse('the line is too long'), line, end }];
-    if (this.#length + bytes.length > MAX_RECORD_LENGTH || this.#lines.length > LIMITS.valueBytes)
+    if (this.#length + bytes.length > MAX_RECORD_LENGTH || this.#lines.length > LIMITS.valueBytes) {
       return [{ ...fatal('the record is too long'), line: this.#firstLine, end }];
+    }
     let text: string;
     try {
       text = decoder.decode(bytes.at(-1) === 0x0d ? bytes.subarray(0, -1) : bytes);

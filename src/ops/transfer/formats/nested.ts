@@ -49,10 +49,12 @@ export function collectLeaves(visit: (add: AddLeaf) => void): readonly Leaf[] {
   visit((leaf) => {
     const { key, value, line } = leaf;
     characters += key.length + value.length;
-    if (characters > NESTED_LIMITS.characters)
+    if (characters > NESTED_LIMITS.characters) {
       throw new UnreadableError(describeExcess('characters'), line);
-    if (byKey.size === NESTED_LIMITS.values)
+    }
+    if (byKey.size === NESTED_LIMITS.values) {
       throw new UnreadableError(describeExcess('values'), line);
+    }
     const first = byKey.get(key);
     if (first !== undefined) throw duplicateError(key, line, first.line);
     byKey.set(key, leaf);
@@ -61,8 +63,9 @@ export function collectLeaves(visit: (add: AddLeaf) => void): readonly Leaf[] {
 }
 
 export function* batchLeaves(leaves: readonly Leaf[]): Generator<readonly Item[]> {
-  for (let at = 0; at < leaves.length; at += BATCH_RECORDS)
+  for (let at = 0; at < leaves.length; at += BATCH_RECORDS) {
     yield leaves.slice(at, at + BATCH_RECORDS).map(toItem);
+  }
 }
 
 const toItem = ({ key, value, line, remarks }: Leaf): Item => ({

@@ -55,8 +55,9 @@ export class Table {
 
   /** Null for a row that holds no record. */
   read(row: Cells, remarks: readonly Remark[] = []): Parsed | null {
-    if (row.length > MAX_CELLS)
+    if (row.length > MAX_CELLS) {
       return problem(`the row has more than ${MAX_CELLS} cells`, row[this.#header?.key ?? 0]);
+    }
     if (isEmptyRow(row)) return null;
     if (row.length === 1 && marksFailedExport(row[0])) return FAILED_EXPORT;
     this.#rows += 1;
@@ -82,8 +83,9 @@ export class Table {
           : '';
       return problem(`not a key, a tab and a value${more}`, row[key]);
     }
-    if (row.length <= Math.max(key, value))
+    if (row.length <= Math.max(key, value)) {
       return problem(`the row has ${cells(row)}; a key and a value are needed`, row[key]);
+    }
     if (row.slice(names.length).some((cell) => cell !== '')) {
       const expected =
         header === null ? 'a key and a value without a header' : `a header of ${names.length}`;
@@ -124,8 +126,9 @@ export class Table {
     const marks = row[header.marks]?.split(' ', 4) ?? [];
     const key = unprotect('key', row[header.key] ?? '', marks);
     const value = unprotect('value', row[header.value] ?? '', marks);
-    if (key === null || value === null)
+    if (key === null || value === null) {
       return problem(`the column "${MARK_COLUMN}" marks a cell that is not a JSON string`, key);
+    }
     const used = [header.key, header.value, header.marks];
     const isOdd =
       looksLikeHeader(key, value) || isComment(key) || TOTAL.test(key) || repeats(row, header);

@@ -136,16 +136,18 @@ function* parseTokens(text: string, lines: LineCounter): Generator<CST.Token> {
     if (isUnquotedText && LEADING_UNICODE_SPACE.test(token)) {
       // As indentation, such a space would silently move the key out of its mapping.
       const isIndentation = /^ *$/.test(text.slice(lines.lineStarts.at(-1), parser.offset));
-      if (isIndentation)
+      if (isIndentation) {
         throw new UnreadableError(describeUnicodeSpace(token.charAt(0)), lines.lineStarts.length);
+      }
     }
     for (const parsed of parser.next(isUnquotedText ? token : preferSingleQuotes(token))) {
       yield parsed;
       if (parsed.type === 'error') return;
     }
     isUnquotedText = token === CST.SCALAR;
-    if (parser.stack.length > MAX_PARSER_STACK)
+    if (parser.stack.length > MAX_PARSER_STACK) {
       throw new UnreadableError(TOO_DEEP, lines.lineStarts.length);
+    }
   }
   yield* parser.end();
 }
@@ -163,11 +165,13 @@ const isAboutTag = ({ code }: YAMLError): boolean =>
 
 function describeError(error: YAMLError, text: string): string {
   const [start, end] = error.pos;
-  if (isAboutTag(error))
+  if (isAboutTag(error)) {
     return `the tag ${excerpt(text.slice(start, end))} is not supported here: remove it, or put the value in quotes if it is text`;
+  }
   const [line = ''] = text.slice(text.lastIndexOf('\n', start - 1) + 1).split('\n', 1);
-  if (line.startsWith('```'))
+  if (line.startsWith('```')) {
     return 'a Markdown code fence is not YAML: remove the lines that begin with ```';
+  }
   const space = SEPARATING_UNICODE_SPACE.exec(line)?.[1];
   if (space !== undefined) return describeUnicodeSpace(space);
   return /^[^"'#]*\{[{%]/.test(line)

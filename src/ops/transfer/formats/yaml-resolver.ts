@@ -68,13 +68,15 @@ export class YamlResolver {
   #follow(alias: Alias.Parsed): YamlValue {
     const anchor = this.#anchors.get(alias.source);
     const name = excerpt(`*${alias.source}`);
-    if (anchor === undefined)
+    if (anchor === undefined) {
       throw this.#error(
         `the alias ${name} has no anchor above it; if it is text, put it in quotes`,
         alias,
       );
-    if (anchor.value === null)
+    }
+    if (anchor.value === null) {
       throw this.#error(`the alias ${name} is inside its own anchor`, alias);
+    }
     this.#count(alias, anchor.values, anchor.characters);
     return anchor.value;
   }
@@ -95,8 +97,9 @@ export class YamlResolver {
     let merged: YamlEntries | null = null;
     for (const { key, value } of mapping.items) {
       if (isMergeKey(key)) {
-        if (merged !== null)
+        if (merged !== null) {
           throw this.#error('the mapping has a second merge key: write <<: [*first, *second]', key);
+        }
         merged = this.#merge(key, this.resolve(value));
         continue;
       }
@@ -113,8 +116,9 @@ export class YamlResolver {
     // YAML reads {{ name }} as a mapping whose key is a mapping.
     if (isMap(key) && key.flow === true) throw this.#error(UNQUOTED_TEMPLATE, key);
     const name = this.resolve(key);
-    if (name.type === 'list' || name.type === 'mapping')
+    if (name.type === 'list' || name.type === 'mapping') {
       throw this.#error(`a ${name.type} cannot be a key`, key);
+    }
     return name.text;
   }
 
@@ -122,8 +126,9 @@ export class YamlResolver {
   #merge(key: ParsedNode, sources: YamlValue): YamlEntries {
     const entries = new Map<string, YamlEntry>();
     for (const source of sources.type === 'list' ? sources.items : [sources]) {
-      if (source.type !== 'mapping')
+      if (source.type !== 'mapping') {
         throw this.#error('the merge key << needs a mapping, or a list of mappings', key);
+      }
       for (const [name, entry] of source.entries) if (!entries.has(name)) entries.set(name, entry);
     }
     return entries;
@@ -133,8 +138,9 @@ export class YamlResolver {
     this.#values += values;
     this.#characters += characters;
     if (this.#values > NESTED_LIMITS.values) throw this.#error(describeExcess('values'), node);
-    if (this.#characters > NESTED_LIMITS.characters)
+    if (this.#characters > NESTED_LIMITS.characters) {
       throw this.#error(describeExcess('characters'), node);
+    }
   }
 
   #error(message: string, node: ParsedNode): UnreadableError {

@@ -27,11 +27,13 @@ export async function* readYaml(
 }
 
 async function parse(text: string, options: YamlOptions): Promise<YamlContents> {
-  if (text.length < MIN_THREAD_CHARACTERS)
+  if (text.length < MIN_THREAD_CHARACTERS) {
     return (await import('./yaml.ts')).parseYaml(text, options);
+  }
   const response = await parseInThread({ text, options });
-  if ('refusal' in response)
+  if ('refusal' in response) {
     throw new UnreadableError(response.refusal.message, response.refusal.line);
+  }
   return response;
 }
 

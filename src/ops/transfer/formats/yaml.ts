@@ -62,9 +62,11 @@ function readLeaves(
   const addEntries = (entries: YamlEntries, folder: string, add: AddLeaf): void => {
     for (const [name, { value, line }] of entries) {
       const key = folder + name;
-      if (flatten && value.type === 'mapping' && value.entries.size > 0)
+      if (flatten && value.type === 'mapping' && value.entries.size > 0) {
         addEntries(value.entries, `${key}/`, add);
-      else add(toLeaf(key, value, line));
+      } else {
+        add(toLeaf(key, value, line));
+      }
     }
   };
   return collectLeaves((add) => addEntries(readTopLevel(document, resolver), '', add));
@@ -91,8 +93,9 @@ function readTopLevel({ root, lineAt }: YamlDocument, resolver: YamlResolver): Y
     );
   }
   // Aliases can nest values more deeply than the text does.
-  for (const { value, line } of top.entries.values())
+  for (const { value, line } of top.entries.values()) {
     if (isDeeperThan(value, NESTED_LIMITS.depth - 1)) throw new UnreadableError(TOO_DEEP, line);
+  }
   return top.entries;
 }
 

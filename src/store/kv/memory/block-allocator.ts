@@ -94,8 +94,9 @@ export class BlockAllocator {
       return change();
     } finally {
       this.#holes = null;
-      for (const [row, places] of holes)
+      for (const [row, places] of holes) {
         for (const place of Int32Array.from(places).sort().reverse()) this.#free(row, place);
+      }
     }
   }
 
@@ -125,8 +126,9 @@ export class BlockAllocator {
     const pages = Math.ceil(last / (1 << found.shift));
     // A row of memory blocks keeps one free page, so that adding and removing a single block does
     // not allocate a page each time.
-    if (found.pages.length > pages + 1 || last === 0)
+    if (found.pages.length > pages + 1 || last === 0) {
       found.pages.length = last === 0 ? 0 : pages + 1;
+    }
   }
 
   page(row: number, place: number): OffHeapMemoryPage {

@@ -130,12 +130,14 @@ export class PackedValues implements SkipListPayloadStore<StoredKeyValue> {
     const { bytes, view } = this.#renew(slot, valueBytes, lease);
     const at = this.#offset(slot);
     const to = at + VALUE_AT + (lease === 0 ? 0 : LEASE_BYTES);
-    if (valueBytes <= MAX_COPIED_BYTES) chunk.bytes.copy(bytes, to, valueAt, valueAt + valueBytes);
-    else
+    if (valueBytes <= MAX_COPIED_BYTES) {
+      chunk.bytes.copy(bytes, to, valueAt, valueAt + valueBytes);
+    } else {
       this.#shared.set(
         slot,
         new ValueBytes(Buffer.from(chunk.bytes.subarray(valueAt, valueAt + valueBytes)), isText),
       );
+    }
     const part =
       keyAt === null
         ? hashKeyWithPackedValue(key, chunk.view, valueAt, record)

@@ -86,8 +86,9 @@ export class RevisionRing {
 
   /** Like `changeOf`, in packed form. The result is valid until the history changes. */
   packedChangeOf(at: number, which: number): PackedChange {
-    if (this.#looseAt(at) === undefined)
+    if (this.#looseAt(at) === undefined) {
       return this.#packed.packedAt(this.#packedPlaceOf(at) + which);
+    }
     const packed = new PackedChanges();
     packed.push(this.changeOf(at, which));
     return packed.packedAt(0);
@@ -113,11 +114,12 @@ export class RevisionRing {
   unitsOf(at: number): number {
     const first = this.isLoose(at) ? null : this.#packedPlaceOf(at);
     let units = 0;
-    for (let which = this.countOf(at) - 1; which >= 0; which -= 1)
+    for (let which = this.countOf(at) - 1; which >= 0; which -= 1) {
       units +=
         first === null
           ? countKeyChangeUtf16Units(this.changeOf(at, which))
           : this.#packed.unitsAt(first + which);
+    }
     return units;
   }
 
@@ -125,11 +127,12 @@ export class RevisionRing {
   sharedUnitsOf(at: number): number {
     const first = this.isLoose(at) ? null : this.#packedPlaceOf(at);
     let units = 0;
-    for (let which = this.countOf(at) - 1; which >= 0; which -= 1)
+    for (let which = this.countOf(at) - 1; which >= 0; which -= 1) {
       units +=
         first === null
           ? countSharedUnits(this.changeOf(at, which))
           : this.#packed.sharedUnitsAt(first + which);
+    }
     return units;
   }
 
@@ -240,8 +243,9 @@ export class RevisionRing {
    * complete.
    */
   #packSome(changes: readonly KeyChange[], most: number): boolean {
-    for (const change of changes.slice(this.#partlyPacked, this.#partlyPacked + most))
+    for (const change of changes.slice(this.#partlyPacked, this.#partlyPacked + most)) {
       this.#packed.push(change);
+    }
     this.#partlyPacked += most;
     if (this.#partlyPacked < changes.length) return false;
     this.#partlyPacked = 0;

@@ -69,7 +69,8 @@ export class KeyRights {
 
 function toRanges(rules: readonly KeyRule[]): readonly KeyRangeBounds[] {
   const ranges: KeyRangeBounds[] = [];
-  for (const prefix of rules.map((rule) => rule.prefix).sort(compareKeys))
+  for (const prefix of rules.map((rule) => rule.prefix).sort(compareKeys)) {
     if (!ranges.some((range) => isInRange(prefix, range))) ranges.push(prefixRange(prefix));
+  }
   return ranges;
 }

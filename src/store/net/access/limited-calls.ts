@@ -95,8 +95,9 @@ export class LimitedCalls {
       return { ...lease, keys: lease.keys?.filter(this.#canRead) };
     },
     'view.read': async (params, run) => {
-      if (!isByteText(params.start))
+      if (!isByteText(params.start)) {
         throw new RpcError('INVALID_PARAMS', { detail: 'start: is not a key' });
+      }
       const { kvs, next } = await run(params);
       return { kvs, next: next !== null && this.#canRead(next) ? next : null };
     },
@@ -133,8 +134,9 @@ export class LimitedCalls {
    * counts no other key.
    */
   #redirectRevisionQuery(query: RpcMethodParams<'kv.range'>): RpcMethodParams<'kv.range'> {
-    if (query.prefix !== REVISION_QUERY.prefix || !query.countOnly || this.#canRead(query.prefix))
+    if (query.prefix !== REVISION_QUERY.prefix || !query.countOnly || this.#canRead(query.prefix)) {
       return query;
+    }
     if (query.start || query.end !== undefined) return query;
     const own = this.#limits.rules[0]?.prefix ?? '';
     return { ...query, prefix: own, end: own };
@@ -164,8 +166,9 @@ export class LimitedCalls {
   ): Promise<void> {
     const { handlers, service } = this.#options;
     // Like the call itself, this read of no keys waits for a leader.
-    if (forward)
+    if (forward) {
       await handlers.get('kv.range')?.({ end: '', countOnly: true, deadlineMs }, context);
+    }
     await service.read(deadlineMs, forward ? 'here' : 'leader');
   }
 
@@ -173,11 +176,15 @@ export class LimitedCalls {
   #check(method: RpcMethodName, params: Params, needs: readonly Need<number>[]): Params {
     // A cancellation must take its sequence number, whatever the rules are. The node names the key,
     // so that it deletes none.
-    if (isCancellation(method, params) && !this.#limits.rights.allowsKey('write', params.key ?? ''))
+    if (
+      isCancellation(method, params) &&
+      !this.#limits.rights.allowsKey('write', params.key ?? '')
+    ) {
       return this.#decryptSession({
         ...params,
         key: cancellationKeyOf(this.#options.randomHex(16)),
       });
+    }
     this.#limits.check(needs, this.#findLease);
     return this.#decryptSession(
       needs.some((need) => typeof need[1] === 'number')
@@ -233,8 +240,9 @@ export class LimitedCalls {
       }
     }
     const { responses } = writes.length === 0 ? { responses: [] } : await run({ ...batch, writes });
-    for (const [at, { kind, data }] of refusals)
+    for (const [at, { kind, data }] of refusals) {
       responses.splice(at, 0, { error: buildRpcErrorResponse(null, kind, data).error });
+    }
     return { responses };
   }
 }

@@ -110,8 +110,9 @@ export class TokenLimits implements NamedRules {
   }
 
   #checkMayUseLeases(): void {
-    if (this.rights.ranges.write.length === 0)
+    if (this.rights.ranges.write.length === 0) {
       throw this.refuse('use leases, which need the right to write');
+    }
   }
 
   #checkLease(
@@ -124,11 +125,14 @@ export class TokenLimits implements NamedRules {
     const isOwn = this.ownsLease(lease.alias);
     if (isOwn && !revokes) return;
     const action = `${revokes ? 'revoke' : 'use'} lease ${id}`;
-    if (!isOwn && (revokes || lease.keys.size === 0))
+    if (!isOwn && (revokes || lease.keys.size === 0)) {
       throw this.refuse(`${action}, which was not granted to it`);
-    for (const key of lease.keys)
-      if (!this.rights.allowsKey('write', key))
+    }
+    for (const key of lease.keys) {
+      if (!this.rights.allowsKey('write', key)) {
         throw this.refuse(`${action}, which has keys that it may not write`);
+      }
+    }
   }
 }
 
@@ -139,7 +143,8 @@ function describeKeys(keys: string | KeyRangeBounds): string {
   if (typeof keys === 'string') return `the key ${quote(keys)}`;
   const { start, end } = keys;
   if (end === smallestKeyAfter(start)) return describeKeys(start);
-  if (end === prefixRangeEnd(start))
+  if (end === prefixRangeEnd(start)) {
     return start === '' ? 'all keys' : `the prefix ${quote(start)}`;
+  }
   return `the keys from ${quote(start)} ${end === null ? 'on' : `to ${quote(end)}`}`;
 }

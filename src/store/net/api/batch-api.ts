@@ -40,8 +40,9 @@ export function createBatchHandler(service: Proposer, router: Pick<LeaderCallRou
       runHere,
       connection,
     )) as BatchResult;
-    if (link)
+    if (link) {
       link.counters.errors += result.responses.filter(({ error }) => error !== undefined).length;
+    }
     return result;
   };
 }

@@ -143,8 +143,9 @@ export class ForwardWindow {
     let isBehind = false;
     for (const write of this.#waiting.get(refused.writer) ?? []) {
       isBehind ||= write === refused;
-      if (write === refused || (isBehind && write.followsOthers))
+      if (write === refused || (isBehind && write.followsOthers)) {
         write.settle(Promise.reject(this.#overloads.error('forwarding')));
+      }
     }
   }
 

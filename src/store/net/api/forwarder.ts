@@ -83,10 +83,11 @@ export class Forwarder {
   ): Promise<unknown> {
     const call: ForwardedCall = { method, params, deadlineMs, writer, state: 'waiting' };
     return this.#leaderChange.race(leader.id, this.#forward(leader, call), () => {
-      if (call.state === 'sent')
+      if (call.state === 'sent') {
         return new RpcError('UNKNOWN_OUTCOME', {
           detail: `The leader ${leader.id} was replaced before it answered.`,
         });
+      }
       call.state = 'withdrawn';
       return new RpcError('NO_QUORUM');
     });
@@ -136,8 +137,9 @@ export class Forwarder {
 
   close(): void {
     this.#closed = true;
-    for (const socket of this.#sockets.values())
+    for (const socket of this.#sockets.values()) {
       socket.then((open) => open.close()).catch(() => {});
+    }
     this.#sockets.clear();
   }
 

@@ -115,8 +115,10 @@ export function listLeaseAliases(
   leases: ReadonlyLeaseTable,
 ): Pick<RpcMethodResult<'kv.range'>, 'leaseAliases'> {
   const aliases: [number, string][] = [];
-  for (const { lease } of kvs)
-    if (lease !== undefined && leases.publicIdOf(lease) !== String(lease))
+  for (const { lease } of kvs) {
+    if (lease !== undefined && leases.publicIdOf(lease) !== String(lease)) {
       aliases.push([lease, leases.publicIdOf(lease)]);
+    }
+  }
   return aliases.length === 0 ? {} : { leaseAliases: Object.fromEntries(aliases) };
 }

@@ -15,8 +15,9 @@ export function toPutCommand(params: RpcMethodParams<'kv.put'>): PutCommand {
   const { key, lease = null } = params;
   const value = decodeRequestValue(params);
   const request = extractSessionRequestId(params);
-  if (lease === null && !isBinary(value))
+  if (lease === null && !isBinary(value)) {
     return { type: 'put', key, value: value.toString(), request };
+  }
   return {
     type: 'transaction',
     compares: [],

@@ -52,8 +52,9 @@ export class RangeIndex<Item extends KeyRangeBounds> {
 
   /** Visits each item once whose range has one of `keys`, which are sorted and distinct. */
   search(keys: readonly string[], visit: (item: Item) => void): void {
-    if (this.#byKey.size > 0)
+    if (this.#byKey.size > 0) {
       for (const key of keys) for (const item of this.#byKey.get(key) ?? []) visit(item);
+    }
     this.#recentVisits += this.#recent.length;
     if (this.#recentVisits > this.#tree.length) this.#rebuild();
     for (const group of this.#recent) visitGroup(group, keys, visit);
@@ -67,8 +68,9 @@ export class RangeIndex<Item extends KeyRangeBounds> {
       from >= to ||
       group === undefined ||
       !hasKey(keys, this.#tree[from]?.start ?? '', this.#ends[root] ?? null)
-    )
+    ) {
       return;
+    }
     this.#search(from, root, keys, visit);
     visitGroup(group, keys, visit);
     this.#search(root + 1, to, keys, visit);

@@ -43,16 +43,18 @@ export class ReadPacer {
   }
 
   readonly run: PaceRead = (connection, answer) => {
-    if (this.#hasBudget && !this.#queues.has(connection) && !isFull(connection))
+    if (this.#hasBudget && !this.#queues.has(connection) && !isFull(connection)) {
       return this.#measure(answer);
+    }
     this.#schedule();
     const queue = this.#queues.get(connection) ?? { reads: [], servedAt: this.#clock.now() };
     this.#queues.set(connection, queue);
     return new Promise((resolve, reject) => {
       queue.reads.push(() => {
         try {
-          if (!connection.isOpen)
+          if (!connection.isOpen) {
             throw new RpcError('NO_QUORUM', { detail: 'The connection is closed.' });
+          }
           resolve(this.#measure(answer));
         } catch (error) {
           reject(error);
@@ -96,9 +98,11 @@ export class ReadPacer {
     this.#units = 0;
     this.#spentMs = 0;
     if (this.#hasBudget) this.#serve();
-    if (this.#spentMs > 0 || this.#units > 0) this.#schedule();
-    else if (this.#queues.size > 0)
+    if (this.#spentMs > 0 || this.#units > 0) {
+      this.#schedule();
+    } else if (this.#queues.size > 0) {
       this.#cancelRetry = this.#clock.after(RETRY_MS, () => this.#schedule());
+    }
   }
 
   #serve(): void {

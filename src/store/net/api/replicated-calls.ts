@@ -136,8 +136,9 @@ export class ReplicatedCalls {
         !(error instanceof RpcError) ||
         error.kind !== unknownKind ||
         error.data.reason === SEQUENCE_REUSED
-      )
+      ) {
         throw error;
+      }
       const leader = this.#service.leader()?.id ?? 'the leader';
       throw new RpcError('UPGRADE_NEEDED', {
         detail: explainMemberBlockingFeatures({ id: leader, isOlder: true }),

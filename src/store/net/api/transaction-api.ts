@@ -36,8 +36,9 @@ export function createTransactionHandlers(
       const command = toTransactionCommand(params);
       // Only the log can order a transaction after other writes.
       const needsLog = !isReadOnlyTransaction(command) || params.after !== undefined;
-      if (needsLog)
+      if (needsLog) {
         return calls.writePaced('kv.txn', params, command, connection, encodeTransactionReply);
+      }
       return calls.read('kv.txn', params, async (deadlineMs) => {
         await service.read(deadlineMs, params.forward ? 'here' : 'leader');
         return pace(connection, () =>

@@ -118,12 +118,14 @@ export class TransitMeter {
     const limit = this.#limitUnits;
     const units = this.#units;
     const end = this.#sentUnits;
-    if (limit >= MAX_UNANSWERED_UNITS || units < limit / 2 || end - this.#markedUnits < limit / 4)
+    if (limit >= MAX_UNANSWERED_UNITS || units < limit / 2 || end - this.#markedUnits < limit / 4) {
       return;
+    }
     const markedAt = this.#clock.now();
     const isSent = this.#sendMarker(() => {
-      if (units >= MIN_LIMIT_UNITS)
+      if (units >= MIN_LIMIT_UNITS) {
         this.#msPerUnit = [this.#msPerUnit[1], (this.#clock.now() - markedAt) / units];
+      }
       this.#arriveUpTo(end);
     });
     if (isSent) this.#markedUnits = end;

@@ -37,8 +37,9 @@ export function createViewHandlers(
   const load = async (connection: Connection, view: RevisionView): Promise<void> => {
     views.set(connection, view);
     try {
-      while (!view.isLoaded && views.get(connection) === view)
+      while (!view.isLoaded && views.get(connection) === view) {
         await pace(connection, () => view.load());
+      }
     } catch (error) {
       if (views.get(connection) === view) close(connection);
       throw error;
@@ -60,11 +61,12 @@ export function createViewHandlers(
     }
     await confirm();
     close(connection);
-    if (views.size >= LIMITS.views)
+    if (views.size >= LIMITS.views) {
       throw overloads.error(
         'views',
         `${node} is already serving ${views.size} backups or exports.`,
       );
+    }
     const store = service.store();
     const at = revision ?? store.revision;
     const query = {
@@ -89,10 +91,11 @@ export function createViewHandlers(
     'view.read': async ({ revision, start }, connection) =>
       pace(connection, () => {
         const view = views.get(connection);
-        if (view?.revision !== revision || !view.isLoaded)
+        if (view?.revision !== revision || !view.isLoaded) {
           throw new RpcError('COMPACTED', {
             detail: `this connection has no view of revision ${revision}`,
           });
+        }
         const { kvs, next } = view.page(start);
         return { kvs: kvs.map(encodeResponseKeyValue), next };
       }),

@@ -138,8 +138,9 @@ export class WatchRegistry {
 
   countByClient(): ReadonlyMap<ClientCounters, number> {
     const counts = new Map<ClientCounters, number>();
-    for (const [{ link }, { size }] of this.#watches)
+    for (const [{ link }, { size }] of this.#watches) {
       if (link) counts.set(link.counters, (counts.get(link.counters) ?? 0) + size);
+    }
     return counts;
   }
 
@@ -162,11 +163,13 @@ export class WatchRegistry {
     const next = this.#findStart(range, fromRevision, history);
     const mine = this.#watches.get(connection) ?? this.#enter(connection);
     if (this.#limit.isReached) throw this.#limit.refuse();
-    if (mine.size >= LIMITS.watchesPerConnection)
+    if (mine.size >= LIMITS.watchesPerConnection) {
       throw this.#limit.overloads.error('connection-watches');
+    }
     const id = params.watch ?? freeId(mine);
-    if (mine.has(id))
+    if (mine.has(id)) {
       throw new RpcError('INVALID_PARAMS', { detail: `watch ${id} is in use on this connection` });
+    }
     const takesOneEvent = isOlderClient(connection, params);
     // A watching client of an older release that would lose events of the first revision is refused
     // at once. If its watch ended later, the client would open it again forever.
@@ -358,8 +361,9 @@ export class WatchRegistry {
       'notify' in receiver &&
       receiver.sharesNotices &&
       receiver.bufferedBytes <= LIMITS.fullConnectionBytes
-    )
+    ) {
       this.#notify(first, [], upTo, others);
+    }
   }
 
   *#all(): IterableIterator<Watch> {
@@ -384,8 +388,9 @@ export class WatchRegistry {
     }
     if (this.count === 0) return;
     let needed = this.#indexed + 1;
-    for (const { cursor } of [...this.#ready, ...this.#blocked])
+    for (const { cursor } of [...this.#ready, ...this.#blocked]) {
       needed = Math.min(needed, cursor.next(this.#indexed));
+    }
     history.hold(needed - 1);
     if (this.#ready.size > 0 || this.#indexed < history.newest) this.#scheduleFeed();
   }
@@ -417,20 +422,23 @@ export class WatchRegistry {
   #feed(watch: Watch, history: ReadonlyRevisionHistory, now: number): void {
     const next = watch.cursor.next(this.#indexed);
     watch.heldSince = next > history.compactedBelow ? null : (watch.heldSince ?? now);
-    if (next <= history.heldAfter || now - (watch.heldSince ?? now) > MAX_HOLD_MS)
+    if (next <= history.heldAfter || now - (watch.heldSince ?? now) > MAX_HOLD_MS) {
       this.#skipOrEnd(watch, history);
-    else if (
+    } else if (
       watch.connection.bufferedBytes > LIMITS.fullConnectionBytes ||
       !this.#send(watch, history)
-    )
+    ) {
       this.#blocked.add(watch);
+    }
   }
 
   #skipOrEnd(watch: Watch, history: ReadonlyRevisionHistory): void {
     if (this.#hasMissedNothing(watch, watch.cursor.next(this.#indexed))) {
       watch.cursor.advance({ next: history.compactedBelow + 1, part: 0 });
       this.#ready.add(watch);
-    } else this.#endCompacted(watch, history);
+    } else {
+      this.#endCompacted(watch, history);
+    }
   }
 
   /** Returns false if the connection did not take the notification. */
@@ -452,8 +460,9 @@ export class WatchRegistry {
   /** The other watches of the connection that wait for the same events. */
   #equalWatches(watch: Watch): readonly Watch[] {
     const twins: Watch[] = [];
-    for (const other of this.#watches.get(watch.connection)?.values() ?? [])
+    for (const other of this.#watches.get(watch.connection)?.values() ?? []) {
       if (other !== watch && other.cursor.isLike(watch.cursor, this.#indexed)) twins.push(other);
+    }
     return twins;
   }
 

@@ -117,10 +117,13 @@ export class ClientLink {
   /** Calls `deliver` now, later or never. */
   pass(direction: ClientDirection, bytes: number, deliver: () => void): void {
     const { faults } = this.#host;
-    if (!this.isFaulty) deliver();
-    else if (this.#isClosed) return;
-    else if (faults.has(this.name, 'cut', direction, this.#id)) this.#break(direction);
-    else {
+    if (!this.isFaulty) {
+      deliver();
+    } else if (this.#isClosed) {
+      return;
+    } else if (faults.has(this.name, 'cut', direction, this.#id)) {
+      this.#break(direction);
+    } else {
       const delayMs = faults.delayMs(this.name, direction, this.#id);
       if (delayMs === 0 && !this.#disturbance?.[direction].length) deliver();
       else this.#hold(this.#disturb()[direction], delayMs, bytes, deliver);
@@ -138,8 +141,9 @@ export class ClientLink {
    * call has timed out.
    */
   loseReply(write: ClientWrite): Promise<void> | null {
-    if (!this.isFaulty || this.#isClosed || !this.#host.faults.losesReply(this.name, write))
+    if (!this.isFaulty || this.#isClosed || !this.#host.faults.losesReply(this.name, write)) {
       return null;
+    }
     return new Promise((resolve) => this.#hold(this.#disturb().unanswered, SILENCE_MS, 0, resolve));
   }
 
@@ -154,10 +158,11 @@ export class ClientLink {
     const hold = this.#host.heldCalls.begin(this.#holder, request);
     const continueWith = async (verdict: HoldVerdict): Promise<Result> => {
       // The caller of a late request has already got its error.
-      if (verdict === 'late')
+      if (verdict === 'late') {
         hold('late')
           .then(continueWith)
           .catch(() => {});
+      }
       this.#enforce(verdict);
       const result = await run();
       this.#enforce(await hold('reply'));
@@ -190,10 +195,12 @@ export class ClientLink {
       [...disturbance.broken].some(
         (direction) => !faults.has(this.name, 'cut', direction, this.#id),
       )
-    )
+    ) {
       this.#abort();
-    for (const direction of DIRECTIONS)
+    }
+    for (const direction of DIRECTIONS) {
       if (!faults.has(this.name, 'delay', direction, this.#id)) disturbance[direction].release();
+    }
     if (!faults.has(this.name, 'lose-reply')) disturbance.unanswered.release();
     if (!faults.isActive) this.#forget();
   }
@@ -222,8 +229,9 @@ export class ClientLink {
   #forget(): void {
     const disturbance = this.#disturbance;
     if (disturbance === null) return;
-    for (const queue of [disturbance.requests, disturbance.replies, disturbance.unanswered])
+    for (const queue of [disturbance.requests, disturbance.replies, disturbance.unanswered]) {
       queue.clear();
+    }
     disturbance.cancelClose?.();
     this.#disturbance = null;
     this.#host.disturbed.delete(this);

@@ -28,8 +28,9 @@ export function nameClient(
   login: { readonly role: string; readonly name: string },
   header: unknown,
 ): string {
-  if (typeof header !== 'string' || (login.name !== login.role && login.name !== ANONYMOUS))
+  if (typeof header !== 'string' || (login.name !== login.role && login.name !== ANONYMOUS)) {
     return login.name;
+  }
   try {
     const name = decodeURIComponent(header);
     return CLIENT_NAME.test(name) ? name : login.name;

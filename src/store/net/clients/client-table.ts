@@ -91,8 +91,9 @@ export class ClientTable implements LinkHost {
   list(watches: ReadonlyMap<ClientCounters, number>): ClientSummary[] {
     const now = this.clock.now();
     const leases = new Map<ClientCounters, number>();
-    for (const [lease, row] of this.#leases)
+    for (const [lease, row] of this.#leases) {
       if (this.#hasLease(lease)) leases.set(row, (leases.get(row) ?? 0) + 1);
+    }
     return [...this.#rows.values()]
       .filter((row) => row.connections > 0 || now - row.leftAt < LINGER_MS || leases.has(row))
       .map((row) => {
@@ -107,8 +108,9 @@ export class ClientTable implements LinkHost {
 
   noteLease(lease: string, counters: ClientCounters): void {
     if (this.#leases.size >= this.#purgeAt) {
-      for (const known of this.#leases.keys())
+      for (const known of this.#leases.keys()) {
         if (!this.#hasLease(known)) this.#leases.delete(known);
+      }
       this.#purgeAt = 2 * this.#leases.size + MIN_LEASES_BEFORE_PURGE;
     }
     this.#leases.set(lease, counters);
@@ -150,14 +152,16 @@ export class ClientTable implements LinkHost {
 
   #makeRoom(): boolean {
     if (this.#rows.size < MAX_CLIENT_ROWS) return true;
-    for (const { name, connections } of this.#rows.values())
+    for (const { name, connections } of this.#rows.values()) {
       if (name !== null && connections === 0) return this.#rows.delete(name);
+    }
     return false;
   }
 
   #sample(): void {
     const at = this.clock.now();
-    for (const { calls, samples } of this.#rows.values())
+    for (const { calls, samples } of this.#rows.values()) {
       if (samples.push({ at, calls }) > RATE_SAMPLES) samples.shift();
+    }
   }
 }

@@ -73,8 +73,9 @@ export function expiryOf(timeout: string | undefined, clock: Call['clock']): num
   const ms = /^\d+.$/.test(timeout)
     ? Number(timeout.slice(0, -1)) * (UNIT_MS[timeout.slice(-1)] ?? Number.NaN)
     : Number.NaN;
-  if (Number.isNaN(ms))
+  if (Number.isNaN(ms)) {
     throw ownError('internal', 'grpc-timeout must be a number and a unit, such as 5S');
+  }
   return clock.now() + ms;
 }
 

@@ -141,11 +141,12 @@ export class EtcdCluster {
 
   /** As in etcd, `memberID` does not select. */
   async alarms({ action, alarm }: etcd.AlarmRequest): Promise<Init<etcd.AlarmResponse>> {
-    if (action !== 'GET')
+    if (action !== 'GET') {
       throw ownError(
         'unimplemented',
         'alarms cannot be set or cleared: they end when their cause is fixed; see: raftkv-tui doctor',
       );
+    }
     const wanted = meaningOf(
       'alarm',
       { NONE: null, NOSPACE: 'NOSPACE', CORRUPT: 'CORRUPT' },
@@ -171,8 +172,9 @@ export class EtcdCluster {
       const until = clock.now() + deadlineMs;
       service.leader()?.id !== target.id;
       await sleep(clock, POLL_MS)
-    )
+    ) {
       if (clock.now() > until) throw etcdError('timedOut');
+    }
   }
 }
 

@@ -127,9 +127,11 @@ export class EtcdConnection<S extends ConnectionSocket = Socket> {
   /** A call waits for as long as the calls before it advance. */
   #refuseIfStalled(): void {
     const waitsSince = this.#servedAt + EXTRA_WAIT_MS;
-    if (this.#admission.now() - this.#servedAt >= LIMITS.requestDeadlineMs)
+    if (this.#admission.now() - this.#servedAt >= LIMITS.requestDeadlineMs) {
       this.#waiting.shift()?.(false);
-    else queueMicrotask(() => this.#queue.hold(NO_FRAME, waitsSince));
+    } else {
+      queueMicrotask(() => this.#queue.hold(NO_FRAME, waitsSince));
+    }
   }
 
   #endIfIdle(): void {
@@ -271,8 +273,9 @@ export class EtcdConnection<S extends ConnectionSocket = Socket> {
   }
 
   #checkTls(): void {
-    if (this.isPlain && this.#rules.needsTls)
+    if (this.isPlain && this.#rules.needsTls) {
       throw ownError('unauthenticated', 'this port needs TLS: use https:// and ca.crt');
+    }
   }
 
   #callerOf(token: string): Caller | null {

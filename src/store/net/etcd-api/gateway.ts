@@ -123,11 +123,12 @@ async function route(
   const access = authenticator.judgePage(request);
   if (!access.ok) throw ownError('denied', access.hint);
   const [path = '', query] = (request.url ?? '').split('?');
-  if (path === '/version')
+  if (path === '/version') {
     return [
       200,
       { etcdserver: ETCD_VERSION, etcdcluster: ETCD_MINOR_VERSION, storage: ETCD_MINOR_VERSION },
     ];
+  }
   if (path === '/metrics') return readMetrics(pages, connection, request.headers.authorization);
   const probe = await answerProbe(node, path, new URLSearchParams(query));
   if (probe !== null) return probe;
@@ -148,11 +149,12 @@ async function route(
   }
   const { authorization, host, 'grpc-metadata-hasleader': hasLeader } = request.headers;
   // Patroni asks for the members before it logs in. It learns only the address that it has used.
-  if (method === 'MemberList' && connection.loginOrNull(authorization) === null)
+  if (method === 'MemberList' && connection.loginOrNull(authorization) === null) {
     return [
       200,
       { members: [{ clientURLs: [`${connection.isPlain ? 'http' : 'https'}://${host}`] }] },
     ];
+  }
   const caller = connection.login(authorization);
   const link = connection.linkOf(caller, request.headers[CLIENT_NAME_HEADER]);
   exchange.link = link;

@@ -70,8 +70,9 @@ export class GrpcCall {
     return new Promise((resolve, reject) => {
       this.stream.on('data', (chunk: Buffer) => {
         if (!this.isOpen) return;
-        if (!this.#reserveOnce(chunk, maxBytes, reserve))
+        if (!this.#reserveOnce(chunk, maxBytes, reserve)) {
           return void this.stream.pause().unshift(chunk);
+        }
         try {
           this.#collectOnlyMessage(chunk, maxBytes);
         } catch (error) {
@@ -91,8 +92,9 @@ export class GrpcCall {
     decode: (message: Buffer) => Request,
   ): AsyncIterable<Request> {
     try {
-      for await (const chunk of this.stream.iterator({ destroyOnReturn: false }))
+      for await (const chunk of this.stream.iterator({ destroyOnReturn: false })) {
         for (const message of this.#split(chunk, maxBytes)) yield decode(message);
+      }
     } catch (error) {
       if (this.isOpen) throw error;
     }
@@ -202,11 +204,12 @@ export class GrpcCall {
     let rest = Buffer.concat(this.#chunks);
     for (;;) {
       const size = rest.length < PREFIX_BYTES ? 0 : rest.readUInt32BE(1);
-      if (size > maxBytes)
+      if (size > maxBytes) {
         throw new EtcdError(
           CODES.exhausted,
           `grpc: received message larger than max (${size} vs. ${maxBytes})`,
         );
+      }
       this.#neededBytes = PREFIX_BYTES + size;
       if (rest.length < this.#neededBytes) break;
       const message = rest.subarray(PREFIX_BYTES, this.#neededBytes);
@@ -219,25 +222,28 @@ export class GrpcCall {
 
   #decompress(flag: number | undefined, message: Buffer, maxBytes: number): Buffer {
     const encoding = String(this.headers['grpc-encoding'] ?? 'identity');
-    if (flag !== 1 || encoding === 'identity')
+    if (flag !== 1 || encoding === 'identity') {
       throw ownError(
         'internal',
         `the compressed flag ${flag} is not valid with the encoding "${encoding}"`,
       );
+    }
     const decompress = DECOMPRESS.get(encoding);
-    if (decompress === undefined)
+    if (decompress === undefined) {
       throw ownError(
         'unimplemented',
         `the compression "${encoding}" is not supported; use gzip, deflate or none`,
       );
+    }
     try {
       return decompress(message, { maxOutputLength: maxBytes });
     } catch (error) {
-      if (error instanceof RangeError)
+      if (error instanceof RangeError) {
         throw new EtcdError(
           CODES.exhausted,
           `grpc: received message larger than max (${maxBytes})`,
         );
+      }
       throw ownError('internal', `the request is not valid ${encoding}`);
     }
   }

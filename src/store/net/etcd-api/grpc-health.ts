@@ -18,8 +18,9 @@ const SERVICE_UNKNOWN = Buffer.of(0x08, 3);
 const MAX_REQUEST_BYTES = 1_024;
 
 export async function checkHealth(call: GrpcCall): Promise<void> {
-  if (!isForServer(await call.readOne(MAX_REQUEST_BYTES)))
+  if (!isForServer(await call.readOne(MAX_REQUEST_BYTES))) {
     return call.end({ code: CODES.notFound, message: 'unknown service' });
+  }
   call.send([SERVING]);
   call.end();
 }

@@ -81,8 +81,9 @@ export class GrpcServer {
         pending -= 1;
         this.#pendingCalls -= 1;
       });
-      if (this.#pendingCalls > PENDING_CALLS.all && pending > PENDING_CALLS.each)
+      if (this.#pendingCalls > PENDING_CALLS.all && pending > PENDING_CALLS.each) {
         connection.socket.destroy();
+      }
     });
     return session;
   }
@@ -96,8 +97,9 @@ export class GrpcServer {
     const method = METHOD_BY_PATH.get(path);
     // Kubernetes falls back from RangeStream to Range on this code.
     if (method === undefined) throw ownError('unimplemented', `there is no method ${path}`);
-    if (method === 'Authenticate') await this.#authenticate(call, connection);
-    else {
+    if (method === 'Authenticate') {
+      await this.#authenticate(call, connection);
+    } else {
       const context = contextOf(call, connection, this.#api.clock);
       call.stream.on(
         'close',

@@ -93,8 +93,9 @@ export class GrpcSession {
       .on('goaway', noteClientWork);
     // Until its login, a client gets the window of the standard, whatever Node's default is.
     this.http2.once('connect', () => {
-      if (!this.#isWindowOpen && !this.http2.destroyed)
+      if (!this.#isWindowOpen && !this.http2.destroyed) {
         this.http2.setLocalWindowSize(STREAM_WINDOW_BYTES.usual);
+      }
     });
     this.http2.on('localSettings', () => this.#tuneSoon());
   }
@@ -150,8 +151,9 @@ export class GrpcSession {
         call.stream.resume();
       });
       if (bytes > STREAM_WINDOW_BYTES.usual) this.#noteLargeRequest();
-      if (reservation.isGranted) leaveQueue();
-      else {
+      if (reservation.isGranted) {
+        leaveQueue();
+      } else {
         state = 'waiting';
         this.#countWaiting(1);
       }

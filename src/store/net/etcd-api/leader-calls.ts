@@ -103,11 +103,12 @@ const LEADER_CALLS: { readonly [M in LeaderMethod]: (request: RequestOf<M>) => W
       const lease = await withLease(service, ID, deadlineMs, (id) => service.lease(id, deadlineMs));
       if (lease === null) return { header: headerOf(service), ID, TTL: -1 };
       const names = keys ? sortKeys(lease.keys).map((key) => textToBytes(key)) : [];
-      if (names.reduce((sum, name) => sum + name.length, 0) > LIMITS.transactionReadBytes)
+      if (names.reduce((sum, name) => sum + name.length, 0) > LIMITS.transactionReadBytes) {
         throw ownError(
           'exhausted',
           `the keys of this lease take more than ${LIMITS.transactionReadBytes} bytes`,
         );
+      }
       const times = {
         TTL: Math.floor(lease.remainingMs / 1_000),
         grantedTTL: Math.floor(lease.ttlMs / 1_000),

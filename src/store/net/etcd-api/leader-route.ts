@@ -41,8 +41,9 @@ export class LeaderRoute {
       options.service,
       {
         call: (leader, name, params, deadlineMs, writer) => {
-          if (name !== 'etcd.call')
+          if (name !== 'etcd.call') {
             return options.forwarder.call(leader, name, params, deadlineMs, writer);
+          }
           const { method, request } = params as {
             method: LeaderMethod;
             request: RequestOf<LeaderMethod>;
@@ -174,8 +175,9 @@ export class LeaderRoute {
   async #awaitApplied(isApplied: () => boolean, deadlineMs: number): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     const cancelPoll = this.#clock.every(LIMITS.heartbeatMs, () => {
-      if (isApplied() || (this.#service.stuckError() ?? this.#service.lagError()) !== null)
+      if (isApplied() || (this.#service.stuckError() ?? this.#service.lagError()) !== null) {
         resolve();
+      }
     });
     this.catchUp(deadlineMs).then(resolve, () => resolve());
     await promise;

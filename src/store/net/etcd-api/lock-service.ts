@@ -91,8 +91,9 @@ export class LockService {
     ended: AbortSignal,
   ): Promise<Init<etcd.CampaignResponse>> {
     const place = await this.#join(name, lease, value, call);
-    if ((await this.#waitForTurn(place, call, ended)) === null)
+    if ((await this.#waitForTurn(place, call, ended)) === null) {
       throw failure('election: not leader');
+    }
     return { header: place.header, leader: place.contender };
   }
 
@@ -150,8 +151,12 @@ export class LockService {
         ended,
       );
       const revision = Number(header?.revision);
-      if (kv !== undefined && (kv.mod_revision !== sent?.mod_revision || !kv.key.equals(sent.key)))
+      if (
+        kv !== undefined &&
+        (kv.mod_revision !== sent?.mod_revision || !kv.key.equals(sent.key))
+      ) {
         send(revision, kv);
+      }
       sent = kv;
       await this.#follow(boundsOf(start, end), revision + 1, ended, receiver, (change) => {
         // Without a leader, the first key that is created leads.
@@ -352,8 +357,9 @@ export class LockService {
       await promise;
     } catch (error) {
       if (!(error instanceof RpcError)) throw error;
-      if (error.kind !== 'COMPACTED')
+      if (error.kind !== 'COMPACTED') {
         throw ownError(error.kind === 'OVERLOADED' ? 'exhausted' : 'unavailable', error.message);
+      }
     } finally {
       ended.removeEventListener('abort', abort);
       for (const cleanup of cleanups) cleanup();

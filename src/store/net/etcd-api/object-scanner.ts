@@ -17,11 +17,15 @@ export class ObjectScanner {
   findEnd(bytes: Buffer): number | null {
     for (let at = 0; at < bytes.length; at += 1) {
       const byte = bytes[at];
-      if (this.#isEscaped) this.#isEscaped = false;
-      else if (byte === QUOTE) this.#isInString = !this.#isInString;
-      else if (this.#isInString) this.#isEscaped = byte === BACKSLASH;
-      else if (byte === OPEN) this.#depth += 1;
-      else if (byte === CLOSE) {
+      if (this.#isEscaped) {
+        this.#isEscaped = false;
+      } else if (byte === QUOTE) {
+        this.#isInString = !this.#isInString;
+      } else if (this.#isInString) {
+        this.#isEscaped = byte === BACKSLASH;
+      } else if (byte === OPEN) {
+        this.#depth += 1;
+      } else if (byte === CLOSE) {
         this.#depth -= 1;
         if (this.#depth === 0) return at + 1;
       }

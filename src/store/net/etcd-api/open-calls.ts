@@ -118,8 +118,9 @@ export class OpenCalls {
    * and then fails with an error after which clients try again, also on other nodes.
    */
   async admitStream(method: MethodName): Promise<void> {
-    if (!(await this.waitForStart(method, LEADERLESS_MS)))
+    if (!(await this.waitForStart(method, LEADERLESS_MS))) {
       throw ownError('unavailable', 'this node is starting, and has not caught up with a leader');
+    }
     const error = findUnavailable(this.#service, method);
     if (error === null) return;
     await sleep(this.#clock, REFUSAL_DELAY_MS);

@@ -157,8 +157,9 @@ export class EtcdPort {
   /** Call it after the authenticator has the new tokens. */
   replaceCredentials(tls: TlsCredentials | null): void {
     if (tls !== null) this.#tls?.setSecureContext(tls);
-    for (const connection of this.#connections.values())
+    for (const connection of this.#connections.values()) {
       if (connection.hasOutdatedToken) connection.destroy();
+    }
   }
 
   /** Accepts no more connections, sends GOAWAY, and ends the streams. Other calls finish. */
@@ -184,8 +185,9 @@ export class EtcdPort {
     if (this.#connections.size > 0) {
       // The calls that the stopped replica has failed report their own errors first.
       await new Promise(setImmediate);
-      for (const connection of this.#connections.values())
+      for (const connection of this.#connections.values()) {
         connection.failOpenCalls(etcdError('timedOut'));
+      }
       await pause(FLUSH_MS);
     }
     for (const connection of this.#connections.values()) connection.destroy();
@@ -222,10 +224,13 @@ export class EtcdPort {
       if (first === null) return this.#detectProtocol(socket);
       if (first.length < HTTP2_PREFACE.length) return void socket.destroy();
       socket.unshift(first);
-      if (first[0] !== TLS_HANDSHAKE)
+      if (first[0] !== TLS_HANDSHAKE) {
         this.#serve(socket, first.toString('latin1') === HTTP2_PREFACE);
-      else if (this.#tls === null) socket.destroy();
-      else this.#tls.emit('connection', socket);
+      } else if (this.#tls === null) {
+        socket.destroy();
+      } else {
+        this.#tls.emit('connection', socket);
+      }
     });
   }
 
@@ -239,14 +244,17 @@ export class EtcdPort {
     noteClientWork();
     const peer = peerOf(socket);
     const connection = this.#connections.get(peer);
-    if (connection === undefined) socket.destroy();
-    else if (isGrpc) {
+    if (connection === undefined) {
+      socket.destroy();
+    } else if (isGrpc) {
       this.#refused.observe(peer, socket);
       const session = this.#grpc.serve(socket, connection, () => this.#refused.noteCall(peer));
       this.#sessions.add(session);
       connection.socket.once('close', () => this.#sessions.delete(session));
       if (this.#listenerClosed !== null) session.announceStop();
-    } else this.#http.emit('connection', socket);
+    } else {
+      this.#http.emit('connection', socket);
+    }
   }
 }
 

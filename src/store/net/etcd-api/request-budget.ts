@@ -77,9 +77,11 @@ export class RequestBudget {
     const account = this.#accountOf(sender);
     const claim: Claim = { bytes, state: 'waiting', onGranted };
     const isGuaranteed = account.bytes + bytes <= GUARANTEED_BYTES;
-    if (isGuaranteed || (this.#waiting.size === 0 && this.#fits(account, claim)))
+    if (isGuaranteed || (this.#waiting.size === 0 && this.#fits(account, claim))) {
       this.#grant(account, claim);
-    else this.#enqueue(account, claim);
+    } else {
+      this.#enqueue(account, claim);
+    }
     return new BudgetReservation(claim, (state, size) => this.#settle(account, claim, state, size));
   }
 
@@ -94,8 +96,9 @@ export class RequestBudget {
         continue;
       }
       const { socket } = account.sender;
-      if (account.progress?.bytesRead !== socket.bytesRead)
+      if (account.progress?.bytesRead !== socket.bytesRead) {
         account.progress = { bytesRead: socket.bytesRead, at: now };
+      }
       const othersWait = this.#waiting.size > (this.#waiting.has(account) ? 1 : 0);
       if (!othersWait || now - account.progress.at < STALLED_MS) continue;
       this.#log(
@@ -136,8 +139,9 @@ export class RequestBudget {
 
   #settle(account: Account, claim: Claim, state: 'complete' | 'released', bytes: number): void {
     if (claim.state === 'released') return;
-    if (claim.state === 'waiting') this.#dequeue(account, claim);
-    else {
+    if (claim.state === 'waiting') {
+      this.#dequeue(account, claim);
+    } else {
       if (claim.state === 'reading') account.reading -= 1;
       account.bytes += bytes - claim.bytes;
       this.#bytes += bytes - claim.bytes;

@@ -70,8 +70,9 @@ export function meaningOf<Name extends string, Meaning>(
   table: Record<Name, Meaning>,
   value: Name | number,
 ): Meaning {
-  if (typeof value === 'number')
+  if (typeof value === 'number') {
     throw ownError('invalid', `${field} has the unknown value ${value}`);
+  }
   return table[value];
 }
 
@@ -117,26 +118,30 @@ export function commandOf(request: TxnRequest): KvCommand {
       only?.type === 'put' &&
       !('publicLease' in only || 'keepsValue' in only || 'keepsLease' in only)
     ) {
-      if (typeof only.value === 'string')
+      if (typeof only.value === 'string') {
         return { type: 'put', key: only.key, value: only.value, request: null };
+      }
       return { type: 'transaction', compares: [], success: [only], failure: [], request: null };
     }
-    if (only?.type === 'delete')
+    if (only?.type === 'delete') {
       return { type: 'transaction', compares: [], success: [only], failure: [], request: null };
+    }
   }
   const command = { type: 'etcd-transaction', compares, success, failure, request: null } as const;
   // The history differs between nodes, so they would not all get the same result.
-  if (allRequests(request).some(({ request_range }) => (request_range?.revision ?? 0) > 0))
+  if (allRequests(request).some(({ request_range }) => (request_range?.revision ?? 0) > 0)) {
     throw ownError(
       'unimplemented',
       'a transaction that writes cannot read at a revision: read that range by itself',
     );
+  }
   return command;
 }
 
 export function transactionOf(request: TxnRequest): EtcdTransaction {
-  if (countItems(request, LIMITS.transactionOperations) > LIMITS.etcdTransactionItems)
+  if (countItems(request, LIMITS.transactionOperations) > LIMITS.etcdTransactionItems) {
     throw etcdError('tooManyOperations');
+  }
   const transaction = translate(request);
   if (mayChangeTwice(transaction)) throw etcdError('duplicate-key');
   return transaction;
@@ -193,8 +198,9 @@ function changesTwice(steps: readonly EtcdStep[]): boolean {
 
 /** `prev_kv` is a read before the change. */
 function stepsOf(op: RequestOp): readonly EtcdStep[] {
-  if (Object.keys(op).length !== 1)
+  if (Object.keys(op).length !== 1) {
     throw ownError('invalid', 'each operation of a transaction needs exactly one request');
+  }
   if (op.request_range !== undefined) return [rangeOf(op.request_range)];
   if (op.request_txn !== undefined) return [{ type: 'nested', ...translate(op.request_txn) }];
   const request = (op.request_put ?? op.request_delete_range) as PutRequest | DeleteRangeRequest;
@@ -211,8 +217,9 @@ function putOf({ key, value, lease, ignore_value, ignore_lease }: PutRequest): E
   if (ignore_value && value.length > 0) throw etcdError('valueProvided');
   if (ignore_lease && lease !== 0) throw etcdError('leaseProvided');
   if (value.length > LIMITS.etcdValueBytes) throw etcdError('tooLarge');
-  if (key.length > LIMITS.keyBytes)
+  if (key.length > LIMITS.keyBytes) {
     throw ownError('invalid', `a key has at most ${LIMITS.keyBytes} bytes`);
+  }
   return {
     type: 'put',
     key: bytesToText(key),
@@ -233,11 +240,13 @@ function comparisonOf(compare: Compare): EtcdComparison {
   const keys = end === smallestKeyAfter(key) ? { key } : { key, end };
   const result = meaningOf('result', RESULTS, compare.result);
   const field = meaningOf('target', TARGETS, compare.target);
-  if (field === 'value')
+  if (field === 'value') {
     return { ...keys, result, target: field, operand: storedValueOf(compare.value ?? Buffer.of()) };
+  }
   const operand = compare[field] ?? 0;
-  if (field === 'lease')
+  if (field === 'lease') {
     return { ...keys, result, target: 'public-lease', operand: String(operand) };
+  }
   const target = NUMBER_TARGETS[field];
   if (operand >= 0) return { ...keys, result, target, operand: clamp(operand) };
   return {

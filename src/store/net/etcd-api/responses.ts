@@ -67,8 +67,9 @@ export function txnResponseOf(
     const result = next();
     const header = { revision };
     if (result.type === 'put') return { response_put: { header, prev_kv: before[0] } };
-    if (result.type === 'delete')
+    if (result.type === 'delete') {
       return { response_delete_range: { header, deleted: result.deleted, prev_kvs: before } };
+    }
     return {
       response_range: { header, kvs: rowsOf(result), more: result.more, count: result.count },
     };

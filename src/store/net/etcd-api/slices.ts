@@ -18,8 +18,9 @@ export async function mapSlices<Row, Part>(
   let bytes = 0;
   for (const [at, row] of rows.entries()) {
     bytes += sizeOf(row);
-    if (at + 1 < rows.length && at + 1 - from < LIMITS.rangeRows && bytes < LIMITS.rangeBytes)
+    if (at + 1 < rows.length && at + 1 - from < LIMITS.rangeRows && bytes < LIMITS.rangeBytes) {
       continue;
+    }
     const slice = rows.slice(from, at + 1);
     await pace(() => void parts.push(map(slice)));
     from = at + 1;

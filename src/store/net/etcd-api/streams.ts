@@ -51,8 +51,9 @@ export class EtcdStreams {
   /** Resolves when the stream is to end without an error. */
   async serve(method: StreamMethod, stream: Stream<StreamMethod>, call: Call): Promise<void> {
     await this.#parts.open.admitStream(method);
-    if (call.needsLeader && !this.#parts.open.seesLeader())
+    if (call.needsLeader && !this.#parts.open.seesLeader()) {
       await this.#parts.open.waitForElection();
+    }
     if (call.needsLeader && this.#parts.service.leader() === null) throw etcdError('noLeader');
     // The deadline ends the stream as a whole, and does not apply to each of its messages.
     const each = {
@@ -67,9 +68,11 @@ export class EtcdStreams {
       const cleanups: (() => void)[] = [];
       const life = { cleanups, reject, ended };
       ended.addEventListener('abort', () => reject(ended.reason));
-      if (method === 'LeaseKeepAlive')
+      if (method === 'LeaseKeepAlive') {
         this.#keepAlive(stream as Stream<'LeaseKeepAlive'>, each, life).then(resolve, reject);
-      else this.#watch(stream as Stream<'Watch'>, each, life).catch(reject);
+      } else {
+        this.#watch(stream as Stream<'Watch'>, each, life).catch(reject);
+      }
       await promise.finally(() => {
         for (const cleanup of cleanups.splice(0)) cleanup();
       });
@@ -128,11 +131,12 @@ export class EtcdStreams {
       send: (revision, response) => {
         stream.send({ ...response, header: this.#parts.header(revision) });
         const changed = call.link.holdsCalls ? response.events?.[0]?.kv : undefined;
-        if (changed)
+        if (changed) {
           void call.link.noteEvent({
             ...toClientRequest('Watch', { key: changed.key }),
             method: 'watch-event',
           });
+        }
       },
       fail: reject,
     });
@@ -145,8 +149,9 @@ export class EtcdStreams {
     let isNotifying = false;
     const answerProgress = async (): Promise<void> => {
       isAnswering = true;
-      for (; watches.owesProgress && isOpen(); await sleep(clock, TICK_MS))
+      for (; watches.owesProgress && isOpen(); await sleep(clock, TICK_MS)) {
         watches.answerProgress();
+      }
       isAnswering = false;
     };
     const notifyProgress = async (): Promise<void> => {
@@ -155,8 +160,9 @@ export class EtcdStreams {
         await sleep(clock, PROGRESS_MS, ended);
         !ended.aborted;
         await sleep(clock, PROGRESS_MS, ended)
-      )
+      ) {
         watches.notifyProgress();
+      }
     };
     const receive = async (request: RequestOf<'Watch'>): Promise<void> => {
       await call.connection.admitMessage(async () => {
@@ -165,22 +171,26 @@ export class EtcdStreams {
         if (isOpen()) watches.receive(request, this.#parts.access.allows('Watch', request, call));
       });
       if (watches.owesProgress && !isAnswering) answerProgress().catch(reject);
-      if (request.create_request?.progress_notify === true && !isNotifying)
+      if (request.create_request?.progress_notify === true && !isNotifying) {
         notifyProgress().catch(reject);
+      }
     };
     for await (const request of stream.requests) {
       const { key, range_end } = request.create_request ?? {};
       // Clients match the responses by their order, so no request may overtake a held one.
-      if (call.link.holdsCalls && key !== undefined)
+      if (call.link.holdsCalls && key !== undefined) {
         await receiveMessage(call, 'Watch', { key }, () => receive(request));
+      }
       // Later requests are read meanwhile, so that their delays overlap.
-      else if (call.link.isFaulty)
+      else if (call.link.isFaulty) {
         call.link.pass(
           'requests',
           (key?.length ?? 0) + (range_end?.length ?? 0),
           () => void receive(request).catch(reject),
         );
-      else await receive(request);
+      } else {
+        await receive(request);
+      }
       await hasRoom(this.#parts.clock, stream, ended);
     }
   }
@@ -210,6 +220,7 @@ async function hasRoom(
   stream: Pick<Stream<StreamMethod>, 'bufferedBytes'>,
   ended: AbortSignal,
 ): Promise<void> {
-  while (stream.bufferedBytes > LIMITS.fullConnectionBytes && !ended.aborted)
+  while (stream.bufferedBytes > LIMITS.fullConnectionBytes && !ended.aborted) {
     await sleep(clock, TICK_MS);
+  }
 }

@@ -55,8 +55,9 @@ function delayed(call: Call, method: MethodName, delayMs: number): Call {
 
 function admit(api: EtcdApi, call: Call, request: UnaryRequest): Promise<LostReply | null> {
   const { method, reservation } = request;
-  if (!waitsForTurn(method))
+  if (!waitsForTurn(method)) {
     return call.connection.admit(reservation.bytes, () => run(api, call, request));
+  }
   // A waiter gives up its place and its memory, or enough waiters would keep out the call that
   // unlocks.
   return call.connection

@@ -58,8 +58,9 @@ export function checkAvailable<M extends MethodName>(
 }
 
 function isAnsweredLocally(service: Service, method: MethodName, request: object): boolean {
-  if (method !== 'MemberList')
+  if (method !== 'MemberList') {
     return service.servingError() === null && isSerializable(method, request);
+  }
   // Clients replace their endpoints with this list, so it must not be that of a replaced cluster.
   return (
     !(request as RequestOf<'MemberList'>).linearizable &&

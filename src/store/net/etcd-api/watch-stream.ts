@@ -104,8 +104,9 @@ export class WatchStream {
     if (this.#output.bufferedBytes > LIMITS.fullConnectionBytes) return;
     const { revision } = this.#service.peek();
     for (const [id, watch] of this.#watches) {
-      if (watch.notifiesProgress && watch.isQuiet && hasReached(watch, revision))
+      if (watch.notifiesProgress && watch.isQuiet && hasReached(watch, revision)) {
         this.#output.send(revision, { watch_id: id });
+      }
       watch.isQuiet = true;
     }
   }
@@ -113,20 +114,23 @@ export class WatchStream {
   #create(request: WatchCreateRequest, isAllowed: boolean): void {
     const { revision } = this.#service.peek();
     const reason = isAllowed ? (this.#problemOf(request) ?? this.#open(request, revision)) : DENIED;
-    if (reason !== null)
+    if (reason !== null) {
       this.#output.send(revision, {
         watch_id: NO_WATCH,
         created: true,
         canceled: true,
         cancel_reason: reason,
       });
+    }
   }
 
   #problemOf({ key, range_end: end, watch_id: id, filters }: WatchCreateRequest): string | null {
-    if (end.length > 0 && !isOpenEnd(end) && Buffer.compare(key, end) >= 0)
+    if (end.length > 0 && !isOpenEnd(end) && Buffer.compare(key, end) >= 0) {
       return 'mvcc: watcher range is empty';
-    if (id !== 0 && this.#watches.has(id))
+    }
+    if (id !== 0 && this.#watches.has(id)) {
       return 'mvcc: duplicate watch ID provided on the WatchStream';
+    }
     if (id < 0) return 'raftkv-tui: watch_id must not be negative';
     return filters.some((filter) => typeof filter === 'number')
       ? 'raftkv-tui: filters has an unknown value'
@@ -162,8 +166,9 @@ export class WatchStream {
       this.#output.send(revision, { watch_id: id, created: true });
       if (first !== null) this.#send(id, request, [first], from);
     } catch (error) {
-      if (error instanceof RpcError && error.kind === 'OVERLOADED')
+      if (error instanceof RpcError && error.kind === 'OVERLOADED') {
         return `raftkv-tui: ${error.message}`;
+      }
       if (!(error instanceof RpcError) || error.kind !== 'COMPACTED') throw error;
       this.#output.send(revision, { watch_id: id, created: true });
       this.#output.send(revision, {
@@ -197,8 +202,9 @@ export class WatchStream {
 
   #cancel(id: Int64, reason: Init<WatchResponse>): void {
     this.#watches.get(id)?.followed.close();
-    if (this.#watches.delete(id))
+    if (this.#watches.delete(id)) {
       this.#output.send(this.#service.peek().revision, { watch_id: id, canceled: true, ...reason });
+    }
   }
 
   /**
@@ -220,8 +226,9 @@ export class WatchStream {
     if (watch === undefined || events.length === 0) return;
     watch.isQuiet = false;
     const parts = fragment ? fragmentsOf(events) : [events];
-    for (const part of parts)
+    for (const part of parts) {
       this.#output.send(upTo, { watch_id: id, events: part, fragment: part !== parts.at(-1) });
+    }
   }
 }
 

@@ -112,8 +112,9 @@ export function judgeApplicant(
     return { hint, copy: 'older', cause: 'older-disk', url, isOlder };
   }
   // A handshake that was given up may arrive after the one that replaced it.
-  if (processOf(holder.applicant) === processOf(applicant))
+  if (processOf(holder.applicant) === processOf(applicant)) {
     return isOlder ? { hint: `this handshake of ${peer} is out of date` } : halted;
+  }
   const { ip, url } = holder.applicant;
   const hint = `another process of ${peer} is connected from ${ip}, with the address ${url}`;
   const copy =
@@ -193,8 +194,9 @@ export function judgeDisk(
   }
   // An empty disk asks all members before it promises anything, unless it takes its cluster for
   // new.
-  if (claim.state === 'empty')
+  if (claim.state === 'empty') {
     return claim.isFirstStart === true && !isAtLeast(claim.last, known) ? 'older' : 'current';
+  }
   // A majority serves with this disk, and has brought it further than this node knows. Any lost
   // entries show as a conflict.
   const hasOvertaken = claim.isServing === true && isAtLeast(claim.committed, known);
@@ -336,13 +338,15 @@ function hasLastEntry({ status, log }: Guarantor, { committed, lastEntry }: Disk
     lastEntry === undefined ||
     lastEntry.index <= log.compactedIndex ||
     lastEntry.index > status.lastIndex
-  )
+  ) {
     return false;
+  }
   if (
     committed.index > log.compactedIndex &&
     log.termAt(asLogIndex(committed.index)) !== committed.term
-  )
+  ) {
     return false;
+  }
   const [own] = log.entries(asLogIndex(lastEntry.index), 1);
   return (
     own?.term === lastEntry.term &&

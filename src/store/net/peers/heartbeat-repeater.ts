@@ -56,8 +56,9 @@ export class HeartbeatRepeater implements RaftTransport {
   }
 
   send(message: RaftMessage): void {
-    if (message.type === 'append-request' || message.type === 'append-reply')
+    if (message.type === 'append-request' || message.type === 'append-reply') {
       this.#lastSent.set(message.to, { message, sentAt: this.#options.clock.now() });
+    }
     this.#inner.send(message);
   }
 
@@ -87,10 +88,13 @@ export class HeartbeatRepeater implements RaftTransport {
     const status = this.#options.status();
     for (const [peer, { message, sentAt }] of this.#lastSent) {
       const isOutdated = now - sentAt > MAX_AGE_TIMEOUTS * electionMs;
-      if (message.term !== status?.term || isOutdated) this.#lastSent.delete(peer);
-      else if (message.type === 'append-request' && status.role === 'leader')
+      if (message.term !== status?.term || isOutdated) {
+        this.#lastSent.delete(peer);
+      } else if (message.type === 'append-request' && status.role === 'leader') {
         this.#inner.send({ ...message, entries: [] });
-      else if (message.type === 'append-reply' && status.leader === peer) this.#inner.send(message);
+      } else if (message.type === 'append-reply' && status.leader === peer) {
+        this.#inner.send(message);
+      }
     }
     this.flush();
   };

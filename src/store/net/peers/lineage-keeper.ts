@@ -41,9 +41,11 @@ export class LineageKeeper {
     const [term, first = 0, last = 0, name = null] = this.#lineage.at(-1) ?? [];
     const continuesSpan = term === log.termAt(commitIndex) && this.#followedIndex > first;
     this.#followedIndex = commitIndex;
-    if (continuesSpan)
+    if (continuesSpan) {
       this.#lineage = this.#lineage.with(-1, [term, first, Math.max(last, commitIndex), name]);
-    else this.#replace(extend(this.#lineage, log));
+    } else {
+      this.#replace(extend(this.#lineage, log));
+    }
     const { incoming } = this;
     if (incoming === undefined || log.compactedIndex < lastIndexOf(incoming)) return;
     this.incoming = undefined;

@@ -129,10 +129,11 @@ export class PeerDisks {
 
   /** Notes what a message promises about the sender's disk. */
   received(admitted: AdmittedProcess, message: RaftMessage): void {
-    if (message.type === 'append-reply' && message.matched !== null)
+    if (message.type === 'append-reply' && message.matched !== null) {
       this.#onReached(message.from, admitted, { term: message.term, index: message.matched });
-    else if (message.type === 'vote-reply' && message.granted && !message.preVote)
+    } else if (message.type === 'vote-reply' && message.granted && !message.preVote) {
       this.#onReached(message.from, admitted, { term: message.term, index: 0 });
+    }
   }
 
   reported(peer: NodeId, admitted: AdmittedProcess, report: DiskReport): void {

@@ -181,8 +181,9 @@ export class PeerLink {
 
   /** Sends an encoded report about this node's disk, unless this connection has carried it. */
   report(frame: string): void {
-    if (frame !== this.#lastReport && this.#socket?.sendReport(frame) === true)
+    if (frame !== this.#lastReport && this.#socket?.sendReport(frame) === true) {
       this.#lastReport = frame;
+    }
   }
 
   /**
@@ -315,8 +316,9 @@ export class PeerLink {
 
   #onRefused(reason: string, headers: IncomingHttpHeaders): void {
     const { log, onPeerMembers, peer } = this.#options;
-    if (reason !== this.#refusal?.refusal)
+    if (reason !== this.#refusal?.refusal) {
       log('warn', 'a peer refused the connection', { peer: peer.id, reason });
+    }
     const refusalKind = headers[REFUSAL_KIND_HEADER]?.toString().slice(0, MAX_KIND_LENGTH);
     this.#refusal = { refusal: reason, ...(refusalKind !== undefined && { refusalKind }) };
     const list = decodeMemberListHttpHeader(headers[MEMBER_LIST_HTTP_HEADER]);

@@ -162,11 +162,12 @@ export class PeerTransport implements RaftTransport {
    */
   start(): void {
     this.#started = true;
-    if (this.#options.disks !== undefined)
+    if (this.#options.disks !== undefined) {
       this.#timers = [
         this.#clock.every(REPORT_MS, () => this.report()),
         this.#clock.inBackground(MAX_VOTE_HOLD_MS, () => this.#votes.release()),
       ];
+    }
     this.dialAll();
   }
 
@@ -320,8 +321,9 @@ export class PeerTransport implements RaftTransport {
     const report = this.#options.disks?.report();
     if (report === undefined) return;
     const frame = encodeDiskReport(report);
-    for (const peer of this.#peers.values())
+    for (const peer of this.#peers.values()) {
       if (isReached(peer) && peer.route?.claim) peer.link.report(frame);
+    }
   }
 
   close(): void {

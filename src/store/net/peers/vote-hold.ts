@@ -27,9 +27,11 @@ export class VoteHold {
     if (
       this.#awaitedPeers.size > 0 &&
       (message.type === 'vote-request' || message.type === 'vote-reply')
-    )
+    ) {
       this.#heldMessages.push(message);
-    else this.#deliver(message);
+    } else {
+      this.#deliver(message);
+    }
   }
 
   dialEnded(peer: NodeId): void {

@@ -237,7 +237,9 @@ export class CallAdmission {
         passedOver = 0;
         this.#framesLeft -= 1;
         queue.serveNext();
-      } else passedOver += 1;
+      } else {
+        passedOver += 1;
+      }
       if (queue.isWaiting) this.#waiting.push(queue);
     }
     if (this.#waiting.length > 0 && this.#framesLeft <= 0) this.#scheduleTurn(since);

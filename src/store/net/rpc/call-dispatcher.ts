@@ -92,7 +92,9 @@ export class CallDispatcher {
     }
     if (batch && !this.#options.answersSingly) {
       if (responses.length > 0) this.#reply(responses, false);
-    } else for (const response of responses) this.#reply(response, true);
+    } else {
+      for (const response of responses) this.#reply(response, true);
+    }
   }
 
   /** A method is registered at its first call, since each one costs memory on every connection. */
@@ -119,15 +121,18 @@ export class CallDispatcher {
     const hasCommitted = (call: JsonRpcRequest): boolean =>
       all.some((each) => each.id === call.id && isCommitted(call, each));
     let lost: Promise<void> | null = null;
-    if (link?.isFaulty)
+    if (link?.isFaulty) {
       for (const call of calls.filter(hasCommitted)) lost ??= link.loseReply(toClientWrite(call));
+    }
     if (lost !== null) {
       const errors = all.map(timedOut);
       void lost.then(() => this.#reply(errors, false));
     }
     // The response to a JSON-RPC batch is an array, even if only one call gets a response. A batch
     // of notifications gets none.
-    else if (all.length > 0) this.#reply(withinFrame(all), false);
+    else if (all.length > 0) {
+      this.#reply(withinFrame(all), false);
+    }
   }
 
   #reply(response: object, joins: boolean): void {

@@ -148,8 +148,9 @@ export class ConnectionQueue {
         waiting === undefined ||
         waiting.arrivedAt > arrivedBy ||
         bulk?.accepts(waiting.frame) !== true
-      )
+      ) {
         break;
+      }
       frames.push(waiting.frame);
     }
     if (frames.length === 0) this.#withNext(refuse);

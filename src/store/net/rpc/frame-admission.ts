@@ -59,9 +59,11 @@ export class FrameAdmission {
   receive(frame: Buffer): void {
     // A large frame always waits for the next turn of admission. Served here, it would share a turn
     // of the event loop with the replication of its write, and with a second frame.
-    if (this.#queue === null || (frame.length <= LIMITS.turnBytes && this.#queue.admits()))
+    if (this.#queue === null || (frame.length <= LIMITS.turnBytes && this.#queue.admits())) {
       this.#handlers.serve(frame);
-    else this.#queue.hold(frame);
+    } else {
+      this.#queue.hold(frame);
+    }
   }
 
   /**

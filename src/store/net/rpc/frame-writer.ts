@@ -99,14 +99,17 @@ export class FrameWriter {
    * response with responses. Texts that are unsent when the connection closes are lost.
    */
   write(text: string, joins = false): void {
-    if (this.#batches.length === 0 && this.#queue.push(this) === 1 && lastWriters.length === 0)
+    if (this.#batches.length === 0 && this.#queue.push(this) === 1 && lastWriters.length === 0) {
       scheduleFlush();
+    }
     this.#units += text.length;
     const last = this.#batches.at(-1);
     if (joins && last?.takesMore === true && this.#hasRoom(last, text)) {
       last.texts.push(text);
       last.units += text.length + 1;
-    } else this.#batches.push({ texts: [text], takesMore: joins, units: text.length });
+    } else {
+      this.#batches.push({ texts: [text], takesMore: joins, units: text.length });
+    }
   }
 
   /**
@@ -157,8 +160,9 @@ export class FrameWriter {
   #takeBatches(): readonly Batch[] {
     const batches = this.#batches;
     let count = 0;
-    for (let units = 0; count < batches.length && units < this.#turnUnits; count += 1)
+    for (let units = 0; count < batches.length && units < this.#turnUnits; count += 1) {
       units += batches[count]?.units ?? 0;
+    }
     this.#batches = batches.splice(count);
     this.#units = this.#batches.reduce((sum, { units }) => sum + units, 0);
     if (this.#batches.length > 0) this.#clock.nextTurn(() => this.flush());

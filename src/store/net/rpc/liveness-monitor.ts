@@ -110,8 +110,9 @@ export class LivenessMonitor {
    */
   readonly pingIfLate = (busyMs: number): void => {
     const { everyMs } = this.#options;
-    if (busyMs >= everyMs / 2 && this.#options.clock.now() - this.#pingedAt >= everyMs)
+    if (busyMs >= everyMs / 2 && this.#options.clock.now() - this.#pingedAt >= everyMs) {
       this.#ping();
+    }
   };
 
   /**
@@ -119,8 +120,12 @@ export class LivenessMonitor {
    * closed or has had too many.
    */
   sendMarker(onRead: () => void): boolean {
-    if (this.#socket.readyState !== this.#socket.OPEN || this.#markersInRound >= MARKERS_PER_ROUND)
+    if (
+      this.#socket.readyState !== this.#socket.OPEN ||
+      this.#markersInRound >= MARKERS_PER_ROUND
+    ) {
       return false;
+    }
     this.#markersInRound += 1;
     this.#sentMarkers += 1;
     const text = `marker ${this.#sentMarkers}`;
@@ -206,7 +211,8 @@ export class LivenessMonitor {
   #onPing(): void {
     this.heard();
     this.#pings += 1;
-    if (this.#pings > (PINGS_PER_ROUND * this.#roundMs) / this.#options.everyMs)
+    if (this.#pings > (PINGS_PER_ROUND * this.#roundMs) / this.#options.everyMs) {
       this.#options.onDead('too many pings');
+    }
   }
 }

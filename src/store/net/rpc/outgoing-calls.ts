@@ -116,8 +116,9 @@ export class OutgoingCalls {
   close(hasAnsweredAll = false): void {
     this.#cancelTimer();
     const unanswered = hasAnsweredAll ? NOT_RUN : CUT_OFF;
-    for (const id of this.#deadlines.keys())
+    for (const id of this.#deadlines.keys()) {
       this.#fail(id, this.#queued.delete(id) ? CLOSED : unanswered);
+    }
   }
 
   #sendOrQueue(id: number, call: string): void {

@@ -56,7 +56,8 @@ const isDigit = (byte: number): boolean => byte >= ZERO && byte <= NINE;
 
 /** For so few bytes, a loop is faster than Buffer's methods. */
 function hasAt(frame: Buffer, offset: number, expected: Buffer): boolean {
-  for (let at = 0; at < expected.length; at += 1)
+  for (let at = 0; at < expected.length; at += 1) {
     if (frame[offset + at] !== expected[at]) return false;
+  }
   return true;
 }

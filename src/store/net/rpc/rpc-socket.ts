@@ -176,8 +176,9 @@ export class RpcSocket {
     if (
       this.#calls.size >= this.#limits.pendingRequests ||
       this.bufferedBytes > this.#limits.sendBufferBytes
-    )
+    ) {
       return Promise.reject(new RpcError('OVERLOADED', this.#calls.refuse().data));
+    }
     return this.#calls.request(method, params, deadlineMs);
   }
 
@@ -239,15 +240,19 @@ export class RpcSocket {
     this.#socket.on('message', (data: Buffer, isBinary) => {
       this.#liveness.heard();
       this.#partAt = null;
-      if (isBinary) this.close(UNSUPPORTED_DATA, 'text frames only');
-      else if (this.link?.isFaulty)
+      if (isBinary) {
+        this.close(UNSUPPORTED_DATA, 'text frames only');
+      } else if (this.link?.isFaulty) {
         this.link.pass('requests', data.length, () => this.#admission.receive(data));
-      else this.#admission.receive(data);
+      } else {
+        this.#admission.receive(data);
+      }
     });
-    if (role === 'server')
+    if (role === 'server') {
       this.#socket.on('ping', (text) => {
         if (text.toString() === RECEIVING) this.#progressAt = this.#options.clock.now();
       });
+    }
     // A protocol error of the other end is only logged: the socket then closes, which is handled by
     // the listener for `close`.
     this.#socket.on('error', (error) =>
@@ -263,11 +268,16 @@ export class RpcSocket {
   #onPart(): void {
     const now = this.#options.clock.now();
     this.#partAt ??= now;
-    if (now - this.#partAt < (this.#receivingPings?.everyMs ?? RECEIVING_EVERY_MS) || !this.isOpen)
+    if (
+      now - this.#partAt < (this.#receivingPings?.everyMs ?? RECEIVING_EVERY_MS) ||
+      !this.isOpen
+    ) {
       return;
+    }
     this.#partAt = now;
-    if (this.role === 'server') this.#progressAt = now;
-    else {
+    if (this.role === 'server') {
+      this.#progressAt = now;
+    } else {
       this.#receivingPings ??= new ReceivingPings(this.#socket);
       this.#receivingPings.send();
     }
@@ -277,13 +287,16 @@ export class RpcSocket {
     // Frames that arrive after this end has closed the connection are ignored.
     if (!this.isOpen) return;
     const frame = parseRpcFrame(data.toString(), this.#limits.frames);
-    if (frame.type === 'calls') onCalls(frame);
-    else if (frame.type === 'replies') {
+    if (frame.type === 'calls') {
+      onCalls(frame);
+    } else if (frame.type === 'replies') {
       let wasAwaited = false;
       for (const reply of frame.replies) if (this.#calls.settle(reply)) wasAwaited = true;
       // Responses that come too late are no reason to stay with a node.
       if (wasAwaited) this.#progressAt = this.#options.clock.now();
-    } else this.#refuseBadFrame(frame.id, frame.kind, { detail: frame.detail }, frame.fatal);
+    } else {
+      this.#refuseBadFrame(frame.id, frame.kind, { detail: frame.detail }, frame.fatal);
+    }
   }
 
   #serve(frame: RpcCallFrame, bytes: number): void {
@@ -324,8 +337,9 @@ export class RpcSocket {
       kind,
       ...data,
     });
-    if (this.role === 'client' || this.role === 'admin')
+    if (this.role === 'client' || this.role === 'admin') {
       this.#reply(JSON.stringify(buildRpcErrorResponse(id, kind, data)), true);
+    }
     this.#countBadFrame(isFatal);
   }
 
@@ -359,9 +373,11 @@ export class RpcSocket {
 
   #send(text: string, joins: boolean): boolean {
     if (!this.isOpen || this.bufferedBytes > this.#limits.sendBufferBytes) return false;
-    if (this.link?.isFaulty)
+    if (this.link?.isFaulty) {
       this.link.pass('replies', text.length, () => this.#writer.write(text, joins));
-    else this.#writer.write(text, joins);
+    } else {
+      this.#writer.write(text, joins);
+    }
     return true;
   }
 

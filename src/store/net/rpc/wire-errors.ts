@@ -36,8 +36,9 @@ export function buildRpcErrorResponse(
 /** An unknown code, which may come from another release, becomes INTERNAL. */
 export function rpcErrorFromResponse(error: NonNullable<JsonRpcResponse['error']>): RpcError {
   const kind = errorKindFromRpcCode(error.code);
-  if (kind === null)
+  if (kind === null) {
     return new RpcError('INTERNAL', { detail: `unknown error code ${error.code}` });
+  }
   return new RpcError(kind, errorData(error.data));
 }
 

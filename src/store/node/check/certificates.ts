@@ -46,32 +46,34 @@ export async function checkCertificates({
   const names = own.subjectAltName ?? 'no subject alternative names';
   const host = hostNameOf(config.members.find(({ id }) => id === config.id)?.url ?? '');
   const problems = [...ofEtcd];
-  if (failure === null)
+  if (failure === null) {
     problems.push(
       ...checkExpiry('tls.certFile', chain.slice(1)),
       ...checkAuthorities('tls.caFile', tls.ca),
     );
-  else
+  } else {
     problems.push(
       problem(
         level,
         `its certificate ${failure}: ${describeFailure(failure, chain, parseCertificates(tls.ca))}`,
       ),
     );
-  if (!names.split(', ').includes(`DNS:${config.id}`))
+  }
+  if (!names.split(', ').includes(`DNS:${config.id}`)) {
     problems.push(
       problem(
         level,
         `its certificate lacks the name DNS:${config.id}, which peers require; it has ${names}`,
       ),
     );
-  else if ((isIP(host) === 0 ? own.checkHost(host) : own.checkIP(host)) === undefined)
+  } else if ((isIP(host) === 0 ? own.checkHost(host) : own.checkIP(host)) === undefined) {
     problems.push(
       problem(
         'note',
         `its certificate does not name ${host}, so clients refuse it at that address; it has ${names}`,
       ),
     );
+  }
   return problems;
 }
 
@@ -98,14 +100,15 @@ function shakeHands(files: TlsCredentials): Promise<string | null> {
     );
     const judge = (accepted: TLSSocket): void => {
       accepted.on('error', fail);
-      if (!client.authorized)
+      if (!client.authorized) {
         resolve(`is refused as that of a server (${client.authorizationError})`);
-      else
+      } else {
         resolve(
           accepted.authorized
             ? null
             : `is refused as that of a client (${accepted.authorizationError})`,
         );
+      }
     };
     createServer({ ...options, requestCert: true }, judge)
       .on('tlsClientError', fail)
@@ -124,14 +127,16 @@ function describeFailure(
   chain: readonly X509Certificate[],
   authorities: readonly X509Certificate[],
 ): string {
-  if (failure.includes('INVALID_PURPOSE'))
+  if (failure.includes('INVALID_PURPOSE')) {
     return 'a node needs the extended key usages serverAuth and clientAuth, from an issuer that may sign certificates';
+  }
   const now = new Date();
   const invalid = [...chain, ...authorities].find(
     ({ validFromDate, validToDate }) => now < validFromDate || now > validToDate,
   );
-  if (invalid !== undefined && /EXPIRED|NOT_YET_VALID/.test(failure))
+  if (invalid !== undefined && /EXPIRED|NOT_YET_VALID/.test(failure)) {
     return `${quoteName(invalid.subject)} in ${chain.includes(invalid) ? 'tls.certFile' : 'tls.caFile'} is valid from ${invalid.validFromDate.toISOString()} to ${invalid.validToDate.toISOString()}, and the machine's clock shows ${now.toISOString()}`;
+  }
   const trusted =
     authorities
       .slice(0, 4)

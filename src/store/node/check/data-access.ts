@@ -95,11 +95,13 @@ async function listNeeds(dataDir: string, existing: string): Promise<readonly Ne
 }
 
 function findWrongKind({ kind, level, path }: Need, found: Stats): Obstacle | null {
-  if (kind === 'folder' && !found.isDirectory())
+  if (kind === 'folder' && !found.isDirectory()) {
     return { level: 'fatal', text: `${path} is not a folder`, remedy: 'replace it with a folder' };
+  }
   // A folder among the files that a start does not need, such as lost+found, does no harm.
-  if (kind === 'file' && level === 'fatal' && found.isDirectory())
+  if (kind === 'file' && level === 'fatal' && found.isDirectory()) {
     return { level, text: `${path} is a folder, not a file`, remedy: 'remove that folder' };
+  }
   return null;
 }
 
@@ -115,26 +117,29 @@ async function findMissingRight(
     ? `give ${quoteForPosixShell(dataDir)} and its files to user ${user} (chown -R, chmod -R u+rwX)`
     : `create the data folder as root (install -d -m 700 -o ${user} ${quoteForPosixShell(dataDir)}), or, in a container, give the host's folder that is mounted at ${quoteForPosixShell(path)} to user ${user} (chown)`;
   const code = await access(path, mode).then(() => null, systemErrorCodeOf);
-  if (code === 'EROFS')
+  if (code === 'EROFS') {
     return {
       level,
       text: `${path} is on a read-only file system`,
       remedy: 'make that file system writable',
     };
+  }
   if (code === 'EACCES') return { level, text: `user ${user} ${denial}`, remedy: give };
   // A running node deletes old files.
-  if (code != null && code !== 'ENOENT')
+  if (code != null && code !== 'ENOENT') {
     return {
       level,
       text: `${path} cannot be used (${code})`,
       remedy: "check its attributes (lsattr) and the kernel's log",
     };
-  if (otherUser !== null && exists && !mayAllow(found, otherUser, mode))
+  }
+  if (otherUser !== null && exists && !mayAllow(found, otherUser, mode)) {
     return {
       level: 'error',
       text: `user ${user}, who owns the node's tokens, ${denial}`,
       remedy: give,
     };
+  }
   return null;
 }
 

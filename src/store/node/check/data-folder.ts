@@ -52,8 +52,9 @@ export async function checkDataFolder(loaded: LoadedNodeConfig): Promise<readonl
   const { dataDir, folder } = loaded;
   // The node creates a missing folder.
   let existing = dataDir;
-  while (existing !== dirname(existing) && (await lstat(existing).catch(() => null)) === null)
+  while (existing !== dirname(existing) && (await lstat(existing).catch(() => null)) === null) {
     existing = dirname(existing);
+  }
   return [
     ...(await checkAccess(loaded, existing)),
     ...(await checkContents(loaded)),
@@ -66,7 +67,7 @@ export async function checkDataFolder(loaded: LoadedNodeConfig): Promise<readonl
 
 async function checkContents(loaded: LoadedNodeConfig): Promise<readonly StartProblem[]> {
   const { dataDir } = loaded;
-  if ((await stat(join(dataDir, RECOVERY_JOURNAL)).catch(() => null)) !== null)
+  if ((await stat(join(dataDir, RECOVERY_JOURNAL)).catch(() => null)) !== null) {
     return [
       problem(
         'fatal',
@@ -74,6 +75,7 @@ async function checkContents(loaded: LoadedNodeConfig): Promise<readonly StartPr
         'run the same command again',
       ),
     ];
+  }
   let record: RecoveryRecord;
   try {
     record = readRecoveryRecord(realFiles, loaded);
@@ -103,10 +105,12 @@ async function checkContents(loaded: LoadedNodeConfig): Promise<readonly StartPr
 function describeRefusedFile(refusal: StorageError, bytes: Buffer): StartProblem {
   const { detail, file, kind } = refusal;
   const text = `${file}: ${detail}`;
-  if (kind === 'foreign')
+  if (kind === 'foreign') {
     return problem('fatal', text, 'give the node its own data folder and node.json');
-  if (!(refusal instanceof UnreadableMarkError))
+  }
+  if (!(refusal instanceof UnreadableMarkError)) {
     return problem('fatal', text, 'use the release that wrote these data');
+  }
   const damage = findJsonDamage(bytes.toString());
   return problem(
     'fatal',
@@ -126,11 +130,12 @@ async function checkRoom(dir: string): Promise<readonly StartProblem[]> {
       remedy,
     },
   ];
-  if (freeBytes < MIN_FREE_BYTES && freeInodes > 0)
+  if (freeBytes < MIN_FREE_BYTES && freeInodes > 0) {
     return lack(
       `is full: ${formatByteSize(freeBytes)} are free`,
       'free space on that disk, or enlarge it',
     );
+  }
   if (freeInodes >= MIN_INODES) return [];
   return lack(
     `has ${freeInodes === 0 ? 'no' : 'almost no'} free inodes`,

@@ -24,12 +24,13 @@ export async function checkIgnoredFiles({
       (bytes) => findJsonDamage(editedText(bytes)),
       describeReadError,
     );
-    if (damage !== null)
+    if (damage !== null) {
       problems.push({
         topic: 'data',
         level: 'note',
         text: `${path} ${damage}, so a start ignores it`,
       });
+    }
   }
   return problems;
 }

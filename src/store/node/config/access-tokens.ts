@@ -54,11 +54,13 @@ export function parseLimitedTokens(text: string): readonly AccessToken[] {
   const leaseMarks = new Set<string>();
   return listLines(text).map(({ line, number }) => {
     const [token = '', secret = '', name = '', ...words] = splitWords(line, number);
-    if (!TOKEN.test(token) || !TOKEN.test(secret) || !CLIENT_NAME.test(name))
+    if (!TOKEN.test(token) || !TOKEN.test(secret) || !CLIENT_NAME.test(name)) {
       throw new Error(`line ${number} must begin with a token, a secret and a name`);
+    }
     const limits = new TokenLimits({ name, rules: parseRules(words, number) }, secret);
-    if (secret === token || leaseMarks.has(limits.leaseMark))
+    if (secret === token || leaseMarks.has(limits.leaseMark)) {
       throw new Error(`line ${number} needs another secret`);
+    }
     leaseMarks.add(limits.leaseMark);
     return { role: 'client', token, name, limits };
   });
@@ -79,8 +81,9 @@ function parseRules(words: readonly string[], number: number): readonly KeyRule[
       (right !== 'read' && right !== 'write') ||
       prefix === undefined ||
       (prefix !== '' && findKeyProblem(prefix) !== null)
-    )
+    ) {
       throw new Error(`line ${number}: rule ${at + 1} must be "read PREFIX" or "write PREFIX"`);
+    }
     return { right, prefix };
   });
 }
@@ -90,8 +93,9 @@ function listLines(text: string): readonly { readonly line: string; readonly num
     .split(/\r?\n/)
     .map((line, index) => ({ line: line.trim(), number: index + 1 }))
     .filter(({ line }) => isTokenLine(line));
-  if (lines.length > MAX_TOKENS)
+  if (lines.length > MAX_TOKENS) {
     throw new Error(`holds ${lines.length} tokens; at most ${MAX_TOKENS} are allowed`);
+  }
   return lines;
 }
 
@@ -103,11 +107,13 @@ const describeShortToken = (token: string): string =>
 function parseLine(line: string, number: number, role: AccessToken['role']): AccessToken {
   const [token = '', ...rest] = line.split(/\s+/);
   const name = rest.join(' ') || role;
-  if (!TOKEN.test(token))
+  if (!TOKEN.test(token)) {
     throw new Error(`line ${number} holds no token${describeShortToken(token)}`);
-  if (!CLIENT_NAME.test(name))
+  }
+  if (!CLIENT_NAME.test(name)) {
     throw new Error(
       `line ${number}: the name after the token may contain only letters, digits and " ._@-"`,
     );
+  }
   return { role, token, name };
 }

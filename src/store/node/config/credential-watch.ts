@@ -83,8 +83,9 @@ export class CredentialWatch {
       this.#attempted = loaded.credentialFiles ?? new Map();
       // The tokens were loaded all the same, so that a damaged key cannot hold up a revocation.
       const { damagedFiles = [] } = loaded;
-      if (damagedFiles.length > 0)
+      if (damagedFiles.length > 0) {
         this.#noteFailure('keys or certificates', new Error(damagedFiles.join('; ')));
+      }
     } catch (caught) {
       this.#noteFailure('tokens and certificates', toError(caught));
     }
@@ -105,8 +106,9 @@ export class CredentialWatch {
     if (
       error.level !== 'fatal' &&
       (await findCertificateError({ ...this.#inUse, config: loaded.config })) !== undefined
-    )
+    ) {
       return;
+    }
     this.#pollsUntilRetry = RETRY_POLLS;
     throw new Error(error.text);
   }
@@ -116,8 +118,9 @@ export class CredentialWatch {
     const hasSettled = isSame(current, this.#polled);
     this.#polled = current;
     this.#pollsUntilRetry -= 1;
-    if (hasSettled && (this.#pollsUntilRetry <= 0 || !isSame(current, this.#attempted)))
+    if (hasSettled && (this.#pollsUntilRetry <= 0 || !isSame(current, this.#attempted))) {
       void this.reload();
+    }
   }
 }
 

@@ -85,21 +85,24 @@ export class NodeCredentials {
  * one.
  */
 function assertSameAuthority(old: TlsCredentials, fresh: TlsCredentials | null): void {
-  if (fresh === null)
+  if (fresh === null) {
     throw new Error('tls is missing from node.json; turning it off needs a restart');
+  }
   const trusted = parseCertificates(old.ca);
   const authorities = parseCertificates(fresh.ca);
   if (
     !authorities.some(({ publicKey }) => trusted.some((each) => each.publicKey.equals(publicKey)))
-  )
+  ) {
     throw new Error(
       "tls.caFile has none of the authorities that this node trusts; use this cluster's ca.crt",
     );
+  }
   const chain = parseCertificates(fresh.cert);
   if (
     !chain.some((certificate) => authorities.some(({ publicKey }) => certificate.verify(publicKey)))
-  )
+  ) {
     throw new Error(
       "tls.certFile is not signed by an authority in tls.caFile; use this node's node.crt and node.key",
     );
+  }
 }

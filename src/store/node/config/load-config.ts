@@ -104,8 +104,9 @@ export async function loadNodeConfig(
     ...(edited === null ? [] : [edited]),
     ...files.problems(),
   ];
-  if (!checked.success || problems.length > 0)
+  if (!checked.success || problems.length > 0) {
     throw new NodeConfigError(`${file}: ${problems.join('; ')}`);
+  }
   const config = { ...checked.data, members: chooseInitialMembers(checked.data.members, known) };
   const ownToken = (role: AccessToken['role']): string =>
     accessTokens.find((each) => each.role === role)?.token ?? '';
@@ -257,10 +258,12 @@ function readTokens(
     ...files.tokens(at(peer), 'peer'),
   ];
   const limited = resolve(dirname(at(client)), LIMITED_TOKEN_FILE);
-  if (![client, admin, peer].map(at).includes(limited))
+  if (![client, admin, peer].map(at).includes(limited)) {
     tokens.push(...files.limitedTokens(limited));
-  if (new Set(tokens.map(({ token }) => token)).size < tokens.length)
+  }
+  if (new Set(tokens.map(({ token }) => token)).size < tokens.length) {
     files.add('all tokens must differ');
+  }
   return tokens;
 }
 

@@ -69,8 +69,9 @@ export function describeManualEdit(
     known === null ||
     hasSameNames(configured, known.configured) ||
     hasSameNames(configured, known.members)
-  )
+  ) {
     return null;
+  }
   const [ids, present] = [configured, known.members].map((list) => list.map(({ id }) => id));
   const added = configured.filter(({ id }) => present?.includes(id) === false);
   const removed = present?.filter((id) => ids?.includes(id) === false) ?? [];

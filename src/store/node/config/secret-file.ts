@@ -46,8 +46,9 @@ export function readSecretFile(
     const uid = stats.uid;
     const self = process.getuid?.() ?? uid;
     const isMounted = isOnReadOnlyMount(descriptor);
-    if ((mode & (isMounted ? WRITABLE_BY_OTHERS : OPEN_TO_OTHERS)) !== 0)
+    if ((mode & (isMounted ? WRITABLE_BY_OTHERS : OPEN_TO_OTHERS)) !== 0) {
       return refused('open-to-others');
+    }
     const hasTrustedOwner = anyOwner || isMounted || uid === self || uid === ROOT_UID;
     if (!hasTrustedOwner) return refused(`${path} belongs to another user`);
     const whole = editedText(readFileSync(descriptor));

@@ -28,10 +28,11 @@ export class ClosableDisk implements Disk {
   /** Waits for the operations that have started, and closes the files that are still open. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    if (this.#running > 0)
+    if (this.#running > 0) {
       await new Promise<void>((resolve) => {
         this.#onIdle = resolve;
       });
+    }
     for (const file of this.#openFiles) await new Promise((resolve) => file.close(resolve));
     this.#openFiles.clear();
   }

@@ -18,8 +18,9 @@ export async function acquireDataDirLock(dir: string): Promise<DirectoryLock> {
     try {
       return await acquireDirectoryLock(dir, 'node');
     } catch (error) {
-      if (!(error instanceof DirectoryLockHeldError) || error.pid === null || tries === MAX_TRIES)
+      if (!(error instanceof DirectoryLockHeldError) || error.pid === null || tries === MAX_TRIES) {
         throw error;
+      }
     }
     await pause(RETRY_MS);
   }

@@ -189,8 +189,9 @@ export const encodeChecked = (contents: object): string =>
 /** The files of release 0.4.0 have no checksum. */
 export function decodeChecked(bytes: Buffer): { readonly clusterId?: unknown } {
   const { checksum, ...stored } = JSON.parse(bytes.toString());
-  if (checksum !== undefined && checksum !== checksumOf(stored))
+  if (checksum !== undefined && checksum !== checksumOf(stored)) {
     throw new Error('its checksum is wrong');
+  }
   return stored;
 }
 
@@ -205,8 +206,9 @@ function read<T>(
     const stored = decodeChecked(host.files.read(join(dataDir, name)));
     return stored.clusterId === clusterId ? schema.parse(stored) : null;
   } catch (error) {
-    if (systemErrorCodeOf(error) !== 'ENOENT')
+    if (systemErrorCodeOf(error) !== 'ENOENT') {
       log('warn', `${name} is damaged and is ignored`, { error: errorMessageOf(error) });
+    }
     return null;
   }
 }

@@ -52,8 +52,9 @@ export class FileWatch {
 
   async #checkAll(): Promise<Halt | null> {
     const needed = this.#needed();
-    for (const path of this.#seen.keys())
+    for (const path of this.#seen.keys()) {
       if (!needed.some((file) => file.path === path)) this.#seen.delete(path);
+    }
     for (const file of needed) {
       const cause = await this.#compare(file).then(
         (isSame) => (isSame ? null : ('files-replaced' as const)),
@@ -61,8 +62,9 @@ export class FileWatch {
           GONE.includes(systemErrorCodeOf(error) ?? '') ? ('files-removed' as const) : null,
       );
       // The node may have compacted the file away meanwhile.
-      if (cause !== null && this.#needed().some(({ path }) => path === file.path))
+      if (cause !== null && this.#needed().some(({ path }) => path === file.path)) {
         return { cause, file: file.path };
+      }
     }
     return null;
   }
@@ -86,8 +88,9 @@ export class FileWatch {
     if (
       old !== null &&
       !old.bytes.equals(old.position === position ? bytes : await read(old.position))
-    )
+    ) {
       return false;
+    }
     // The size would include the zeros ahead of the log's end, which a full disk cuts off.
     this.#seen.set(path, { inode, sizeBytes: endBytes, sample: { position, bytes } });
     return true;

@@ -21,7 +21,8 @@ export const hasFirstStartMark = (files: FileReader, dataDir: string): boolean =
  */
 export function writeFirstStartMark(disk: Disk, dataDir: string, log: NodeLogger): void {
   writeFileAtomically(disk, dataDir, FIRST_START_FILE, Buffer.from('new cluster\n'), (error) => {
-    if (error !== null)
+    if (error !== null) {
       log('warn', 'cannot write the first-start marker', { error: error.message });
+    }
   });
 }

@@ -71,10 +71,11 @@ export async function openNodeStorage(
 ): Promise<RecoveredNodeStorage> {
   const { config, dataDir } = loaded;
   const { clock } = host;
-  if (host.files.exists(`${dataDir}/${RECOVERY_JOURNAL}`))
+  if (host.files.exists(`${dataDir}/${RECOVERY_JOURNAL}`)) {
     throw new NodeConfigError(
       `raftkv-tui recover has not finished in ${dataDir}: run the same command again`,
     );
+  }
   const folder = await host.claimFolder(loaded, log);
   const self = asNodeId(config.id);
   const enabled = config.faults?.enabled === true;

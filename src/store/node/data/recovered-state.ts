@@ -36,9 +36,12 @@ export function logDamageFoundInStorage(
   { damage, hardState }: RecoveredNodeState,
 ): void {
   const { term, repairFrom } = hardState;
-  if (damage !== null)
+  if (damage !== null) {
     log('warn', 'damaged log: the entries after the damage are kept in quarantine', { ...damage });
-  if (repairFrom !== null) log('warn', REPAIRING, { since: repairFrom });
-  else if (damage !== null && term > 0)
+  }
+  if (repairFrom !== null) {
+    log('warn', REPAIRING, { since: repairFrom });
+  } else if (damage !== null && term > 0) {
     log('warn', 'data loss accepted by the operator', { firstLost: damage.firstLost, term });
+  }
 }

@@ -87,8 +87,9 @@ export class NodeFaultInjector {
     const ends = [...disks, ...clocks, ...clients]
       .map(({ until }) => until)
       .filter((until) => until !== null);
-    if (ends.length > 0)
+    if (ends.length > 0) {
       this.#cancel = clock.after(asMillis(Math.min(...ends) - now), () => this.#apply());
+    }
   }
 }
 

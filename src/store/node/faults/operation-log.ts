@@ -115,8 +115,9 @@ function begin(path: string, dataDir: string): number {
   const note = (operation: DiskOperation, bytes?: Buffer): void => {
     const parts = encodeDiskOperation(operation, bytes);
     const length = parts.reduce((sum, part) => sum + part.length, 0);
-    if (fs.writevSync(descriptor, parts.slice()) !== length)
+    if (fs.writevSync(descriptor, parts.slice()) !== length) {
       throw new Error(`${draft}: the write was incomplete`);
+    }
     size += length;
   };
   try {
@@ -124,8 +125,9 @@ function begin(path: string, dataDir: string): number {
       const name = join(entry.parentPath, entry.name);
       const path = name.slice(dataDir.length + 1).replaceAll(sep, '/');
       if (entry.isDirectory()) note({ op: 'makeDir', path });
-      if (!entry.isFile() || (entry.name.endsWith('.lock') && isLockedAgainstReaders(name)))
+      if (!entry.isFile() || (entry.name.endsWith('.lock') && isLockedAgainstReaders(name))) {
         continue;
+      }
       const bytes = fs.readFileSync(name);
       note({ op: 'found', path, size: bytes.length }, bytes);
     }

@@ -97,9 +97,11 @@ export class PublishedFaults implements NodeFaultController {
     const checked = RPC_METHODS['fault.set'].params.safeParse({
       plan: plan && clients ? { ...plan, clients } : plan,
     });
-    if (!checked.success)
+    if (!checked.success) {
       this.#options.log('warn', 'the plan file is damaged; no faults are injected', { file });
-    else if (!isDeepStrictEqual(checked.data.plan, this.#plan)) this.set(checked.data.plan);
+    } else if (!isDeepStrictEqual(checked.data.plan, this.#plan)) {
+      this.set(checked.data.plan);
+    }
   }
 }
 

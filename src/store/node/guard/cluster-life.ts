@@ -124,8 +124,9 @@ export class ClusterLife {
       expected === NO_LIFE ||
       expected === this.savedId ||
       !this.#options.beganEmpty
-    )
+    ) {
       return handlers;
+    }
     const checked =
       (handler: RpcHandler): RpcHandler =>
       (params, context) => {

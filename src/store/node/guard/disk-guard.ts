@@ -233,8 +233,9 @@ export class DiskGuard implements DiskGate {
       lineageOf(sender),
       message.snapshot.last.index,
     );
-    if (isAccepted && message.term >= this.#replica.coreStatus().term)
+    if (isAccepted && message.term >= this.#replica.coreStatus().term) {
       this.#snapshotSender = sender;
+    }
     return isAccepted;
   }
 
@@ -282,12 +283,14 @@ export class DiskGuard implements DiskGate {
     const applicant = this.applicant(peer, route);
     const verdict = this.#verdictOn(peer, applicant);
     if (verdict === null) return null;
-    if (route.mayRefill === this.#processId && isVerdict(this.#replica.halted?.cause))
+    if (route.mayRefill === this.#processId && isVerdict(this.#replica.halted?.cause)) {
       this.#refill();
+    }
     // A copy of an older release does not hang up, and would keep getting the messages of its
     // member.
-    if (route.claim === null && verdict.cause !== undefined)
+    if (route.claim === null && verdict.cause !== undefined) {
       this.#options.transport().hangUp(peer, applicant.url);
+    }
     const { hint, ...refusal } = verdict;
     // A node that cannot take a verdict back gets one only from a serving majority.
     const takesVerdictAsFinal = route.claim !== null && storesVerdicts(route.claim);
@@ -307,11 +310,13 @@ export class DiskGuard implements DiskGate {
     const isReplaced = this.#options.recovery().onSuccessor(headers[SUCCESSOR_HEADER]);
     // Only an answer from a member's own address counts. A rehearsal on other machines can dial
     // this node, but is never dialled.
-    if (isReplaced && this.#servingStatus() === null)
+    if (isReplaced && this.#servingStatus() === null) {
       this.#replica.halt({ cause: 'log-conflict', recovery: 'replaced-cluster', peer });
+    }
     const refusal = decodeDiskRefusal(headers[DISK_HEADERS.refusal]);
-    if (refusal === null || this.#timers.length === 0 || this.life.isOther(refusal.by.life))
+    if (refusal === null || this.#timers.length === 0 || this.life.isOther(refusal.by.life)) {
       return 'serving';
+    }
     const { by, url = this.#url } = refusal;
     if (isVerdict(by.halt)) this.#outdatedClaims.set(peer, by);
     // Release 0.4.0 refuses every halted node as older, without looking at its disk.
@@ -322,8 +327,9 @@ export class DiskGuard implements DiskGate {
       this.#servingStatus() !== null,
     );
     const address = sameUrl(url, this.#url) ? {} : { address: url };
-    if (isOutdated && !this.#overruled.has(peer))
+    if (isOutdated && !this.#overruled.has(peer)) {
       this.#markOutdated({ cause: 'older-disk', peer, ...address });
+    }
     this.#suspension.set(peer, isSecondCopy ? { cause: 'second-copy', peer, ...address } : null);
     this.#applyVerdicts();
     return by.halt === undefined ? 'serving' : 'halted';
@@ -352,10 +358,11 @@ export class DiskGuard implements DiskGate {
   }
 
   #verdictOn(peer: NodeId, applicant: Applicant): DiskVerdict | null {
-    if (this.life.isOther(applicant.claim?.life))
+    if (this.life.isOther(applicant.claim?.life)) {
       return {
         hint: `the disks of ${peer} and ${this.#id} hold different stores, since one of them began from empty disks`,
       };
+    }
     if (applicant.claim !== null) this.#haltIfLeftBehind(peer, applicant.claim);
     const { halted } = this.#replica;
     return halted === null
@@ -368,8 +375,9 @@ export class DiskGuard implements DiskGate {
       !isLeftBehind(this.peers.evidenceOn(peer), claim) ||
       this.#replica.notServing !== null ||
       this.#servingStatus() !== null
-    )
+    ) {
       return;
+    }
     const index = asLogIndex(lastIndexOf(this.#lineage.current));
     this.#replica.halt({ cause: 'log-conflict', peer: claim.leader ?? peer, index });
   }
@@ -392,16 +400,19 @@ export class DiskGuard implements DiskGate {
 
   /** Two histories may part while their nodes are connected. */
   #dropOtherHistories(): void {
-    for (const [peer, admitted] of this.peers.admitted)
-      if (areInConflict(this.#lineage.current, lineageOf(admitted)))
+    for (const [peer, admitted] of this.peers.admitted) {
+      if (areInConflict(this.#lineage.current, lineageOf(admitted))) {
         this.#options.transport().disconnect(peer);
+      }
+    }
   }
 
   /** A snapshot does not name its history, so a start from it must find that name on the disk. */
   #saveLineage(receivedIndex: number | null, done: ErrorFirstCallback): void {
     const ofSender = this.#snapshotSender === null ? undefined : lineageOf(this.#snapshotSender);
-    if (receivedIndex !== null && ofSender !== undefined)
+    if (receivedIndex !== null && ofSender !== undefined) {
       this.#lineage.expect(ofSender, receivedIndex);
+    }
     this.#savePeers();
     if (this.#maySave) void this.#options.opened.peerDisksFile.written.then(done);
     else done(new Error('the node is not running on this folder'));
@@ -410,8 +421,9 @@ export class DiskGuard implements DiskGate {
   #inheritLineage(): void {
     const { leader } = this.#replica.coreStatus();
     const ofLeader = leader === null ? undefined : this.peers.holderOf(leader)?.report?.lineage;
-    if (ofLeader !== undefined && !areInConflict(this.#lineage.current, ofLeader))
+    if (ofLeader !== undefined && !areInConflict(this.#lineage.current, ofLeader)) {
       this.#lineage.inherit(ofLeader, this.#replica.log);
+    }
   }
 
   #claim(): DiskClaim {
@@ -486,7 +498,7 @@ export class DiskGuard implements DiskGate {
   }
 
   #savePeers(): void {
-    if (this.#maySave)
+    if (this.#maySave) {
       this.#options.opened.peerDisksFile.set(
         encodePeerDisks(this.#place, {
           known: this.peers.known,
@@ -494,6 +506,7 @@ export class DiskGuard implements DiskGate {
           incoming: this.#lineage.incoming,
         }),
       );
+    }
   }
 
   async #saveOwnDisk(): Promise<void> {
@@ -511,8 +524,9 @@ export class DiskGuard implements DiskGate {
     this.#mustSaveAgain = (await opened.ownDiskFile.written) !== null;
     if (this.#mustSaveAgain || !this.#maySave) return;
     this.life.markSaved(life);
-    for (const peer of this.peers.known.keys())
+    for (const peer of this.peers.known.keys()) {
       if (this.life.isOther(this.peers.holderOf(peer)?.report?.life)) transport().disconnect(peer);
+    }
     transport().report();
     onChange();
   }

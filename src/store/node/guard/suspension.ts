@@ -30,12 +30,14 @@ export class Suspension {
   set(peer: NodeId, reason: Halt | null): void {
     const before = this.reason;
     this.#verdicts.get(peer)?.cancel();
-    if (reason === null) this.#verdicts.delete(peer);
-    else
+    if (reason === null) {
+      this.#verdicts.delete(peer);
+    } else {
       this.#verdicts.set(peer, {
         reason,
         cancel: this.#clock.inBackground(VERDICT_MS, () => this.set(peer, null)),
       });
+    }
     if (JSON.stringify(this.reason) !== JSON.stringify(before)) this.#onChange(this.reason);
   }
 

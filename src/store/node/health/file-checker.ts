@@ -94,8 +94,9 @@ export class FileChecker {
       await pause(this.#pace.restMs, signal);
       !signal.aborted;
       await pause(this.#pace.restMs, signal)
-    )
+    ) {
       await this.checkAll();
+    }
   }
 
   stop(): void {
@@ -103,8 +104,9 @@ export class FileChecker {
   }
 
   async checkAll(): Promise<void> {
-    for (const path of this.#verdicts.keys())
+    for (const path of this.#verdicts.keys()) {
       if (!this.#isNeeded(path)) this.#verdicts.delete(path);
+    }
     // A file that cannot be examined, for lack of descriptors for example, keeps its last verdict.
     for (const file of this.#listFiles()) await this.#check(file).catch(() => {});
     this.#checkedAt = Date.now();
@@ -134,11 +136,12 @@ export class FileChecker {
       // Only the last segment of the log may change and still keep its damage.
       const isGrowing = file.isOpen && file.endBytes !== undefined;
       if (!isGrowing && (await stampOf(path)) !== stamp) return;
-      if (damage !== known?.damage)
+      if (damage !== known?.damage) {
         this.#log('error', 'a data file is damaged; run doctor before you restart this node', {
           file: path,
           damage,
         });
+      }
     }
     // A write that was under way has changed the stamp already, but its records were not read.
     const isBehind = this.#needed().some(
@@ -152,12 +155,13 @@ export class FileChecker {
     const read = this.#createReader(handle, path);
     const segment = parseLogSegmentNumber(basename(path));
     try {
-      if (segment !== null)
+      if (segment !== null) {
         return await verifySegment(
           read,
           path,
           endBytes === undefined ? await findEnd(path, segment) : { bytes: endBytes },
         );
+      }
       return await (/\.(?:snap|history)$/.test(path)
         ? verifySnapshot(read)
         : verifyHardState(read));
@@ -176,11 +180,13 @@ export class FileChecker {
     let readAt: number | null = null;
     return async (position, count) => {
       const computedMs = readAt === null ? 0 : Math.min(performance.now() - readAt, MAX_COUNTED_MS);
-      if (readAt !== null && this.#pace.pieceMs > 0)
+      if (readAt !== null && this.#pace.pieceMs > 0) {
         await pause(Math.max(this.#pace.pieceMs, PAUSE_FACTOR * computedMs), signal);
+      }
       // An open file would keep the space of a compacted one.
-      if (signal.aborted || !this.#isNeeded(path))
+      if (signal.aborted || !this.#isNeeded(path)) {
         throw new Error('the check of this file was abandoned');
+      }
       if (buffer.length < count) buffer = Buffer.allocUnsafeSlow(count);
       const { bytesRead } = await handle.read(buffer, 0, count, position);
       readAt = performance.now();

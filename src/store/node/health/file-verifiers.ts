@@ -97,12 +97,14 @@ export async function verifySegment(
   while (!isComplete()) {
     if (at + LOG_RECORD_HEADER_BYTES > pieceAt + piece.length) await load(LOG_RECORD_HEADER_BYTES);
     const header = readLogRecordHeader(piece, at - pieceAt, start.seed);
-    if (header === null)
+    if (header === null) {
       return end === null ? null : `the record at byte ${at} is damaged or missing`;
+    }
     const next = logRecordEnd(at, header);
     if (next > pieceAt + piece.length) await load(next - at);
-    if (readVerifiedEntryTime(piece, at - pieceAt, header, start.seed) < 0)
+    if (readVerifiedEntryTime(piece, at - pieceAt, header, start.seed) < 0) {
       return `the record at byte ${at} is damaged`;
+    }
     chain = header.headerChecksum;
     at = next;
   }

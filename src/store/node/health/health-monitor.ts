@@ -100,8 +100,9 @@ export class HealthMonitor {
       first === last ||
       !first.scheduled[0] ||
       !last.scheduled[0]
-    )
+    ) {
       return undefined;
+    }
     const shareOf = (at: number): number =>
       Math.round(
         ((last.scheduled[at] ?? 0) - (first.scheduled[at] ?? 0)) / (last.at - first.at) / 1e4,

@@ -26,8 +26,9 @@ export class RecentErrors {
       if (level !== 'info' || isRepaired || message === 'handshake refused') {
         this.#lines.delete(message);
         this.#lines.set(message, { at: performance.now(), entry });
-        if (this.#lines.size > MAX_LINES)
+        if (this.#lines.size > MAX_LINES) {
           this.#lines.delete(this.#lines.keys().next().value ?? message);
+        }
       }
       log(...entry);
     };

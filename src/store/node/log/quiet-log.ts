@@ -64,10 +64,13 @@ export function createQuietLogger(
     seen.delete(key);
     seen.set(key, { count, lastAt: now() });
     if (seen.size > MAX_REMEMBERED) seen.delete(seen.keys().next().value ?? key);
-    if (message === RELOADED_MESSAGE) log(level, message, detail);
-    else if (count <= WRITTEN_IN_FULL) write(level, message, detail);
-    else if (Number.isInteger(Math.log2(count)))
+    if (message === RELOADED_MESSAGE) {
+      log(level, message, detail);
+    } else if (count <= WRITTEN_IN_FULL) {
+      write(level, message, detail);
+    } else if (Number.isInteger(Math.log2(count))) {
       write(level, message, { ...detail, repeated: count });
+    }
   };
 }
 

@@ -45,15 +45,17 @@ export class AddressKeeper {
   #correct(): void {
     const { members } = this.#replica;
     // A later entry overrules the observation.
-    for (const [id, { recorded }] of this.#moved)
+    for (const [id, { recorded }] of this.#moved) {
       if (members.recordedUrl(id) !== recorded) this.#moved.delete(id);
+    }
     const done = (): void => {
       this.#cancel = null;
       this.#schedule();
     };
     const [next] = this.#moved;
-    if (next === undefined) done();
-    else {
+    if (next === undefined) {
+      done();
+    } else {
       const [id, { url }] = next;
       const deadline = asMillis(this.#clock.now() + LIMITS.requestDeadlineMs);
       members.change({

@@ -71,7 +71,8 @@ export class PeerMembership {
    * not outlive a refill.
    */
   #save(): void {
-    if (this.#committed !== null && (this.#hasHadLeader || this.#file?.exists === false))
+    if (this.#committed !== null && (this.#hasHadLeader || this.#file?.exists === false)) {
       this.#file?.update(this.#committed);
+    }
   }
 }

@@ -28,8 +28,9 @@ export function watchForDeletedCluster(
   const inode = readInode();
   clock.every(CHECK_MS, () => {
     // A new cluster of the same name may already have taken the folder's place.
-    if (isWorkingDirectoryDeleted() && (!existsSync(clusterFile) || readInode() !== inode))
+    if (isWorkingDirectoryDeleted() && (!existsSync(clusterFile) || readInode() !== inode)) {
       onDeleted();
+    }
   });
 }
 

@@ -94,11 +94,13 @@ export class EventLoopDelayMonitor {
     this.#recent.add(gapMs, times.nowMs);
     // An idle interval stands for several punctual samples, so that the percentile keeps its
     // meaning.
-    for (let ms = RESOLUTION_MS; ms < this.#intervalMs; ms += RESOLUTION_MS)
+    for (let ms = RESOLUTION_MS; ms < this.#intervalMs; ms += RESOLUTION_MS) {
       this.#record(RESOLUTION_MS);
+    }
     this.#sampled = times;
-    if (lateMs > PUNCTUAL_MS || activeMs > IDLE_ACTIVE_SHARE * this.#intervalMs)
+    if (lateMs > PUNCTUAL_MS || activeMs > IDLE_ACTIVE_SHARE * this.#intervalMs) {
       this.#disturbedAt = times.nowMs;
+    }
     this.#intervalMs =
       times.nowMs - this.#disturbedAt > IDLE_AFTER_MS ? IDLE_INTERVAL_MS : RESOLUTION_MS;
     this.#timer = this.#startTimer();

@@ -134,8 +134,9 @@ export class MemoryLimitMonitor {
 
   #readLimit(): MemoryLimit {
     const now = performance.now();
-    if (this.#cached === null || now - this.#cached.readAt >= GROUP_LIMIT_MS)
+    if (this.#cached === null || now - this.#cached.readAt >= GROUP_LIMIT_MS) {
       this.#cached = { limit: readMemoryLimit(this.#nodesHere), readAt: now };
+    }
     return this.#cached.limit;
   }
 

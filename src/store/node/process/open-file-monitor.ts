@@ -30,14 +30,16 @@ export class OpenFileMonitor {
 
   #check(): void {
     if (!canOpenFile()) {
-      if (!this.isExhausted)
+      if (!this.isExhausted) {
         this.#log(
           'error',
           'out of file descriptors: new connections fail; raise the limit of open files',
         );
+      }
       this.#checksLeft = CHECKS_UNTIL_RECOVERED;
-    } else if (this.isExhausted && --this.#checksLeft === 0)
+    } else if (this.isExhausted && --this.#checksLeft === 0) {
       this.#log('info', 'file descriptors are available again');
+    }
   }
 }
 

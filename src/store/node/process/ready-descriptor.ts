@@ -13,8 +13,9 @@ export const NODE_READY_FD_ENV_VARIABLE = 'RAFTKV_READY_FD';
 export function createReadyNotifier(
   descriptor: string | undefined,
 ): ((term: number) => void) | null {
-  if (descriptor === undefined || !/^[1-9]\d{0,2}$/.test(descriptor) || Number(descriptor) < 3)
+  if (descriptor === undefined || !/^[1-9]\d{0,2}$/.test(descriptor) || Number(descriptor) < 3) {
     return null;
+  }
   let isNotified = false;
   return (term) => {
     if (isNotified) return;

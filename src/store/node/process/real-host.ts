@@ -60,13 +60,15 @@ async function claimFolder(
 ): Promise<ClaimedFolder> {
   mkdirSync(dataDir, { recursive: true, mode: 0o700 });
   const lock = await acquireDataDirLock(dataDir);
-  if (!lock.coversContainers)
+  if (!lock.coversContainers) {
     log('warn', 'the file system supports no sockets: use this directory in one container only', {
       dataDir,
     });
+  }
   const release = (): Promise<void> => lock.release();
-  if (operationLog === null)
+  if (operationLog === null) {
     return { disk: nodeFsDisk, stopRecording: async () => nodeFsDisk, release };
+  }
   return {
     disk: new RecordedDisk(nodeFsDisk, OperationLog.open(operationLog, dataDir), dataDir),
     stopRecording: () => rm(operationLog, { force: true }).then(() => nodeFsDisk),

@@ -15,10 +15,11 @@ export function notifySystemd(
   // The flag --stopping exists only since systemd 253.
   const message = state === 'ready' ? '--ready' : 'STOPPING=1';
   execFile('systemd-notify', [message, `--pid=${process.pid}`], { env }, (error) => {
-    if (error !== null)
+    if (error !== null) {
       log('warn', `cannot notify systemd that the node is ${state}`, {
         state,
         error: error.message,
       });
+    }
   });
 }

@@ -60,7 +60,8 @@ function hasUnappliedWrites({ appliedIndex, log }: Replica): boolean {
     let index = logIndexAfter(appliedIndex);
     index <= log.lastIndex;
     index = logIndexAfter(index)
-  )
+  ) {
     if (log.entries(index, 1)[0]?.kind === 'command') return true;
+  }
   return false;
 }

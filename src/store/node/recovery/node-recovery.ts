@@ -151,8 +151,9 @@ export class NodeRecovery {
       });
     }
     const upload = this.#upload;
-    if (upload?.attempt !== attempt || upload.sizeBytes !== offset)
+    if (upload?.attempt !== attempt || upload.sizeBytes !== offset) {
       throw refusal(`${this.#id} is receiving another backup.`);
+    }
     const shortage = this.#options.growth.shortage(0);
     try {
       if (shortage?.refusesWrites === true) throw new Error(shortage.detail);
@@ -170,8 +171,9 @@ export class NodeRecovery {
     replaces,
     ...departure
   }: RpcMethodParams<'recovery.leave'>): Promise<RecoveryState> {
-    if (replaces !== (this.#record.departure?.attempt ?? clusterIdOf(this.#record)))
+    if (replaces !== (this.#record.departure?.attempt ?? clusterIdOf(this.#record))) {
       throw this.#overtaken();
+    }
     await this.#store({ ...this.#record, departure });
     this.#options.replica().halt({ cause: 'log-conflict', recovery: 'left-cluster' });
     await this.#applyWholeLog();
@@ -223,8 +225,9 @@ export class NodeRecovery {
   }: RpcMethodParams<'recovery.found'>): Promise<SeedSource & Pick<Successor, 'backupHash'>> {
     if (last === null) {
       const upload = this.#upload;
-      if (upload?.attempt !== attempt)
+      if (upload?.attempt !== attempt) {
         throw refusal(`${this.#id} has dropped the backup, because its connection closed.`);
+      }
       this.#upload = null;
       const { description, machine } = upload.loader.end();
       return {
@@ -235,8 +238,9 @@ export class NodeRecovery {
       };
     }
     const own = this.#state();
-    if (own.last.index !== last.index || own.last.term !== last.term)
+    if (own.last.index !== last.index || own.last.term !== last.term) {
       throw refusal(`The log of ${this.#id} has changed.`);
+    }
     return { machine: await this.#applyWholeLog(), index: last.index, time: own.lastTime ?? now };
   }
 
@@ -280,8 +284,9 @@ export class NodeRecovery {
       if (
         clusterIdOf(found) === clusterIdOf(record) &&
         found.departure?.attempt === record.departure?.attempt
-      )
+      ) {
         onFatal(toStorageError(toError(error), loaded.dataDir));
+      }
       throw error;
     }
   }
@@ -308,10 +313,11 @@ export class NodeRecovery {
     if (this.#isStopped) throw new RpcError('SHUTTING_DOWN');
     // Only local clusters enable faults. Their commands take the cluster id from the cluster's
     // folder.
-    if (this.#options.loaded.config.faults?.enabled === true)
+    if (this.#options.loaded.config.faults?.enabled === true) {
       throw refusal(
         `${this.#id} belongs to a local cluster. Stop it, and run the command without --live.`,
       );
+    }
   }
 
   #overtaken(): RpcError {

@@ -49,8 +49,9 @@ export function readRecoveryRecord(files: FileReader, { config, dataDir }: Place
     if (damage !== null) throw new Error(`it ${damage}`);
     const record = recordSchema().parse(decodeChecked(bytes));
     // `sync` of release 0.5.0 copies the new id into node.json.
-    if (config.clusterId === record.configuredId || config.clusterId === clusterIdOf(record))
+    if (config.clusterId === record.configuredId || config.clusterId === clusterIdOf(record)) {
       return record;
+    }
     throw new Error(`it belongs to cluster ${record.configuredId}, not to ${config.clusterId}`);
   } catch (error) {
     throw new NodeConfigError(`cannot use ${path}: ${errorMessageOf(error)}`);

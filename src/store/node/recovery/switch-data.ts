@@ -24,8 +24,9 @@ export async function clearDraft(files: FileReader, disk: Disk, dataDir: string)
     const paths = ((await promisify(disk.list).call(disk, dir)) ?? []).map((name) =>
       join(dir, name),
     );
-    for (const path of paths)
+    for (const path of paths) {
       if (!dirs.includes(path)) await promisify(disk.unlink).call(disk, path);
+    }
     await promisify(disk.syncDir).call(disk, dir);
   }
   return draft;

@@ -45,8 +45,9 @@ export class LazyMetrics {
       for (const [at, { method }] of (params as RpcMethodParams<'kv.batch'>).writes.entries()) {
         const error = result.responses[at]?.error;
         this.loaded?.observeRequest(method, elapsedMs);
-        if (error !== undefined)
+        if (error !== undefined) {
           this.loaded?.countRequestError(method, rpcErrorFromResponse(error));
+        }
       }
       return result;
     } catch (error) {

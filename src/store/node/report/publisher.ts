@@ -79,8 +79,9 @@ export class NodePublisher {
     // Sends the status at once after a role change, so that consoles see the result of an election
     // immediately.
     if (event.type === 'role' && this.#watchers.size > 0) this.#publishStatus();
-    if (event.type === 'role' && event.leader !== null)
+    if (event.type === 'role' && event.leader !== null) {
       for (const listener of this.#leaderListeners) listener(event.leader, event.term);
+    }
     this.#seq += 1;
     this.#publish({
       topic: 'raft',

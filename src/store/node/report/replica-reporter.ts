@@ -34,8 +34,9 @@ export class ReplicaReporter {
   onEvent(event: RaftEvent): void {
     const { log, metrics } = this.#options;
     metrics.loaded?.observeRaftEvent(event);
-    if (event.type === 'repair' && event.state === 'done')
+    if (event.type === 'repair' && event.state === 'done') {
       log('info', REPAIRED, { since: event.since });
+    }
     if (event.type === 'role') log('info', 'role', { ...event, type: undefined });
     if (event.type === 'snapshot') this.#onSnapshot(event);
   }
@@ -46,8 +47,9 @@ export class ReplicaReporter {
     if (
       event.state !== 'installed' ||
       this.#options.opened.snapshots.newest?.historyBytes !== undefined
-    )
+    ) {
       return;
+    }
     const causes =
       'the leader has none, which is normal after a restore, or a member runs an older release or has not started yet';
     this.#options.log(
@@ -86,8 +88,9 @@ export class ReplicaReporter {
     log(divergence.stopped ? 'error' : 'warn', text, { ...divergence });
     if (!divergence.stopped) return;
     writeDivergenceFile(opened.faults.disk, dataDir, divergence, (error) => {
-      if (error !== null)
+      if (error !== null) {
         log('warn', 'cannot save the divergence for the next start', { error: error.message });
+      }
     });
   }
 }

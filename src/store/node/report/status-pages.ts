@@ -49,11 +49,12 @@ export function createNodeHttpStatusPages({
   return async (path, role) => {
     const page = Object.hasOwn(pages, path) ? pages[path] : undefined;
     if (page === undefined) return null;
-    if (path === '/metrics' && role === null && !openMetrics)
+    if (path === '/metrics' && role === null && !openMetrics) {
       return createTextHttpPage(
         401,
         'send a token of this cluster as "Authorization: Bearer TOKEN"\n',
       );
+    }
     return page();
   };
 }

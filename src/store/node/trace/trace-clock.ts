@@ -15,9 +15,11 @@ export function createTraceClock(): TraceClock {
     now: () => {
       const elapsed = performance.now();
       const wall = Date.now();
-      if (Math.abs(performance.timeOrigin + elapsed - wall) <= TOLERANCE_MS)
+      if (Math.abs(performance.timeOrigin + elapsed - wall) <= TOLERANCE_MS) {
         origin = performance.timeOrigin;
-      else if (Math.abs(origin + elapsed - wall) > TOLERANCE_MS) origin = wall - elapsed;
+      } else if (Math.abs(origin + elapsed - wall) > TOLERANCE_MS) {
+        origin = wall - elapsed;
+      }
       return Math.round((origin + elapsed) * 1_000) / 1_000;
     },
     after: (delayMs, run) => systemClock.after(asMillis(delayMs), run),

@@ -145,9 +145,11 @@ export class TracePublisher implements TraceSink, TraceService {
           : all.filter(({ isElection }) => isElection);
       const omitted = isDetailed ? sampledOut + countSent(all) - countSent(records) : 0;
       const isComplete = !isDetailed || (!hasGap && records.length === all.length);
-      if (connection.bufferedBytes > STUCK_BYTES) connection.terminate();
-      else if (records.length > 0 || !isComplete)
+      if (connection.bufferedBytes > STUCK_BYTES) {
+        connection.terminate();
+      } else if (records.length > 0 || !isComplete) {
         connection.notify('trace.records', { node: this.#node, records, omitted, isComplete });
+      }
     }
   }
 }

@@ -54,8 +54,9 @@ export class Tracer implements MessageObserver {
 
   dropped(message: RaftMessage, reason: DropReason): void {
     const traced = this.#sent.get(message);
-    if (traced !== undefined)
+    if (traced !== undefined) {
       this.#sink.add({ type: 'dropped', time: this.#sink.now(), ...traced, reason });
+    }
   }
 
   receiving(
@@ -93,8 +94,9 @@ export class Tracer implements MessageObserver {
   }
 
   #isElection({ type, term }: RaftMessage, peer: NodeId): boolean {
-    if (type !== 'append-request' && type !== 'append-reply')
+    if (type !== 'append-request' && type !== 'append-reply') {
       return type === 'vote-request' || type === 'vote-reply' || type === 'timeout-now';
+    }
     const opening = this.#openings.get(peer);
     if (opening !== undefined && term <= opening.term) return opening.records++ < OPENING_RECORDS;
     this.#openings.set(peer, { term, records: 1 });
@@ -112,9 +114,12 @@ export function traceMessage(message: RaftMessage, id?: number): TracedMessage {
       fields[name] = message.entries.length;
       const first = message.entries[0];
       const last = message.entries.at(-1);
-      if (first !== undefined && last !== undefined)
+      if (first !== undefined && last !== undefined) {
         Object.assign(fields, { firstEntryTerm: first.term, lastEntryTerm: last.term });
-    } else if (isScalar(value) && !HIDDEN_FIELDS.has(name)) fields[name] = value;
+      }
+    } else if (isScalar(value) && !HIDDEN_FIELDS.has(name)) {
+      fields[name] = value;
+    }
   }
   const { from, to } = message;
   return { kind: messageKindOf(message), from, to, fields, ...(id === undefined ? {} : { id }) };

@@ -123,8 +123,9 @@ export class InvariantChecker {
       const at = log.at(index);
       if (at !== undefined) this.#commit(index, at, status.term, status.id);
     }
-    if (status.role === 'leader')
+    if (status.role === 'leader') {
       this.#checkLeader(status, log, stillLeads ? before.completeUpTo : null);
+    }
   }
 
   /**
@@ -161,10 +162,12 @@ export class InvariantChecker {
    * restart.
    */
   sent(message: RaftMessage): void {
-    if (message.type === 'vote-request' && !message.preVote)
+    if (message.type === 'vote-request' && !message.preVote) {
       this.voted(message.from, message.term, message.from);
-    if (message.type === 'vote-reply' && !message.preVote && message.granted)
+    }
+    if (message.type === 'vote-reply' && !message.preVote && message.granted) {
       this.voted(message.from, message.term, message.to);
+    }
   }
 
   /**
@@ -192,8 +195,9 @@ export class InvariantChecker {
   /** Notes that a member lost its disk, so it may lack entries that it has acknowledged. */
   diskLost(id: NodeId): void {
     this.#votes.diskLost(id);
-    for (const { status } of this.#seen.values())
+    for (const { status } of this.#seen.values()) {
       if (status.role === 'leader') this.#lostSince.set(`${status.id}/${id}`, status.term);
+    }
   }
 
   /**
@@ -242,8 +246,9 @@ export class InvariantChecker {
   forget(index: number, term: number): void {
     const from = this.#forgets % WALK_EVERY === 0 ? 0 : this.#forgotten;
     this.#forgets += 1;
-    for (const map of [this.#entries, this.#committed, this.#acknowledged, this.#states])
+    for (const map of [this.#entries, this.#committed, this.#acknowledged, this.#states]) {
       dropBetween(map, from, index);
+    }
     this.#forgotten = Math.max(this.#forgotten, index);
     for (const { log } of this.#seen.values()) log.startAfter(index);
     for (const old of this.#leaders.keys()) if (old < term) this.#leaders.delete(old);
@@ -320,8 +325,9 @@ export class InvariantChecker {
     }
     const same =
       isSame(known.previous, previous) && isSame(known.kind, kind) && isSame(known.data, data);
-    if (same) this.#countCheck('log-matching');
-    else {
+    if (same) {
+      this.#countCheck('log-matching');
+    } else {
       const detail = {
         index,
         known: { ...known, next: undefined },
@@ -419,12 +425,13 @@ export class InvariantChecker {
       this.#check('monotonic', false, 'only what is in a snapshot leaves the log', () => detail);
     }
     const inLog = (what: string, index: LogIndex): void => {
-      if (index > lastIndex)
+      if (index > lastIndex) {
         this.#check('monotonic', false, `only what is in the log is ${what}`, () => ({
           id,
           index,
           lastIndex,
         }));
+      }
     };
     inLog('committed', commitIndex);
     inLog('durable', durableIndex);
@@ -453,8 +460,9 @@ export class InvariantChecker {
         now: now.commitIndex,
       }),
     );
-    if (before.role === 'leader' && now.role === 'leader' && before.term === now.term)
+    if (before.role === 'leader' && now.role === 'leader' && before.term === now.term) {
       this.#checkReign(before, now);
+    }
     if (now.term !== before.term || before.votedFor === null) return;
     const detail = { id, term: now.term, before: before.votedFor, now: now.votedFor };
     this.#check('one-vote', before.votedFor === now.votedFor, 'one vote per term', () => detail);
@@ -465,8 +473,9 @@ export class InvariantChecker {
     for (const [place, { id: peer, matchIndex }] of now.peers.entries()) {
       // The list of peers keeps its order as long as no member joins or leaves.
       const earlier = before.peers[place];
-      if (earlier === undefined || earlier.id !== peer || matchIndex >= earlier.matchIndex)
+      if (earlier === undefined || earlier.id !== peer || matchIndex >= earlier.matchIndex) {
         continue;
+      }
       // A follower's match index may decrease once for each disk that it has lost.
       if (this.#lostSince.get(`${now.id}/${peer}`) === now.term) {
         this.#lostSince.delete(`${now.id}/${peer}`);
@@ -483,9 +492,11 @@ export class InvariantChecker {
  * are fewer.
  */
 function dropBetween(map: Map<number, unknown>, from: number, upTo: number): void {
-  if (upTo - from < map.size)
+  if (upTo - from < map.size) {
     for (let index = from + 1; index <= upTo; index += 1) map.delete(index);
-  else for (const known of map.keys()) if (known <= upTo) map.delete(known);
+  } else {
+    for (const known of map.keys()) if (known <= upTo) map.delete(known);
+  }
 }
 
 /** Whether two observations of the same field can both be true; null means unknown. */

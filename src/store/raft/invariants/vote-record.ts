@@ -41,7 +41,8 @@ export class VoteRecord {
   }
 
   forgetBefore(term: number): void {
-    for (const vote of this.#votes.keys())
+    for (const vote of this.#votes.keys()) {
       if (Number.parseInt(vote, 10) < term) this.#votes.delete(vote);
+    }
   }
 }

@@ -148,8 +148,9 @@ export class RaftLog {
   slice(from: LogIndex, count: number): readonly LogEntry[] {
     const first = Math.max(from, this.#offset.index + 1);
     const end = Math.max(first, from + Math.max(0, count));
-    if (first > this.#packedTo)
+    if (first > this.#packedTo) {
       return this.#entries.slice(first - this.#packedTo - 1, end - this.#packedTo - 1);
+    }
     const entries: LogEntry[] = [];
     for (let at = first; at < Math.min(end, this.lastIndex + 1); at += 1) {
       const entry = this.entry(asLogIndex(at));

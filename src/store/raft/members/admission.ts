@@ -37,26 +37,29 @@ export function judgePeer(
 ): AdmissionRefusal | null {
   const { self, members, decidesAlone } = own;
   const isNewer = list !== null && own.list !== null && list.since > own.list.since;
-  if (isNewer && decidesAlone && list.voters.includes(peer))
+  if (isNewer && decidesAlone && list.voters.includes(peer)) {
     return {
       kind: 'members',
       hint: `${self} runs from an outdated folder, in which it is the only voter: see its log`,
     };
+  }
   // A node that missed a change must accept a leader that it does not know (dissertation §4.1).
   const mayHaveJoined = isNewer && hasAddress && !decidesAlone;
-  if (!members.includes(peer) && !mayHaveJoined)
+  if (!members.includes(peer) && !mayHaveJoined) {
     return {
       kind: 'members',
       hint: `${peer} is not a member: ${self} has ${namesOf(members)} as members; raftkv-tui member add adds a node`,
     };
+  }
   if (list === null || own.list === null || !hasVoterListConflict(list, own.list)) return null;
   const lists = `${peer} counts ${namesOf(list.voters)} as voters, ${self} counts ${namesOf(own.list.voters)}`;
   // A node with `joins` leaves itself out of its first list.
-  if (list.since === 0 && !hasVoterListConflict(including(list, peer), including(own.list, self)))
+  if (list.since === 0 && !hasVoterListConflict(including(list, peer), including(own.list, self))) {
     return {
       kind: 'joining',
       hint: `${lists}: at least one of them waits to join, and needs a member that has the cluster's data`,
     };
+  }
   return {
     kind: 'members',
     hint: `${lists}: correct \`members\` in the node.json that is wrong, and restart that node`,

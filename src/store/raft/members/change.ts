@@ -103,17 +103,19 @@ function withLearner(
   current: MembershipConfiguration,
   { id, staysLearner, url }: Extract<MembershipChange, { type: 'add' }>,
 ): MembershipConfiguration | MembershipRefusal {
-  if (current.removed?.includes(id) === true)
+  if (current.removed?.includes(id) === true) {
     return refuse(
       'former-member',
       `${id} was a member before, and its old node may still hold votes: choose a new name.`,
     );
+  }
   const members = listMemberIds(current);
-  if (members.length >= LIMITS.maxNodes)
+  if (members.length >= LIMITS.maxNodes) {
     return refuse(
       'too-many-members',
       `A cluster has at most ${LIMITS.maxNodes} members: remove one first.`,
     );
+  }
   const { joining = [] } = current;
   return {
     ...current,
@@ -141,8 +143,9 @@ function withoutMember(
 ): MembershipConfiguration | MembershipRefusal {
   const { voters } = current;
   if (!voters.includes(id)) return withoutNames(current, [id]);
-  if (voters.length === 1)
+  if (voters.length === 1) {
     return refuse('last-voter', `${id} is the only member with a vote: add another one first.`);
+  }
   return { ...current, voters: voters.filter((voter) => voter !== id), outgoing: voters };
 }
 

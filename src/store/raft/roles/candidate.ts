@@ -123,8 +123,9 @@ export class RaftCandidate extends RaftRoleHandler {
 
   override onPersisted(): void {
     const { durability, id, term } = this.#state;
-    if (this.role === 'candidate' && durability.hardState.term === term && !this.#granted.has(id))
+    if (this.role === 'candidate' && durability.hardState.term === term && !this.#granted.has(id)) {
       this.#count(id, true);
+    }
   }
 
   #count(voter: NodeId, granted: boolean): void {
@@ -133,11 +134,15 @@ export class RaftCandidate extends RaftRoleHandler {
     const result = tallyVotes(membership.current, this.#granted, this.#refused);
     const voters = [...this.#granted];
     this.#state.verdict = result === 'won' || result === 'lost' ? result : 'counted';
-    if (result === 'lost') become.follow(term, { kind: 'refused', voters: [...this.#refused] });
-    else if (result === 'won' && this.role === 'candidate')
+    if (result === 'lost') {
+      become.follow(term, { kind: 'refused', voters: [...this.#refused] });
+    } else if (result === 'won' && this.role === 'candidate') {
       become.lead({ kind: 'elected', voters });
-    else if (result === 'won' && lacksVote) become.follow(term, { kind: 'entries-missing' });
-    else if (result === 'won') become.campaign('vote', { kind: 'pre-vote-won', voters });
+    } else if (result === 'won' && lacksVote) {
+      become.follow(term, { kind: 'entries-missing' });
+    } else if (result === 'won') {
+      become.campaign('vote', { kind: 'pre-vote-won', voters });
+    }
   }
 }
 

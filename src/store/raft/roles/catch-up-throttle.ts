@@ -71,8 +71,9 @@ export class CatchUpThrottle {
     // What a wide window has queued still delays the writes of the next period.
     const isUsual = usedFactor === 1 && !this.#wasWidened;
     this.#wasWidened = usedFactor > 1;
-    if (isUsual)
+    if (isUsual) {
       this.#usualMs = USUAL_WEIGHT * meanMs + (1 - USUAL_WEIGHT) * (this.#usualMs ?? meanMs);
+    }
     if (this.#usualMs === null) return;
     const step = ((TOLERANCE * this.#usualMs) / meanMs) ** GAIN;
     this.#maxFactor = clamp(

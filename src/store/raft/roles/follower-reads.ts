@@ -68,9 +68,11 @@ export class FollowerReads {
     if (question === undefined || from !== this.#leader) return;
     this.#sent.delete(read);
     const { limits, log, outbox } = this.#state;
-    if (index === null || index > log.lastIndex + limits.appendEntries)
+    if (index === null || index > log.lastIndex + limits.appendEntries) {
       outbox.failReads(question.tickets);
-    else outbox.grantReads(question.tickets, index);
+    } else {
+      outbox.grantReads(question.tickets, index);
+    }
   }
 
   tick(): void {

@@ -50,8 +50,9 @@ export class FollowerTable {
     if (current !== this.#followed) {
       this.#onConfigurationChanged();
       for (const former of this.#progress.keys()) {
-        if (!members.includes(former) && !this.#leaving.has(former))
+        if (!members.includes(former) && !this.#leaving.has(former)) {
           this.#leaving.set(former, asMillis(now + 2 * electionMs));
+        }
       }
     }
     this.#followed = current;
@@ -85,8 +86,9 @@ export class FollowerTable {
         isLeft &&
         this.#isResponding(progress) &&
         log.bytesAfter(has, upTo) <= limits.heldBytes
-      )
+      ) {
         last = has;
+      }
     }
     return last;
   }
@@ -96,8 +98,9 @@ export class FollowerTable {
       if (
         isFollowerFarBehindCommit(this.#state, progress.matchIndex) &&
         this.#isResponding(progress)
-      )
+      ) {
         return true;
+      }
     }
     return false;
   }

@@ -100,8 +100,9 @@ export class LeaderReads {
     this.#isRoundRequested = false;
     this.isInDoubt = false;
     this.#poll.begun(now);
-    if (needsRoundWithoutReads && hellos.haveAllAnswered([...voters, ...outgoing]))
+    if (needsRoundWithoutReads && hellos.haveAllAnswered([...voters, ...outgoing])) {
       this.#lease.onRoundSent(this.#reads.round, now);
+    }
     // With a single voter, the read round may be confirmed already. Otherwise the leader waits for
     // answers.
     if (voters.length === 1) this.#grantConfirmed();
@@ -157,8 +158,9 @@ export class LeaderReads {
     const { hellos, id, membership, outbox, term } = this.#state;
     const tickets: ReadIndexTicket[] = [];
     for (const reader of readers) {
-      if (typeof reader === 'number') tickets.push(reader);
-      else if ('read' in reader) {
+      if (typeof reader === 'number') {
+        tickets.push(reader);
+      } else if ('read' in reader) {
         outbox.send({
           type: 'read-index-reply',
           from: id,

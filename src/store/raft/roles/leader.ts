@@ -146,8 +146,9 @@ export class RaftLeader extends RaftRoleHandler {
     // A single entry is always accepted, however large it is.
     const hasTooManyBytes =
       this.#uncommittedUnits > 0 && this.#uncommittedUnits + data.length > limits.uncommittedBytes;
-    if (hasTooManyEntries || hasTooManyBytes)
+    if (hasTooManyEntries || hasTooManyBytes) {
       return { ok: false, reason: 'backlog-full', leader: id };
+    }
     this.#pacer.onProposed();
     this.#throttle.onProposed(this.#state.now, logIndexAfter(log.lastIndex));
     return { ok: true, at: this.#append({ kind: 'command', data, time }) };
@@ -279,8 +280,9 @@ export class RaftLeader extends RaftRoleHandler {
     if (reply.matched > log.lastIndex) return;
     // The follower's log ends before the leader's log begins, and before the end of the snapshot
     // that is being sent. It still needs the snapshot.
-    if (reply.matched < log.offset.index && reply.matched < (progress.snapshot?.last.index ?? 0))
+    if (reply.matched < log.offset.index && reply.matched < (progress.snapshot?.last.index ?? 0)) {
       return;
+    }
     this.#state.verdict = 'matched';
     const held = log.holds(reply.hint) ? reply.hint.index : reply.matched;
     if (progress.onAccepted(reply.matched, held)) this.#advanceCommit();
@@ -305,8 +307,9 @@ export class RaftLeader extends RaftRoleHandler {
     this.#reads.onSent();
     if (this.#heartbeatDue) this.#transfer.repeatTimeoutNow();
     this.#heartbeatDue = false;
-    if (this.#hasLeft)
+    if (this.#hasLeft) {
       this.#state.become.follow(this.#state.term, { kind: 'removed', node: this.#state.id });
+    }
   }
 
   override leave(): void {
@@ -329,14 +332,16 @@ export class RaftLeader extends RaftRoleHandler {
       const mustSendNow = this.#heartbeatDue || this.#reads.owesRound(progress);
       const hasEntries = canSendEntries(this.#state, progress, this.#throttle);
       if (!mustSendNow && !hasEntries && !progress.lacksCommit(this.#state.commitIndex)) continue;
-      if (mayHold && !mustSendNow && (!hasEntries || this.#pacer.isSpare(progress, followers)))
+      if (mayHold && !mustSendNow && (!hasEntries || this.#pacer.isSpare(progress, followers))) {
         hasHeld = true;
-      else if (!hasEntries) this.#sendAppend(progress, [], 0);
-      else {
+      } else if (!hasEntries) {
+        this.#sendAppend(progress, [], 0);
+      } else {
         while (canSendEntries(this.#state, progress, this.#throttle)) {
           // Followers usually need the same log entries, so one copy serves all.
-          if (shared === null || shared.from !== progress.nextIndex)
+          if (shared === null || shared.from !== progress.nextIndex) {
             shared = nextAppendBatch(this.#state, progress, this.#throttle);
+          }
           this.#sendAppend(progress, shared.entries, shared.bytes);
         }
       }
@@ -388,8 +393,9 @@ export class RaftLeader extends RaftRoleHandler {
     state.verdict = 'committed';
     this.#pacer.onCommitted(reached);
     this.#throttle.onCommitted(state.now, reached);
-    for (let at = logIndexAfter(commitIndex); at <= reached; at = logIndexAfter(at))
+    for (let at = logIndexAfter(commitIndex); at <= reached; at = logIndexAfter(at)) {
       this.#uncommittedUnits -= log.entry(at)?.data.length ?? 0;
+    }
     assert(this.#uncommittedUnits >= 0, 'no more is committed than was appended', () => [
       commitIndex,
       reached,
@@ -445,8 +451,9 @@ export class RaftLeader extends RaftRoleHandler {
       readRound,
     });
     progress.sent(entries.length, bytes, commit, readRound);
-    if (entries.length > 0 && isFollowerFarBehindCommit(this.#state, index))
+    if (entries.length > 0 && isFollowerFarBehindCommit(this.#state, index)) {
       progress.link.onSent(this.#state.now, index + entries.length, progress.inflightBytes);
+    }
   }
 
   #createChanger(): MembershipChanger {

@@ -67,8 +67,9 @@ export class LeadershipTransfer {
     if (
       progress.receivedIndex < log.lastIndex &&
       !isFollowerFarBehindCommit(this.#state, progress.matchIndex)
-    )
+    ) {
       this.#giveUpAt = asMillis(Math.min(now, this.#startedAt + extraMs) + electionMs);
+    }
     this.#sendIfCaughtUp(progress);
   }
 
@@ -120,7 +121,8 @@ export class LeadershipTransfer {
   }
 
   #emit(state: 'started' | 'sent' | 'aborted'): void {
-    if (this.#target !== null)
+    if (this.#target !== null) {
       this.#state.outbox.emit({ type: 'transfer', to: this.#target, state });
+    }
   }
 }

@@ -84,29 +84,33 @@ export class MembershipChanger {
    */
   propose(change: MembershipChange, isForced: boolean): MembershipChangeStartResult {
     const { membership } = this.#state;
-    if (!this.#mayChange || this.#ports.transferTo !== null)
+    if (!this.#mayChange || this.#ports.transferTo !== null) {
       return { ok: false, reason: 'not-yet' };
-    if (this.#isUnderWay)
+    }
+    if (this.#isUnderWay) {
       return {
         ok: false,
         reason: 'change-under-way',
         detail: 'Another membership change is in progress: try again in a moment.',
       };
+    }
     const next = computeNextMembership(this.#withAddresses(membership.current), change);
     if ('reason' in next) return { ok: false, ...next };
     const strange = this.#findStrangers(next, change);
     // Members report their features within moments of their first contact, so a new leader waits
     // before it refuses the change.
-    if (strange !== null && this.#state.now < this.#ledSince + this.#state.electionMs)
+    if (strange !== null && this.#state.now < this.#ledSince + this.#state.electionMs) {
       return { ok: false, reason: 'not-yet' };
+    }
     const refusal = strange ?? (isForced ? null : this.#findRisk(next, change));
     if (refusal !== null) return { ok: false, ...refusal };
     if (!isForced && change.type === 'remove' && next.outgoing.length > 0) {
       const answer = this.#inquire(next);
       if (answer !== null) return { ok: false, ...answer };
     }
-    if (change.type === 'update' && change.id === this.#state.id)
+    if (change.type === 'update' && change.id === this.#state.id) {
       this.#isMoving = change.hasMoved !== true;
+    }
     return { ok: true, at: this.#append(next) };
   }
 
@@ -252,8 +256,9 @@ export class MembershipChanger {
     const ready = current.joining?.find((id) => this.#hasCaughtUp(id) && this.#understands(id));
     if (ready === undefined) return;
     const next = computeNextMembership(current, { type: 'promote', id: ready });
-    if (!('reason' in next) && this.#findRisk(next, { type: 'promote', id: ready }) === null)
+    if (!('reason' in next) && this.#findRisk(next, { type: 'promote', id: ready }) === null) {
       this.#append(next);
+    }
   }
 
   #hasCaughtUp(id: NodeId): boolean {
@@ -280,10 +285,11 @@ export class MembershipChanger {
     const { hellos, membership, requiredFeatures } = this.#state;
     if (id === this.#state.id) return true;
     const features = hellos.featuresOf(id);
-    if (features !== null)
+    if (features !== null) {
       return [MEMBER_CHANGE_RAFT_FEATURE, ...requiredFeatures].every((feature) =>
         features.includes(feature),
       );
+    }
     return !this.#answers(id) && membership.since > 0 && !membership.current.learners.includes(id);
   }
 

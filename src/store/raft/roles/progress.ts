@@ -220,8 +220,9 @@ export class Progress {
    */
   onRejected(agree: LogIndex, readRound: number): boolean {
     if (agree < this.#matchIndex) {
-      if (this.#doubt === null || agree >= this.#doubt.matchIndex)
+      if (this.#doubt === null || agree >= this.#doubt.matchIndex) {
         this.#doubt = { matchIndex: this.#matchIndex, readRound: this.#readRoundSent };
+      }
       if (readRound <= this.#doubt.readRound) return this.#readRoundSent <= this.#doubt.readRound;
       this.#matchIndex = asLogIndex(0);
       this.#doubt = null;
@@ -333,8 +334,9 @@ export class Progress {
       sending === null ||
       sending.snapshot.last.index !== last.index ||
       next > sending.snapshot.sizeBytes
-    )
+    ) {
       return;
+    }
     sending.wanted = next;
     if (next > sending.acknowledged) {
       this.#link.onAcknowledged(now, next);

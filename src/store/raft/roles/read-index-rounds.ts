@@ -115,10 +115,12 @@ export class ReadIndexRounds {
     while (
       this.#rounds[0] !== undefined &&
       this.#rounds[0].startedAt + SENT_ROUND_TIMEOUTS * timeoutMs <= now
-    )
+    ) {
       failed.push(...(this.#rounds.shift()?.readers ?? []));
-    if (this.#waitingSince !== null && this.#waitingSince + timeoutMs <= now)
+    }
+    if (this.#waitingSince !== null && this.#waitingSince + timeoutMs <= now) {
       failed.push(...this.#takeWaiting());
+    }
     return failed;
   }
 

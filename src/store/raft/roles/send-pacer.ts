@@ -77,8 +77,9 @@ export class SendPacer {
    */
   onSent(hasHeld: boolean): void {
     const { limits, now } = this.#state;
-    if (!hasHeld) this.#dueAt = asMillis(NO_DEADLINE_MS);
-    else if (this.#dueAt === NO_DEADLINE_MS) {
+    if (!hasHeld) {
+      this.#dueAt = asMillis(NO_DEADLINE_MS);
+    } else if (this.#dueAt === NO_DEADLINE_MS) {
       this.#dueAt = asMillis(now + limits.sendDelayMs);
       this.#latestAt = now + LONGEST_HOLD * limits.sendDelayMs;
     }
@@ -90,15 +91,17 @@ export class SendPacer {
    */
   isSpare(follower: Progress, followers: ReadonlyMap<NodeId, Progress>): boolean {
     const { outgoing, voters } = this.#state.membership.current;
-    if (follower.state !== 'replicate' || outgoing.length > 0 || !voters.includes(this.#state.id))
+    if (follower.state !== 'replicate' || outgoing.length > 0 || !voters.includes(this.#state.id)) {
       return false;
+    }
     const isLearner = !voters.includes(follower.id);
     let votersAhead = 0;
     // Of two followers with the same match index, the one that is listed first counts as ahead.
     let otherWinsTie = true;
     for (const other of followers.values()) {
-      if (other === follower) otherWinsTie = false;
-      else if (other.state === 'replicate' && voters.includes(other.id)) {
+      if (other === follower) {
+        otherWinsTie = false;
+      } else if (other.state === 'replicate' && voters.includes(other.id)) {
         const lead = other.matchIndex - follower.matchIndex;
         if (lead > 0 || (lead === 0 && otherWinsTie) || isLearner) votersAhead += 1;
       }

@@ -39,8 +39,9 @@ export function answerVoteRequest(state: RaftState, request: VoteRequest): void 
     state.timer.restart(state.now);
   }
   if (refusal === 'log-behind') considerCampaign(state);
-  if (request.preVote && !state.log.isCovered(request.last))
+  if (request.preVote && !state.log.isCovered(request.last)) {
     state.timer.onOlderCandidate(state.now, request.from);
+  }
   const { id, outbox } = state;
   const { from, preVote } = request;
   outbox.emit({ type: 'vote-cast', to: from, term: request.term, preVote, granted, refusal });
@@ -92,8 +93,9 @@ function findRefusalReason(
   if (isBoundToLeader) return state.leaderIsAlive ? 'leader-is-alive' : 'lease-may-hold';
   if (request.term === state.term && isVoteTaken(state, request)) return 'already-voted';
   // The lost disk may have voted in any term before the one in which the repair of this node began.
-  if (state.lacksVoteFor(request.last) || request.term < (state.repairFrom ?? 0))
+  if (state.lacksVoteFor(request.last) || request.term < (state.repairFrom ?? 0)) {
     return 'repairing';
+  }
   // A node whose state differs from the majority's also needs a leader's data. Older releases know
   // no other reason for this.
   if (state.hasDiverged) return 'repairing';

@@ -66,15 +66,17 @@ export class FileContents {
         continue;
       }
       const end = change.at + change.bytes.length;
-      if (random.next() < 0.5)
+      if (random.next() < 0.5) {
         bytes = applyChange(bytes, { at: Math.max(bytes.length, end), bytes: Buffer.alloc(0) });
+      }
       for (let from = change.at; from < end; ) {
         const to = Math.min(end, from - (from % SIM_DISK_SECTOR_BYTES) + SIM_DISK_SECTOR_BYTES);
-        if (random.next() < survivalRate)
+        if (random.next() < survivalRate) {
           bytes = applyChange(bytes, {
             at: from,
             bytes: change.bytes.subarray(from - change.at, to - change.at),
           });
+        }
         from = to;
       }
     }
@@ -83,8 +85,9 @@ export class FileContents {
 }
 
 function applyChange(bytes: Buffer, change: Change): Buffer {
-  if ('sizeBytes' in change)
+  if ('sizeBytes' in change) {
     return Buffer.concat([bytes.subarray(0, change.sizeBytes)], change.sizeBytes);
+  }
   const size = Math.max(bytes.length, change.at + change.bytes.length);
   const next = size === bytes.length ? bytes : Buffer.concat([bytes], size);
   change.bytes.copy(next, change.at);

@@ -132,8 +132,9 @@ export class CrashableMemoryDisk implements Disk {
     }
     const next = new CrashableMemoryDisk();
     next.#dirs = new Set(this.#dirs);
-    for (const [path, contents] of names)
+    for (const [path, contents] of names) {
       next.put(path, contents.afterPowerLoss(random, survivalRate));
+    }
     return next;
   }
 
@@ -272,8 +273,9 @@ export class CrashableMemoryDisk implements Disk {
         // creation is applied first. Otherwise the old name would reappear when that directory is
         // synced.
         const made = open.findIndex(({ added }) => added !== null && added.path === change.removed);
-        for (const earlier of made < 0 ? [] : open.splice(made, 1))
+        for (const earlier of made < 0 ? [] : open.splice(made, 1)) {
           rename(this.#durableNames, earlier);
+        }
         rename(this.#durableNames, change);
       }
       this.#nameChanges = open;
@@ -302,11 +304,12 @@ export class CrashableMemoryDisk implements Disk {
       path,
       write: (bytes, at, done) => {
         const failed = (error: Error | null): void => {
-          if (error !== null)
+          if (error !== null) {
             contents.apply({
               at,
               bytes: Buffer.from(bytes.subarray(0, this.shortWrite(at, bytes.length >> 1))),
             });
+          }
           done(error);
         };
         const carryOut = (): void => {

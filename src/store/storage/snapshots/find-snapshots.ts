@@ -115,8 +115,9 @@ export function* cleanUpSnapshots(
   if (damaged.length + unfinished.length === 0) return;
   const quarantine = `${dir}/quarantine`;
   yield (done) => disk.makeDir(quarantine, done);
-  for (const name of damaged)
+  for (const name of damaged) {
     yield (done) => disk.rename(`${snapDir}/${name}`, `${quarantine}/${name}`, done);
+  }
   for (const name of unfinished) yield (done) => disk.unlink(`${snapDir}/${name}`, done);
   yield (done) => disk.syncDir(quarantine, done);
   yield (done) => disk.syncDir(snapDir, done);

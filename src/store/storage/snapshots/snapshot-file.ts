@@ -71,16 +71,20 @@ export class SnapshotFileWriter {
         return;
       }
       const chunk = this.#cut.next();
-      if (chunk === null) this.#finish(done);
+      if (chunk === null) {
+        this.#finish(done);
+      }
       // An empty chunk means that the encoder has used up its time in this turn of the event loop.
       // Reading one byte continues the snapshot in a later turn, so that other work is not delayed.
-      else if (chunk.length === 0)
+      else if (chunk.length === 0) {
         this.#file.read(
           0,
           1,
           onResult(next, () => next(null)),
         );
-      else this.#write(this.#toFrame(chunk), next);
+      } else {
+        this.#write(this.#toFrame(chunk), next);
+      }
     };
     this.#write(encodeSnapshotHeader(this.#head, clusterId), next);
   }

@@ -209,8 +209,9 @@ export class SnapshotParser {
       at = end;
       if (this.#take(this.#rest.subarray(0, this.#restBytes)) > 0) this.#restBytes = 0;
     }
-    for (let taken = -1; taken !== 0 && at < bytes.length; at += taken)
+    for (let taken = -1; taken !== 0 && at < bytes.length; at += taken) {
       taken = this.#take(bytes.subarray(at));
+    }
     this.#keep(bytes.subarray(at));
   }
 
@@ -269,8 +270,9 @@ export class SnapshotParser {
     const version = bytes.readUInt32LE(8);
     if (version !== VERSION) this.#fail(`the format version ${version} is unknown`);
     const clusterId = bytes.toString('hex', 40, 56);
-    if (this.#clusterId !== null && clusterId !== this.#clusterId)
+    if (this.#clusterId !== null && clusterId !== this.#clusterId) {
       this.#fail(`it belongs to cluster ${clusterId}`);
+    }
     const last = {
       index: asLogIndex(readNeverAllZeroInteger(bytes, 16)),
       term: asTerm(readNeverAllZeroInteger(bytes, 24)),
@@ -333,8 +335,9 @@ export class SnapshotParser {
     } = checked.data;
     if (this.#checksHash) this.#checkHash(hash);
     const head = this.#head;
-    if (head?.last.index !== index || head.last.term !== inTerm || head.time !== time)
+    if (head?.last.index !== index || head.last.term !== inTerm || head.time !== time) {
       this.#fail('header and footer differ');
+    }
     const members = (of: readonly string[]) => of.map(asNodeId);
     const { voters, outgoing, learners, joining, addresses, removed } = configuration;
     this.#footer = {

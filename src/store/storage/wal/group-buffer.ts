@@ -82,8 +82,9 @@ export class GroupBuffer {
 
   #fit(bytes: number): void {
     if (bytes <= this.#bytes.length) {
-      if (this.#bytes.length > MAX_IDLE_BYTES && bytes < FIRST_BYTES)
+      if (this.#bytes.length > MAX_IDLE_BYTES && bytes < FIRST_BYTES) {
         this.#bytes = Buffer.allocUnsafe(FIRST_BYTES);
+      }
       return;
     }
     this.#bytes = Buffer.allocUnsafe(Math.max(bytes, this.#bytes.length * 2));

@@ -89,8 +89,9 @@ function segmentsBefore(heads: readonly Head[], from: number): readonly LogSegme
   for (let at = 0; at < from; at += 1) {
     const head = heads[at];
     const next = heads[at + 1];
-    if (head?.header == null || next?.header == null || next.segment !== head.segment + 1)
+    if (head?.header == null || next?.header == null || next.segment !== head.segment + 1) {
       return [];
+    }
     skipped.push({ segment: head.segment, highest: next.header.last.index });
   }
   return skipped;

@@ -133,8 +133,9 @@ export function readLogRecordHeader(
 ): LogRecordHeader | null {
   if (at + LOG_RECORD_HEADER_BYTES > bytes.length || bytes.readUInt32LE(at) !== MAGIC) return null;
   const headerChecksum = bytes.readUInt32LE(at + 4);
-  if (seededCrc32(bytes.subarray(at + 8, at + LOG_RECORD_HEADER_BYTES), seed) !== headerChecksum)
+  if (seededCrc32(bytes.subarray(at + 8, at + LOG_RECORD_HEADER_BYTES), seed) !== headerChecksum) {
     return null;
+  }
   const typeWord = bytes.readUInt32LE(at + 12);
   const kind = KINDS[(typeWord & 0xff) - 1];
   const bodyBytes = bytes.readUInt32LE(at + 8);
@@ -143,8 +144,9 @@ export function readLogRecordHeader(
     typeWord >>> 16 !== VERSION ||
     bodyBytes < TIME_BYTES ||
     bodyBytes > MAX_BODY_BYTES
-  )
+  ) {
     return null;
+  }
   const header = {
     kind,
     flags: (typeWord >>> 8) & 0xff,
@@ -183,8 +185,12 @@ export function readVerifiedEntryTime(
 ): number {
   const end = logRecordEnd(at, header);
   const bodyAt = at + LOG_RECORD_HEADER_BYTES;
-  if (end > bytes.length || seededCrc32(bytes.subarray(bodyAt, end), seed) !== header.bodyChecksum)
+  if (
+    end > bytes.length ||
+    seededCrc32(bytes.subarray(bodyAt, end), seed) !== header.bodyChecksum
+  ) {
     return -1;
+  }
   return readNeverAllZeroInteger(bytes, bodyAt);
 }
 
@@ -203,9 +209,11 @@ export function appendRecordTo(
   const head = { term: asTerm(header.term), time: asWallClockTime(time), kind: header.kind };
   const textAt = at + LOG_RECORD_HEADER_BYTES + TIME_BYTES;
   const end = at + LOG_RECORD_HEADER_BYTES + header.bodyBytes;
-  if (!withText) into.push({ ...head, data: '' });
-  else if ((header.flags & INVERTED) === 0) into.pushBytes(head, source, textAt, end);
-  else {
+  if (!withText) {
+    into.push({ ...head, data: '' });
+  } else if ((header.flags & INVERTED) === 0) {
+    into.pushBytes(head, source, textAt, end);
+  } else {
     const text = Buffer.from(source.bytes.subarray(textAt, end));
     invert(text, 0, text.length);
     into.push({ ...head, data: text.toString('utf8') });
@@ -242,15 +250,17 @@ export function findSeedOfEntry(
   { index, term, time }: Pick<LogEntry, 'index' | 'term' | 'time'>,
 ): number | null {
   for (let at = 0; at + LOG_RECORD_HEADER_BYTES <= bytes.length; at += 8) {
-    if (bytes.readUInt32LE(at) !== MAGIC || readNeverAllZeroInteger(bytes, at + 16) !== index)
+    if (bytes.readUInt32LE(at) !== MAGIC || readNeverAllZeroInteger(bytes, at + 16) !== index) {
       continue;
+    }
     const seed = runCrc32Backwards(
       bytes.subarray(at + 8, at + LOG_RECORD_HEADER_BYTES),
       readLogRecordHeaderChecksum(bytes, at),
     );
     const header = readLogRecordHeader(bytes, at, seed);
-    if (header?.term === term && readVerifiedEntryTime(bytes, at, header, seed) === time)
+    if (header?.term === term && readVerifiedEntryTime(bytes, at, header, seed) === time) {
       return seed;
+    }
   }
   return null;
 }
@@ -261,8 +271,9 @@ const CRC_32_POLYNOMIAL = 0xedb8_8320;
 function runCrc32Backwards(bytes: Buffer, checksum: number): number {
   let state = ~checksum;
   for (const byte of bytes.toReversed()) {
-    for (let bit = 0; bit < 8; bit += 1)
+    for (let bit = 0; bit < 8; bit += 1) {
       state = state < 0 ? ((state ^ CRC_32_POLYNOMIAL) << 1) | 1 : state << 1;
+    }
     state ^= byte;
   }
   return ~state >>> 0;

@@ -201,17 +201,20 @@ class Scan {
     const { index, term: inTerm, batch } = header;
     const starts = (header.flags & FIRST_IN_BATCH) !== 0;
     if (header.previous !== this.#chain) return 'the record does not continue the one before it';
-    if (starts !== (this.#open === null) || batch !== this.#lastBatch + 1)
+    if (starts !== (this.#open === null) || batch !== this.#lastBatch + 1) {
       return `the record belongs to batch ${batch}`;
-    if (header.durableBatch >= batch || header.durableBatch < this.#recordedDurable)
+    }
+    if (header.durableBatch >= batch || header.durableBatch < this.#recordedDurable) {
       return 'its durable batch is impossible';
+    }
     if (header.commitHint < this.#commitHint) return 'its commit hint runs backwards';
     if (header.commitHint >= index) return 'its commit hint is impossible';
     const end = this.#entries.offset.index + this.#entries.length;
     if (index < 1 || index > end + 1) return `index ${index} does not follow index ${end}`;
     if (index <= this.#commitHint) return `it would replace the committed index ${index}`;
-    if (inTerm < this.#entries.termBefore(index))
+    if (inTerm < this.#entries.termBefore(index)) {
       return `term ${inTerm} is older than the term before it`;
+    }
     return null;
   }
 
@@ -232,8 +235,9 @@ class Scan {
     const index = asLogIndex(header.index);
     // If the previous log entry was in a removed segment, its term is unknown. This entry then only
     // marks the start of the kept log.
-    if (position < 0) this.#entries.offset = { index, term: asTerm(header.term) };
-    else
+    if (position < 0) {
+      this.#entries.offset = { index, term: asTerm(header.term) };
+    } else {
       appendRecordTo(
         this.#view,
         this.#end,
@@ -242,6 +246,7 @@ class Scan {
         this.#entries.packed,
         index >= this.#keepFrom,
       );
+    }
     const extent = this.#extents.at(-1);
     if (extent !== undefined && extent.highest < index) extent.highest = index;
     this.#chain = header.headerChecksum;
@@ -281,13 +286,14 @@ class Scan {
       }
       // If the durable mark, the file with the number of the last synced batch, is damaged or
       // missing, these zeros may have replaced an acknowledged batch.
-      if (!this.#complete)
+      if (!this.#complete) {
         return this.#failure(
           'suspect',
           this.#file,
           this.#end,
           `${reached}, in the middle of batch ${batch}${this.#last()}`,
         );
+      }
       return this.#cut(this.#end);
     }
     if (isLast && this.#lastBatch < this.#durableBatch) {
@@ -316,20 +322,22 @@ class Scan {
       header === null
         ? this.#last()
         : `; the record is of index ${header.index} in term ${header.term}`;
-    if (!isLast || batch <= durable)
+    if (!isLast || batch <= durable) {
       return this.#failure(
         'corrupt',
         this.#file,
         this.#end,
         `${why}, in the durable batch ${batch}${lost}`,
       );
-    if (!this.#complete)
+    }
+    if (!this.#complete) {
       return this.#failure(
         'suspect',
         this.#file,
         this.#end,
         `${why}, and the durable mark is damaged too${lost}`,
       );
+    }
     const recordEnd =
       header === null ? this.#end + LOG_RECORD_HEADER_BYTES : logRecordEnd(this.#end, header);
     const explained =

@@ -175,10 +175,13 @@ export class SegmentWriter {
     const { segmentBytes } = this.#options.sizes;
     const isFull =
       this.#isSealed || (this.#end > LOG_SEGMENT_HEADER_BYTES && this.#end + bytes > segmentBytes);
-    if (isFull)
+    if (isFull) {
       this.#resize((next) => this.#rotate(end, false, next), this.#unlessSmall(bytes, done));
-    else if (this.#fits(bytes)) done(null);
-    else this.#resize((next) => this.#growFor(bytes, next), this.#unlessSmall(bytes, done));
+    } else if (this.#fits(bytes)) {
+      done(null);
+    } else {
+      this.#resize((next) => this.#growFor(bytes, next), this.#unlessSmall(bytes, done));
+    }
   }
 
   /**
@@ -271,8 +274,9 @@ export class SegmentWriter {
     const { disk, room, sizes, walDir } = this.#options;
     disk.freeBytes(walDir, (error, freeBytes) => {
       const seemsFull = error === null && freeBytes < 2 * sizes.aheadBytes;
-      if (seemsFull && looks % LOOKS_PER_TRY !== 0)
+      if (seemsFull && looks % LOOKS_PER_TRY !== 0) {
         return room.later(() => this.#lookForRoom(looks + 1));
+      }
       this.#lack = null;
       this.#fillAhead();
     });
@@ -286,8 +290,9 @@ export class SegmentWriter {
     const { disk, sizes, walDir } = this.#options;
     disk.freeBytes(walDir, (error, freeBytes) => {
       const isShort = this.#allocated - this.#end < 3 * sizes.aheadBytes;
-      if (error === null && freeBytes < sizes.aheadBytes && isShort && this.#lack === null)
+      if (error === null && freeBytes < sizes.aheadBytes && isShort && this.#lack === null) {
         this.#fillAhead(true);
+      }
     });
   }
 
@@ -424,8 +429,9 @@ export class SegmentWriter {
         const old = this.#file;
         this.#file = created.file;
         this.#segment = header.segment;
-        if (isReset)
+        if (isReset) {
           this.#extents = this.#extents.map(({ segment }) => ({ segment, highest: asLogIndex(0) }));
+        }
         this.#extents = [...this.#extents, { segment: header.segment, highest: last.index }];
         this.#seed = created.seed;
         this.#end = LOG_SEGMENT_HEADER_BYTES;
@@ -466,8 +472,9 @@ export class SegmentWriter {
     const isDue =
       this.#allocated - this.#end < sizes.aheadBytes / 2 && this.#allocated < sizes.segmentBytes;
     const isNeeded = isEarly || isDue || room.isFull;
-    if (!isNeeded || sizes.aheadBytes === 0 || this.#filling || this.#fillOff || this.#isClosed)
+    if (!isNeeded || sizes.aheadBytes === 0 || this.#filling || this.#fillOff || this.#isClosed) {
       return;
+    }
     if (this.#isResizing) {
       this.#deferredFill = () => this.#fillAhead(isEarly);
       return;

@@ -124,8 +124,9 @@ export function withLogSegmentOwner(header: Buffer, owner: StorageOwner): Buffer
 /** Returns the node that wrote the log segment; null when the segment's header is damaged. */
 export function readLogSegmentOwner(bytes: Buffer): StorageOwner | null {
   if (bytes.length < LOG_SEGMENT_HEADER_BYTES || bytes.readUInt32LE(0) !== MAGIC) return null;
-  if (seededCrc32(bytes.subarray(8, LOG_SEGMENT_HEADER_BYTES), 0) !== bytes.readUInt32LE(4))
+  if (seededCrc32(bytes.subarray(8, LOG_SEGMENT_HEADER_BYTES), 0) !== bytes.readUInt32LE(4)) {
     return null;
+  }
   const { clusterId, nodeId } = decodeStorageOwner(bytes, CLUSTER_AT - 8);
   return { clusterId, nodeId: asNodeId(nodeId) };
 }
@@ -147,11 +148,13 @@ export function decodeLogSegmentHeader(
 ): LogSegmentHeader | StorageError {
   const damaged = (offset: number, detail: string): StorageError =>
     new StorageError({ kind: 'corrupt', file, offset, detail });
-  if (bytes.length < LOG_SEGMENT_HEADER_BYTES)
+  if (bytes.length < LOG_SEGMENT_HEADER_BYTES) {
     return damaged(bytes.length, 'the file ends within its header');
+  }
   if (bytes.readUInt32LE(0) !== MAGIC) return damaged(0, 'this is not a log segment');
-  if (seededCrc32(bytes.subarray(8, LOG_SEGMENT_HEADER_BYTES), 0) !== bytes.readUInt32LE(4))
+  if (seededCrc32(bytes.subarray(8, LOG_SEGMENT_HEADER_BYTES), 0) !== bytes.readUInt32LE(4)) {
     return damaged(0, 'the header is damaged');
+  }
   const version = bytes.readUInt32LE(8);
   if (version !== VERSION) return unknownFormatError(version, file);
   const foreign = findStorageOwnerMismatch(

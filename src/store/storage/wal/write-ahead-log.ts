@@ -254,8 +254,9 @@ export class WriteAheadLog implements RaftLogStore {
       return;
     }
     let format = 0;
-    for (const { batch } of group)
+    for (const { batch } of group) {
       for (const { data } of batch.entries) format = Math.max(format, formatOfEntry(data));
+    }
     this.#options.formatMark.raise(format, (error) =>
       error === null ? this.#writeEntries(group, done) : done(error),
     );
@@ -297,10 +298,12 @@ export class WriteAheadLog implements RaftLogStore {
   }
 
   #complete(group: readonly PendingAppend[]): void {
-    if (this.#failure === null && this.#pending.length === 0)
+    if (this.#failure === null && this.#pending.length === 0) {
       this.#options.mark.set(this.#lastBatch);
-    for (const { batch, done } of group)
+    }
+    for (const { batch, done } of group) {
       done(this.#failure, this.#refusesEntries && batch.entries.length > 0);
+    }
     this.#isWriting = false;
     if (this.#failure === null) this.#writeNextGroup();
     else this.#failPending();

@@ -31,8 +31,9 @@ describe('an edit', () => {
       await session.press('e');
       session.store.put({ key: 'setting', value });
       const text = await session.press('X', 'enter');
-      for (const part of ['CONFLICT', 'changed at rev 2', `- ${value}`, '+ originalX'])
+      for (const part of ['CONFLICT', 'changed at rev 2', `- ${value}`, '+ originalX']) {
         expect(text).toContain(part);
+      }
       expect(stored(session)?.value).toBe(value);
       await session.press('Y', 'enter');
       expect(stored(session)?.value).toBe('originalXY');

@@ -124,8 +124,9 @@ describe('the fault menu', () => {
     );
     expect(words).toEqual(expect.arrayContaining([...kinds, ...flags]));
     const screen = renderFrame(state, UTF8_GLYPHS).rows.map(plainText).join('\n');
-    for (const { key, label } of items.filter(({ isHidden }) => !isHidden))
+    for (const { key, label } of items.filter(({ isHidden }) => !isHidden)) {
       expect(screen).toContain(`${key}  ${label}`);
+    }
     expect(screen).not.toContain('add node');
   });
 

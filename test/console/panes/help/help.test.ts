@@ -34,8 +34,9 @@ it.each(VIEWS.filter(({ onKey }) => onKey === undefined))(
       ': type a command',
       'q quit the',
       'PgDn more',
-    ])
+    ]) {
       expect(text).toContain(part);
+    }
     if (id !== 'overview') return;
     expect(text).toContain('l Right next node');
     expect(cellsOf(state).filter((cell) => text.includes(cell)).length).toBeGreaterThanOrEqual(25);

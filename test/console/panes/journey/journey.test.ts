@@ -76,8 +76,9 @@ it('tells the user of the shell how to get there', async () => {
 it("leaves J to typed text, the fault menu and the user's own binding", async () => {
   const cluster = await TracedCluster.open({ nodes: 3 });
   const { state } = await typeWrite(cluster);
-  for (const start of [state, consoleState()])
+  for (const start of [state, consoleState()]) {
     expect(promptOf(press(start, ['JSON x'], 100).state)).toBe('JSON x');
+  }
   expect(
     press({ ...state, capabilities: capabilitiesOf(cluster.driver) }, [
       'f',

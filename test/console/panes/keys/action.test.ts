@@ -253,8 +253,9 @@ it('only exports in a read-only console, and replaces no file', async () => {
   onTestFinished(() => rmSync(dir, { recursive: true }));
   const { session } = await inKeys(START, { writable: false });
   vi.useRealTimers();
-  for (const key of ['x', 'c', 'R', 'U'])
+  for (const key of ['x', 'c', 'R', 'U']) {
     expect(await session.press(key, 'escape', key)).toContain('Read-only');
+  }
   await session.press('k');
   vi.stubEnv('HOME', dir);
   onTestFinished(() => void vi.unstubAllEnvs());
@@ -324,8 +325,9 @@ it('lets no key or value control the terminal', async () => {
     'enter',
     'o',
     'e',
-  ])
+  ]) {
     expect(await session.press(key), key).not.toMatch(/[^\P{Cc}\n]|\u202e/u);
+  }
 });
 
 it('shows the difference before it undoes an edit', async () => {

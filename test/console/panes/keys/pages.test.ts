@@ -26,8 +26,9 @@ class Bench {
   readonly #effects: EffectRunner;
 
   constructor(count: number) {
-    for (let i = 0; i < count; i += 1)
+    for (let i = 0; i < count; i += 1) {
       this.driver.kv.set(`key-${String(i).padStart(6, '0')}`, `v${i}`);
+    }
     this.state = consoleState({ columns: 80, rows: 24 }, this.driver.status());
     const env = {
       driver: this.driver,
@@ -65,8 +66,9 @@ class Bench {
 
   /** Without waiting for what is asked. */
   pressAtOnce(...names: string[]): void {
-    for (const key of keys(...names))
+    for (const key of keys(...names)) {
       this.send({ type: 'key', key, now: this.state.now + 300, wall: FAKE_NOW });
+    }
   }
 
   settle(): Promise<void> {

@@ -4,8 +4,9 @@ import { ConsoleSession } from '../../../support/console-session.ts';
 
 async function inKeys(): Promise<ConsoleSession> {
   const session = new ConsoleSession();
-  for (let i = 0; i < 2_100; i += 1)
+  for (let i = 0; i < 2_100; i += 1) {
     session.store.put({ key: `user:${1_000 + i}`, value: `value ${i}` });
+  }
   session.store.put({ key: 'zone/Oslo', value: '{"name":"Ann","email":"ann@example.org"}' });
   session.store.put({ key: 'user:1500', value: 'v' });
   await session.press('4');
@@ -40,10 +41,11 @@ it.each([[['o']], [['/', 'u']]])('stops %j at Esc, and keeps what it has found',
   let reads = 0;
   session.onCall = () => {
     reads += 1;
-    if (reads === 2)
+    if (reads === 2) {
       queueMicrotask(() =>
         session.take({ type: 'key', key: { type: 'key', name: 'escape' }, now: 0, wall: 0 }),
       );
+    }
   };
   expect(await session.press(...keys)).toContain('Stopped after 1,000 of 2,101 keys');
   expect(keyList.get(session.state).rows).toHaveLength(1_000);

@@ -6,8 +6,9 @@ import { connect } from '../../../support/one-node-client.ts';
 
 it('shows the usage of each folder in the list, and of the rows of a folder that is opened', async () => {
   const { kv, store } = connect((serve) => serve());
-  for (const key of ['/app.io/pods/a', '/app.io/pods/b', '/app.io/jobs/a', 'user:1'])
+  for (const key of ['/app.io/pods/a', '/app.io/pods/b', '/app.io/jobs/a', 'user:1']) {
     await kv.put(key, 'value');
+  }
   const usage: ClusterDriver['usage'] = async (prefix, options) => {
     const report = store.machine.prefixUsage(prefix, options?.separators ?? '/:.');
     return { ...report, rows: report.rows.map((row) => ({ ...row, writers: [] })) };

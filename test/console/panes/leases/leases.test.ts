@@ -4,8 +4,9 @@ import { ConsoleSession } from '../../../support/console-session.ts';
 async function inLeases(): Promise<ConsoleSession> {
   const session = new ConsoleSession();
   const { kv } = session.driver;
-  for (const key of ['ann', 'bob', 'cy'])
+  for (const key of ['ann', 'bob', 'cy']) {
     await kv.put(key, 'v', { lease: await kv.grantLease(60_000) });
+  }
   await session.press('4', 'L');
   return session;
 }

@@ -27,8 +27,9 @@ describe('leases in the console', () => {
     for (const [key, value] of [
       ['jobs/1', 'host-a'],
       ['jobs/3', 'host-b'],
-    ] as const)
+    ] as const) {
       await kv.put(key, value, { lease: await kv.grantLease(90_000) });
+    }
     await bench.type('4', has('1m 29s'));
     const screen = await bench.type('L', has('LOCKS AND ELECTIONS 1'));
     expect(screen).toMatch(

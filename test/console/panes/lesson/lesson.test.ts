@@ -196,8 +196,9 @@ describe('the keys of a lesson', () => {
 
   it('leave room for the logs of all nodes', () => {
     const state = shownIn(consoleState(), { scene: 'log' });
-    for (const node of ['n1', 'n2', 'n3', 'n4', 'n5'])
+    for (const node of ['n1', 'n2', 'n3', 'n4', 'n5']) {
       expect(text(state)).toMatch(new RegExp(`^│.${node} `, 'm'));
+    }
   });
 
   it('take a guess at the cursor, and clear it with Ctrl-U', () => {

@@ -145,8 +145,9 @@ describe('an entry in words', () => {
     const terms = Array.from({ length: 10 }, () => 1);
     const peers = [fakePeer('n2', 10), fakePeer('n3', 5), fakePeer('n4', 9), fakePeer('n5', 9)];
     let status = withNode(fakeClusterStatus(5, terms, 9), 'n1', {}, { peers });
-    for (const id of ['n3', 'n4', 'n5'])
+    for (const id of ['n3', 'n4', 'n5']) {
       status = withNode(status, id, {}, { durableIndex: asLogIndex(id === 'n3' ? 5 : 9) });
+    }
     const state = consoleState(undefined, status);
     expect(describeStatus(state, 10)).toEqual([
       'Not committed yet: on n1 and n2, 1 short of a majority; n3, n4 and n5 are writing it. Waiting for n3, n4 or n5.',

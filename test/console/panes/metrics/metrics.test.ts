@@ -75,12 +75,13 @@ it("plots the calls of etcd's API at all nodes, also over a restart", () => {
     [100, 500],
     [130, 510],
     [147, 0],
-  ].entries())
+  ].entries()) {
     metrics = addMetricsSample(
       metrics,
       serving(serving(fakeClusterStatus(3), 'n1', n1), 'n2', n2),
       FAKE_NOW + (at - 2) * 1_000,
     );
+  }
   expect(metrics.samples.map(({ etcdCallsPerSecond }) => etcdCallsPerSecond)).toEqual([40, 17]);
   const rows = renderMetricsView(
     { ...consoleState(), metrics },

@@ -38,8 +38,9 @@ const healthy = (count = 5): ClusterStatus =>
 /** A console that has seen `earlier` for 30 seconds, and then `status` for 10. */
 function watch(status: ClusterStatus, earlier = status): State {
   let metrics = NO_METRICS;
-  for (let ago = 40; ago >= 0; ago -= 1)
+  for (let ago = 40; ago >= 0; ago -= 1) {
     metrics = addMetricsSample(metrics, ago < 10 ? status : earlier, FAKE_NOW - ago * 1_000, [], 0);
+  }
   return { ...consoleState(), status, metrics, now: 0, wall: FAKE_NOW };
 }
 
@@ -189,8 +190,9 @@ it('keeps the plots out of the first view below the large size, and out of Fault
     false,
     true,
   ]);
-  for (const view of '79C')
+  for (const view of '79C') {
     expect([hasPlots(view, 120, 40), hasPlots(view, 200, 60)]).toEqual([false, false]);
+  }
 });
 
 it.each([3, 5, 9])(

@@ -23,8 +23,9 @@ it('nobody had won where a later term was led, though not all refusals were coun
     (step) => step.type === 'compare' && step.of === 'who',
   );
   const outcome = () => (compare?.type === 'compare' ? compare.outcome(facts) : undefined);
-  for (const node of ['n2', 'n3', 'n4'])
+  for (const node of ['n2', 'n3', 'n4']) {
     tell(node, { type: 'election', term: asTerm(2), preVote: false, reason: '' });
+  }
   expect(outcome()).toBeNull();
   tell('n4', { type: 'election', term: asTerm(3), preVote: false, reason: '' });
   tell('n4', { type: 'role', role: 'leader', term: asTerm(3), leader: asNodeId('n4'), reason: '' });

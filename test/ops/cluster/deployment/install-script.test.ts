@@ -54,10 +54,12 @@ function createMachine(isRunning: boolean) {
     `export SCRIPT=$$\n${INSTALL_SCRIPT.replace(/\/(etc|var)\//g, `${root}$&`)}`,
   );
   write('n1/raftkv.service', 'ExecStart=node new');
-  for (const name of [...SECRETS, ...(isRunning ? [] : RESTORED.map((each) => `data/${each}`))])
+  for (const name of [...SECRETS, ...(isRunning ? [] : RESTORED.map((each) => `data/${each}`))]) {
     write(`n1/${name}`, 'new');
-  for (const path of [UNIT, 'synced', ...SECRETS.map((name) => `etc/raftkv/${name}`)])
+  }
+  for (const path of [UNIT, 'synced', ...SECRETS.map((name) => `etc/raftkv/${name}`)]) {
     write(path, 'old');
+  }
   mkdirSync(at(DATA), { recursive: true });
 
   const listFiles = () =>
@@ -85,12 +87,14 @@ function createMachine(isRunning: boolean) {
      * not.
      */
     cutPower() {
-      for (const path of listFiles())
+      for (const path of listFiles()) {
         if (
           read(path) !== 'old\n' &&
           !read('synced').includes(` ${statSync(at(path)).ino} ${read(path)}`)
-        )
+        ) {
           writeFileSync(at(path), '');
+        }
+      }
     },
   };
 }
@@ -117,14 +121,16 @@ describe.runIf(process.platform === 'linux')('install.sh', { timeout: 300_000 },
         const machine = createMachine(isRunning);
         printed = await machine.install(cutAt);
         machine.cutPower();
-        for (const path of [UNIT, ...settings])
+        for (const path of [UNIT, ...settings]) {
           expect(machine.read(path), `${path} at step ${cutAt}`).toMatch(/old|new/);
+        }
 
         expect(printed || (await machine.install())).toMatch(success);
         machine.cutPower();
         expect(machine.contents(), `step ${cutAt}`).toEqual(installed);
-        for (const path of [UNIT, ...paths])
+        for (const path of [UNIT, ...paths]) {
           expect(machine.read('synced')).toContain(`${path} ${statSync(machine.at(path)).ino} `);
+        }
         expect(
           [UNIT, 'etc/raftkv/node.key'].map((path) => statSync(machine.at(path)).mode & 0o777),
         ).toEqual([0o644, 0o600]);

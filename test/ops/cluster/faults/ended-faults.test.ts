@@ -43,8 +43,9 @@ it('finds the ended faults of a recording in its frames, also beyond a key frame
   const status = fakeClusterStatus(3);
   written.append({ ...status, faults: [fakeFault(1, 'pause n2')] }, [], 0, 0);
   written.append(status, [fakeEvent(1, 'stall n1 2000ms', { kind: 'fault', time: 1 })], 1, 1);
-  for (let time = 2; time < 100; time += 1)
+  for (let time = 2; time < 100; time += 1) {
     written.append(status, [fakeEvent(time, 'a note')], time, time);
+  }
   for (const line of written.lines()) read.read(line);
   expect(read.statusAt(99).endedFaults).toMatchObject([
     { label: 'pause n2', until: 1 },

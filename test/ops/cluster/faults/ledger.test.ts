@@ -111,8 +111,9 @@ describe('the ledger', () => {
       restorePreviousLinkFault(ledger, changed as LedgerEntry, 99),
       'what it was would be over',
     ).toBeNull();
-    for (let ms = 30; ms < 1_000; ms += 10)
+    for (let ms = 30; ms < 1_000; ms += 10) {
       ({ ledger } = addOrReplaceLinkFault(ledger, on(n1, n2, ms)));
+    }
     expect(ledger.faults.at(-1)?.replaced).toHaveLength(32);
     await writeLedger(dir, ledger);
     expect(await readLedger(dir)).toEqual(ledger);

@@ -54,10 +54,16 @@ describe('the folder of a cluster', () => {
     const old = process.umask(0);
     try {
       const dir = await createClusterDir(home, FILE);
-      for (const path of [dir, clusterFilePaths.node(dir, 'n1'), clusterFilePaths.data(dir, 'n2')])
+      for (const path of [
+        dir,
+        clusterFilePaths.node(dir, 'n1'),
+        clusterFilePaths.data(dir, 'n2'),
+      ]) {
         expect(await modeOf(path)).toBe(0o700);
-      for (const role of ['client', 'admin', 'peer'] as const)
+      }
+      for (const role of ['client', 'admin', 'peer'] as const) {
         expect(await modeOf(clusterFilePaths.token(dir, role))).toBe(0o600);
+      }
       expect(await modeOf(clusterFilePaths.cluster(dir))).toBe(0o600);
     } finally {
       process.umask(old);
@@ -116,8 +122,9 @@ describe('the folder of a cluster', () => {
       listen: { host: '127.0.0.1', port: 4002 },
       clusterId: FILE.clusterId,
     });
-    for (const role of ['client', 'admin', 'peer'] as const)
+    for (const role of ['client', 'admin', 'peer'] as const) {
       expect(text).not.toContain(await readAccessToken(dir, role));
+    }
     await expect(stat(clusterFilePaths.config(dir, 'n1'))).rejects.toThrow('ENOENT');
   });
 
@@ -170,8 +177,9 @@ describe('the folder of a cluster', () => {
   // The bug: for a token in /etc the error told people to run chmod -R there.
   it('has nothing to do with the folder of a token elsewhere', async () => {
     const token = join(home, "ann's token");
-    for (const path of [token, join(home, 'of-somebody-else')])
+    for (const path of [token, join(home, 'of-somebody-else')]) {
       await writeFile(path, 'text', { mode: 0o644 });
+    }
     await expect(readPrivateFile(token, 100)).rejects.toThrow(
       `${token} is open to other users. Fix it with: chmod 600 '${home}/ann'\\''s token'`,
     );

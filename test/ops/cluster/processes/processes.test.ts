@@ -96,8 +96,9 @@ describe('the process of a node', () => {
     const stranger = await stand('');
     await record(stranger.pid, 'another boot/1');
     expect(await findNodeProcess(dir, 'n1')).toMatchObject({ state: 'down', pid: null });
-    for (const signal of [killNode, pauseNode, resumeNode])
+    for (const signal of [killNode, pauseNode, resumeNode]) {
       expect(await signal(dir, 'n1')).toBeNull();
+    }
     expect(await stopNode(dir, 'n1')).toBe(false);
     expect((await inspectOsProcess(stranger.pid))?.state).toBe('running');
   });
@@ -145,8 +146,9 @@ describe('the process of a node', () => {
     const { pid } = await stand('', dir);
     await record(pid, undefined, dir);
     expect(await findNodeProcess(dir, 'n1')).toMatchObject({ state: 'down', pid: null });
-    for (const signal of [killNode, pauseNode, resumeNode])
+    for (const signal of [killNode, pauseNode, resumeNode]) {
       expect(await signal(dir, 'n1')).toBeNull();
+    }
     expect(await stopNode(dir, 'n1')).toBe(false);
     expect((await inspectOsProcess(pid))?.state).toBe('running');
   });

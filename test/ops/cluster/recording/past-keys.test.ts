@@ -71,7 +71,8 @@ describe('keys of the past', () => {
 
   it('are refused with the reason where nobody can tell', async () => {
     const reads = pastClient('Go on in time.');
-    for (const refused of [reads.get('a'), reads.range({}), reads.history('a')])
+    for (const refused of [reads.get('a'), reads.range({}), reads.history('a')]) {
       await expect(refused).rejects.toThrow('Go on in time.');
+    }
   });
 });

@@ -52,11 +52,12 @@ function story(
         i,
       ),
     );
-    if (i % 7 === 0)
+    if (i % 7 === 0) {
       status = {
         ...status,
         faults: [...status.faults, fakeFault(100 + i, `kill n${(i % 5) + 1}`)],
       };
+    }
     return {
       status,
       event: fakeEvent(i + 1, `event ${i + 1}`, { time: asWallClockTime(FAKE_NOW + i * 100) }),
@@ -70,8 +71,9 @@ function recorded(
 ): { readonly recording: ClusterRecording; readonly told: ReturnType<typeof story> } {
   const recording = new ClusterRecording(limit);
   const told = story(count);
-  for (const [i, { status, event }] of told.entries())
+  for (const [i, { status, event }] of told.entries()) {
     recording.append(status, [event], FAKE_NOW + i * 100 - OFFSET, FAKE_NOW + i * 100);
+  }
   return { recording, told };
 }
 
@@ -104,8 +106,9 @@ describe('a recording', () => {
     ];
     const recording = new ClusterRecording();
     for (const [i, status] of statuses.entries()) recording.append(status, [], i, OFFSET + i);
-    for (const [i, status] of statuses.entries())
+    for (const [i, status] of statuses.entries()) {
       expect(recording.statusAt(i)).toEqual(wallOf(status));
+    }
   });
 
   it('writes only what changed', () => {
@@ -170,8 +173,9 @@ describe('a recording', () => {
     const again = parseClusterRecording(
       ['{"raftkvRecording":1,"cluster":"x","saved":0}', ...recording.lines(), ''].join('\n'),
     );
-    for (const frame of [0, 3, 4, 5, 63, 64, 65, 103])
+    for (const frame of [0, 3, 4, 5, 63, 64, 65, 103]) {
       expect(again.checksAt(frame)).toEqual(recording.checksAt(frame));
+    }
     expect(again.checksAt(103)?.coverage.to).toBe(10_900);
   });
 

@@ -74,11 +74,12 @@ describe('the plan of a recovery', () => {
 
   it('chooses no log if two disks have committed different entries in the same term', async () => {
     await plan(5, { n1: [1, 1, 1, 1], n2: [1, 1, 1, 1] });
-    for (const [name, id] of ['n1', 'n2'].entries())
+    for (const [name, id] of ['n1', 'n2'].entries()) {
       writeFileSync(
         join(home, id, PEER_DISKS_FILE),
         encodeChecked({ clusterId: CLUSTER_ID, peers: {}, lineage: [[1, 1, 2, name]] }),
       );
+    }
     await expect(plan(5, {})).rejects.toThrow('n1 and n2 have committed different entries');
   });
 
@@ -175,13 +176,15 @@ describe('the plan of a recovery', () => {
       formerDisks: [],
       formerUrl: null,
     };
-    for (const id of ['n1', 'n2'])
+    for (const id of ['n1', 'n2']) {
       writeFileSync(join(home, id, DISK_FILE), encodeChecked({ history }));
-    for (const id of refusers)
+    }
+    for (const id of refusers) {
       writeFileSync(
         join(home, id, PEER_DISKS_FILE),
         encodeChecked({ peers: { n1: known, n2: known } }),
       );
+    }
 
     const { nodes } = await plan(5, {});
     expect(nodes.slice(0, 2).map((node) => node.state)).toEqual([state, state]);

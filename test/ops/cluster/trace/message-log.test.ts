@@ -70,9 +70,11 @@ describe('the message log', () => {
 
   it('is bounded, and neither load nor pre-votes evict an election', () => {
     const log = logOf(sent(0, message('pre-vote')), sent(0, vote));
-    for (let i = 1; i <= 6_000; i += 1)
-      for (const kind of ['append', 'heartbeat', 'pre-vote'])
+    for (let i = 1; i <= 6_000; i += 1) {
+      for (const kind of ['append', 'heartbeat', 'pre-vote']) {
         log.add(sent(i, message(kind, { prevLogIndex: i })));
+      }
+    }
     expect(log.trace.rows.length).toBeLessThan(5_600);
     expect(told(log.trace.rows.slice(0, 2))).toEqual(['pre-vote 0 sent', 'vote 0 sent']);
   });

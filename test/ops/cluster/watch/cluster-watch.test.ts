@@ -108,8 +108,9 @@ describe('watching a cluster', () => {
     watch.onEvent((event) => heard.push(event));
     statuses.updateNode(n1, { state: 'up', pid: 11 });
     statuses.updateNode(n2, { state: 'up', pid: 12 });
-    for (const voters of [[n1, n2], [n1]])
+    for (const voters of [[n1, n2], [n1]]) {
       status(n1, { role: 'leader', configuration: { ...fakeStatus(n1).configuration, voters } });
+    }
     losesVote(n2);
     // The folder records no process, so both nodes count as stopped.
     await watch.poll();

@@ -104,8 +104,9 @@ describe('live invariants', () => {
     for (const node of [n1, n2]) tell(node, hashed(3, 77));
     await vi.advanceTimersByTimeAsync(300);
     expect(broken).toEqual([]);
-    for (const id of ['log-matching', 'state-machine-safety'])
+    for (const id of ['log-matching', 'state-machine-safety']) {
       expect(stateOf(id)).toMatchObject({ state: 'holds', detail: null });
+    }
     expect(stateOf('log-matching')?.lastAt).toBe(Date.now() - 275);
     expect(live.coverage()).toEqual({ from: 1, to: 3, behind: 0, skipped: 0 });
   });
@@ -310,8 +311,9 @@ describe('live invariants', () => {
           durableIndex: asLogIndex(3),
         };
         const tail = { first: asLogIndex(1), terms: [asTerm(1), asTerm(1), asTerm(2)] };
-        for (const node of [n1, n2, n3])
+        for (const node of [n1, n2, n3]) {
           live.status(fakeStatus(node, { ...ends, term: asTerm(2), tail }));
+        }
         await vi.advanceTimersByTimeAsync(300);
         return live.results().map(({ id, checked, state }) => [id, checked, state]);
       }),
@@ -373,8 +375,9 @@ async function watchSimulated(
     disturb(cluster, any(), random.next());
     for (let i = random.next() < 0.1 ? 120 : 6; i > 0; i -= 1) write(cluster, random, live);
     await cluster.queue.advance(end, () => false);
-    for (const node of nodes)
+    for (const node of nodes) {
       if (node.replica !== null && node.state === 'up') live.status(statusOf(node));
+    }
     await vi.advanceTimersByTimeAsync(100);
   }
   live.stop();
@@ -384,14 +387,19 @@ async function watchSimulated(
 function disturb(cluster: SimCluster, node: SimNode | undefined, chance: number): void {
   for (const each of cluster.nodes.values()) if (!each.isRunning && chance < 0.3) each.start();
   if (node === undefined) return;
-  if (chance > 0.93) (cluster.leader() ?? node).crash();
-  else if (chance > 0.88) node.crash();
-  else if (chance > 0.85) node.losePower();
-  else if (chance > 0.78)
+  if (chance > 0.93) {
+    (cluster.leader() ?? node).crash();
+  } else if (chance > 0.88) {
+    node.crash();
+  } else if (chance > 0.85) {
+    node.losePower();
+  } else if (chance > 0.78) {
     cluster.setLinks([
       { from: node.id, to: '*', drop: 1, delayMs: [0, 0], duplicate: 0, until: null },
     ]);
-  else if (chance > 0.7) cluster.setLinks([]);
+  } else if (chance > 0.7) {
+    cluster.setLinks([]);
+  }
 }
 
 function write(
@@ -435,8 +443,9 @@ describe('live invariants on a simulated cluster', () => {
       for (let seed = 1; seed <= SEEDS; seed += 1) {
         const { live, broken } = await watchSimulated(seed);
         expect(broken, `seed ${seed}`).toEqual([]);
-        for (const { id, checked } of live.results())
+        for (const { id, checked } of live.results()) {
           counts.set(id, (counts.get(id) ?? 0) + checked);
+        }
       }
       for (const [id, checked] of counts) expect(checked, id).toBeGreaterThan(10);
     },

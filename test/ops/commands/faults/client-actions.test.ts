@@ -54,8 +54,9 @@ it.each([
 ])('%s is stored as %s, and cuts no link between nodes', async (line, command, prediction) => {
   const { driver } = await run(line);
   const [action] = driver.actions;
-  if (action === undefined || !isClientFaultAction(action))
+  if (action === undefined || !isClientFaultAction(action)) {
     throw new Error('not a fault of clients');
+  }
   const status = driver.status();
   expect(formatFaultCommand(action)).toBe(command);
   expect(isClientFaultEvent(fakeEvent(1, command))).toBe(true);

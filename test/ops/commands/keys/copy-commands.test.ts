@@ -93,8 +93,9 @@ it.each(['/', ':'])(
     expect((await type('copy prod live --prefix --dry-run')).notice).toContain(
       '"production" becomes "liveuction"',
     );
-    for (const names of [`prod${separator} live${separator}`, 'pro li', 'test live'])
+    for (const names of [`prod${separator} live${separator}`, 'pro li', 'test live']) {
       expect((await type(`copy ${names} --prefix --dry-run`)).notice, names).toBeUndefined();
+    }
     expect(await type('rename prod live --prefix')).toMatchObject({
       lines: ['Renamed 2 keys.'],
       notice: expect.stringContaining('liveuction'),

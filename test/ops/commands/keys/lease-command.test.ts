@@ -106,10 +106,11 @@ describe('lease', () => {
     const cluster = fakeCluster();
     const context = contextOf(cluster, { readOnlyReason: 'this console only looks' });
     expect((await runShellLine('lease ls', context)).exit).toBe(0);
-    for (const line of ['lease grant 5s', 'compact 1', `txn 'put a 1'`, 'lock a', 'claim a b'])
+    for (const line of ['lease grant 5s', 'compact 1', `txn 'put a 1'`, 'lock a', 'claim a b']) {
       expect((await runShellLine(line, context)).lines, line).toEqual([
         '(error) this console only looks',
       ]);
+    }
     expect((await cluster.kv.listLeases()).count).toBe(0);
   });
 });

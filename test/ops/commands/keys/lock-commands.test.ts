@@ -13,8 +13,9 @@ function quietCluster(): FakeCluster {
     _query: unknown,
     { signal }: { readonly signal?: AbortSignal } = {},
   ): AsyncGenerator<PutOrDeleteEvent> {
-    if (signal?.aborted !== true)
+    if (signal?.aborted !== true) {
       await new Promise((resolve) => signal?.addEventListener('abort', resolve));
+    }
     signal?.throwIfAborted();
   }
   return Object.assign(cluster, { kv: withMethods(cluster.kv, { watch }) });
@@ -208,8 +209,9 @@ describe('locks', () => {
       ['web/3', '10.0.0.7'],
       ['jobs/5', 'host-b'],
       ['plain', 'no claim'],
-    ] as const)
+    ] as const) {
       await cluster.kv.put(key, value, { lease: await cluster.kv.grantLease(9_000) });
+    }
     expect((await runShellLine('locks', context)).lines).toEqual([
       'NAME  OWNER       TOKEN  WAITING',
       'jobs  "host-a"        1        1',

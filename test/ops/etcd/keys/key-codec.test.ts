@@ -44,6 +44,7 @@ it('selects exactly the keys of a prefix and its bounds, whatever their bytes', 
 
 it('keeps all 64 bits of a lease id, and shows it as etcdctl does', () => {
   expect(String(decodeLease(0x694d_7a3f_0c11_e50bn))).toBe('694d7a3f0c11e50b');
-  for (const id of [1n, 0x1234n, 2n ** 63n - 1n, -5n])
+  for (const id of [1n, 0x1234n, 2n ** 63n - 1n, -5n]) {
     expect(encodeLease(decodeLease(id))).toBe(id);
+  }
 });

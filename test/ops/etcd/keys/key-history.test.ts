@@ -31,12 +31,13 @@ function keyWith(changes: ReadonlyMap<number, string | null>, newest: number, co
     if (from < compacted) throw new RpcError('COMPACTED', { compactedBelow: compacted });
     for (const [revision] of changes) {
       const kv = at(revision);
-      if (revision >= from && revision <= last)
+      if (revision >= from && revision <= last) {
         onChange({
           key: 'k',
           revision,
           ...(kv === null ? { type: 'delete', kv } : { type: 'put', kv }),
         });
+      }
     }
     return true;
   };

@@ -45,8 +45,9 @@ it('misses no key, whatever the keys are', async () => {
         }
         const found = await countsOf(storeOf(keys), parent);
         expect([...found.values()].reduce((sum, count) => sum + count, 0)).toBe(below.length);
-        if (expected.size < 100)
+        if (expected.size < 100) {
           expect(new Map([...found].sort())).toEqual(new Map([...expected].sort()));
+        }
       },
     ),
     { seed: 11, numRuns: 300 },

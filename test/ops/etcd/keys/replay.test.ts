@@ -28,10 +28,11 @@ async function replay(
   let watch: ServerResponse | undefined;
   const server = createServer(async (request, response) => {
     const body = await text(request);
-    if (body.includes('NOPUT'))
+    if (body.includes('NOPUT')) {
       return void response.write(
         line({ created: true }) + (early.length === 0 ? line({ events: [late] }) : ''),
       );
+    }
     if (request.url === '/v3/watch') {
       watch = response;
       return void response.write(
@@ -39,12 +40,13 @@ async function replay(
       );
     }
     response.end(JSON.stringify({ header, count: present.length, kvs: present }));
-    if (late !== null && body.includes('count_only'))
+    if (late !== null && body.includes('count_only')) {
       setTimeout(
         () =>
           watch?.write(line({ events: early.length === 0 ? [{ kv: kv(2, 1) }, late] : [late] })),
         400,
       );
+    }
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const transport = new EtcdTransport(

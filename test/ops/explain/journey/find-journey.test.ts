@@ -74,10 +74,11 @@ function checkClaims(
   ).toEqual([]);
   for (const group of [configuration.voters, configuration.outgoing].filter(
     ({ length }) => length > 0,
-  ))
+  )) {
     expect(group.filter((node) => commit.copies.includes(node)).length).toBeGreaterThan(
       group.length / 2,
     );
+  }
   for (const { node, answeredMs, notifiedMs } of legs) {
     const trueMs = timeOf(truths.find((truth) => hasCopy(truth, node)));
     if (answeredMs === null) expect(trueMs, node).toBeGreaterThanOrEqual(endMs);
@@ -95,8 +96,9 @@ it.each(SEEDS)(
     const isOld = seed % 2 === 0;
     const cluster = await TracedCluster.open({ nodes: [5, 3, 4][seed % 3] ?? 5, seed, isOld });
     const truths = await recordTruth(cluster);
-    for (const { id } of cluster.driver.status().nodes)
+    for (const { id } of cluster.driver.status().nodes) {
       if (random.next() < 0.5) await cluster.run(`disk ${id} --slow 1ms..15ms`);
+    }
     await cluster.run(`link leader ${cluster.followers[0]} --drop 0.2`);
     if (seed % 4 < 2) cluster.startTraffic(12);
     let journeys = 0;

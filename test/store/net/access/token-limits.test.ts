@@ -70,8 +70,9 @@ beforeAll(async () => {
   const { call } = await connect('client');
   other.lease = (await vi.waitFor(() => call('lease.grant', { ttlMs: 600_000 }), 10_000)).lease;
   other.session = (await call('session.open')).session;
-  for (const key of [...MARKED, ...NAMED])
+  for (const key of [...MARKED, ...NAMED]) {
     await call('kv.put', { key, value: 'MARK', lease: other.lease });
+  }
   await call('kv.put', { key: 'cfg/1', value: 'shared' });
   await call('kv.cas', {
     key: 'MARK',
@@ -103,12 +104,14 @@ describe('a limited token', { timeout: 60_000 }, () => {
           RPC_METHODS[name].role === 'admin' || name === 'kv.compact' || name === 'etcd.call',
       ),
     );
-    for (const name of undeclared)
+    for (const name of undeclared) {
       await expect(call(name)).rejects.toThrow(`The token "app" may not call ${name}.`);
+    }
     const refused = METHOD_NAMES.filter((name) => !(name in ETCD_NEEDS));
     expect(refused).toContain('Compact');
-    for (const name of refused)
+    for (const name of refused) {
       await expect(etcd.call(name, {}), name).rejects.toMatchObject(DENIED);
+    }
   });
 
   it('is checked in batches, behind a relay, at the gateway and in streams', async () => {
@@ -160,8 +163,9 @@ describe('a limited token', { timeout: 60_000 }, () => {
       sequence: 1,
       ...(await first.call('session.open')),
     };
-    for (const { call } of [first, second])
+    for (const { call } of [first, second]) {
       expect(await call('kv.cas', write)).toMatchObject({ swapped: true });
+    }
     await expect(first.call('kv.cas', { ...write, session: other.session })).rejects.toMatchObject({
       kind: 'SESSION_EXPIRED',
     });
@@ -278,8 +282,9 @@ describe('a limited token', { timeout: 60_000 }, () => {
         };
         await note(method, app.call(method, { ...rpc[method], ...view }));
       }
-      for (const [method, request] of Object.entries(grpc))
+      for (const [method, request] of Object.entries(grpc)) {
         await note(method, etcd.call(method as MethodName, request));
+      }
       watches.send({ create_request: watch });
       do replies.push(await watches.next());
       while (!(replies.at(-1) as { created: boolean }).created);

@@ -219,8 +219,9 @@ describe('a watcher that never reads', () => {
     raw.socket.pause();
     const text = 'x'.repeat(65_536);
     const [listener] = node.service.listeners;
-    for (let seq = 1; seq <= 200; seq += 1)
+    for (let seq = 1; seq <= 200; seq += 1) {
       listener?.({ topic: 'fault', seq, node: asNodeId('n1'), time: 5, text } as NodeEvent);
+    }
     const buffered = node.accepted[0]?.bufferedBytes ?? 0;
     expect(buffered).toBeGreaterThan(1_048_576);
     expect(buffered).toBeLessThan(1_048_576 + 2 * 65_536);

@@ -54,8 +54,9 @@ describe('while the leader has not answered 4 MiB of forwarded writes', () => {
       throw new RpcError('STORAGE_FULL');
     };
     const [bulk, other] = await Promise.all([follower.client(), follower.client()]);
-    for (const key of FIRST)
+    for (const key of FIRST) {
       bulk.request('kv.put', { key, value: LARGE, deadlineMs: 60_000 }).catch(() => {});
+    }
     await arrived.promise;
     return {
       bulk,

@@ -17,7 +17,7 @@ function grant({ service }: FakeNode, keys: Iterable<string> = []): number {
     service.apply({ type: 'grant-lease', ttlMs: 9_000, request: null }).reply,
     'lease',
   );
-  for (const key of keys)
+  for (const key of keys) {
     service.apply({
       type: 'transaction',
       compares: [],
@@ -25,6 +25,7 @@ function grant({ service }: FakeNode, keys: Iterable<string> = []): number {
       failure: [],
       request: null,
     });
+  }
   return lease;
 }
 

@@ -186,9 +186,11 @@ describe('a watch', () => {
           let id = open();
           const collect = (): void => {
             heard.push(...connection.events(id));
-            for (const notice of connection.notices)
-              for (const event of notice.events)
+            for (const notice of connection.notices) {
+              for (const event of notice.events) {
                 expect(event.revision).toBeLessThanOrEqual(notice.revision);
+              }
+            }
             upTo = connection.notices.at(-1)?.revision ?? upTo;
             connection.close();
           };
@@ -471,8 +473,9 @@ describe('a watch', () => {
     const full = new Connection();
     ours.sharesNotices = full.sharesNotices = true;
     full.bufferedBytes = LIMITS.fullConnectionBytes + 1;
-    for (const connection of [ours, older, full])
+    for (const connection of [ours, older, full]) {
       for (const key of ['quiet', 'noisy', 'calm', 'still']) watches.open(connection, { key });
+    }
     world.put('noisy');
     world.turn();
     vi.advanceTimersByTime(950);
@@ -496,15 +499,17 @@ describe('a watch', () => {
     ours.sharesNotices = true;
     world.put('k');
     const same = { key: 'k' };
-    for (const connection of [ours, older])
+    for (const connection of [ours, older]) {
       for (const params of [
         same,
         { key: 'k', prevKv: true },
         { prefix: 'k' },
         { key: 'k', fromRevision: 1 },
         same,
-      ])
+      ]) {
         watches.open(connection, params);
+      }
+    }
     for (const value of ['a', 'b']) {
       world.put('k', value);
       world.turn();
@@ -524,8 +529,9 @@ describe('a watch', () => {
     const watches = new WatchRegistry(world, realClock);
     const connection = new Connection();
     watches.open(connection, { prefix: 'k' });
-    for (let i = 0; i < 50; i += 1)
+    for (let i = 0; i < 50; i += 1) {
       watches.open(connection, i % 2 === 0 ? { key: `idle${i}` } : { prefix: `idle${i}` });
+    }
     vi.advanceTimersByTime(1);
     using select = vi.spyOn(world.changes(), 'select');
     world.put('k');
@@ -620,8 +626,9 @@ describe('a watch', () => {
     const connection = new Connection();
     expect(watches.open(connection, { key: 'a', watch: 2 }).watch).toBe(2);
     expect(() => watches.open(connection, { key: 'a', watch: 2 })).toThrow(RpcError);
-    for (let i = 1; i < LIMITS.watchesPerConnection; i += 1)
+    for (let i = 1; i < LIMITS.watchesPerConnection; i += 1) {
       expect(watches.open(connection, { key: 'a' }).watch).not.toBe(2);
+    }
     expect(() => watches.open(connection, { key: 'a' })).toThrow(
       expect.objectContaining({ kind: 'OVERLOADED' }),
     );

@@ -21,8 +21,9 @@ const WAIT = { timeout: 20_000 };
 let faults = 0;
 
 beforeEach(async () => {
-  if (nodes.endpoints.length === 0)
+  if (nodes.endpoints.length === 0) {
     await nodes.start(2, {}, { faults: { enabled: true, planFile: 'plan.json' } });
+  }
 });
 afterEach(() => inject(null));
 afterAll(() => nodes[Symbol.asyncDispose]());
@@ -233,8 +234,9 @@ it('delays the events of watches in order, and ends a watch that has lost one', 
   const written = ['w/1', 'w/2', 'w/3', 'w/4', 'w/5'];
   for (const key of written) await nodes.own(0, 'kv.put', { key, value: '' });
   const seen: string[] = [];
-  while (seen.length < written.length)
+  while (seen.length < written.length) {
     seen.push(...(await watch.next()).events.map(({ kv }) => String(kv?.key)));
+  }
   await expect.poll(() => [keys, seen], WAIT).toEqual([written, written]);
 
   await inject(null, { effect: 'cut', direction: 'replies' });
@@ -303,8 +305,9 @@ it('counts a call of etcd that is refused before it runs as one call and one err
   await expect(
     etcd.call('Put', { key: bytes('k'), value: Buffer.alloc(LIMITS.recordBytes) }),
   ).rejects.toThrow();
-  for (const path of ['kv/put', 'lease/keepalive'])
+  for (const path of ['kv/put', 'lease/keepalive']) {
     await (await post(1, 'refused', path, { key: 1, ID: 'x' })).text();
+  }
   // This one fails after it has been counted.
   expect((await post(1, 'refused', 'lease/revoke', { ID: 78 })).ok).toBe(false);
   const { clients } = Object(await nodes.own(1, 'node.clients', {}));

@@ -160,8 +160,9 @@ describe('a watch', () => {
   it('gets a revision in one message, or in fragments, and progress only after its events', async () => {
     await using nodes = await new EtcdNodes().start(1);
     const etcd = nodes.client();
-    for (const key of ['a', 'b', 'c'])
+    for (const key of ['a', 'b', 'c']) {
       await etcd.call('Put', { key: bytes(key), value: Buffer.alloc(LIMITS.etcdValueBytes, 0xff) });
+    }
     const revision = (await etcd.call('DeleteRange', ALL)).header?.revision;
     for (const [fragment, sizes] of [
       [false, [3]],
@@ -300,8 +301,9 @@ describe('what is not served', () => {
 it('resumes a watch from before the history if no event is lost, until a user compacts', async () => {
   await using nodes = await new EtcdNodes().start(1, {}, { historyChanges: 100 });
   const etcd = nodes.client();
-  for (const key of ['quiet', 'brief'])
+  for (const key of ['quiet', 'brief']) {
     await etcd.call('Put', { key: bytes(key), value: bytes('1') });
+  }
   await etcd.call('DeleteRange', { key: bytes('brief') });
   for (const group of [1, 2]) await etcd.call('Txn', puts(group, 90));
   await etcd.call('DeleteRange', { key: bytes('quiet') });

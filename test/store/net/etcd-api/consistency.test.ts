@@ -71,8 +71,9 @@ describe('a follower whose link from the leader is cut', () => {
     const follower = nodes.client(2);
     await follower.call('Put', KEY);
     const links = [createLinkFault(asNodeId('n0'), asNodeId('n2'), { drop: 1 })];
-    for (const at of [0, 2])
+    for (const at of [0, 2]) {
       await nodes.own(at, 'fault.set', { plan: { ...NO_ACTIVE_FAULT_RULES, links } });
+    }
     const deadlineMs = 1_000;
     const outcomes = await Promise.allSettled([
       follower.call('Put', { key: bytes('k1') }, deadlineMs),

@@ -64,8 +64,9 @@ describe('one gRPC connection', () => {
     const etcd = nodes.client();
     const streams = Array.from({ length: 1_100 }, () => etcd.stream('Watch'));
     for (const stream of streams) stream.send({ create_request: KEY });
-    for (const stream of streams)
+    for (const stream of streams) {
       expect(await stream.next()).toMatchObject({ created: true, canceled: false });
+    }
     await etcd.call('Put', KEY);
     expect((await streams.at(-1)?.next())?.events).toHaveLength(1);
     etcd.close();

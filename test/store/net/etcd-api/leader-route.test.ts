@@ -52,12 +52,13 @@ it('lets the large writes of a connection share their turns at a follower, but n
     expiresAt: Number.POSITIVE_INFINITY,
     isCancelled: () => false,
   } as unknown as Call;
-  for (const bytes of [50_000, 10])
+  for (const bytes of [50_000, 10]) {
     await route.call(
       'Put',
       requestDeserialize(requestSerialize({ key: Buffer.from('k'), value: Buffer.alloc(bytes) })),
       'write',
       call,
     );
+  }
   expect(forward.mock.calls.map((args) => args.at(-1) === call.connection)).toEqual([true, false]);
 });

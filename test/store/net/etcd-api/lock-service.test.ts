@@ -65,9 +65,11 @@ const TAKERS: [string, (name: string) => Promise<unknown>][] = [
   ['Lock without a lease', (name) => SERVICES.Lock(name, 0)],
   ['Campaign without a lease', (name) => SERVICES.Campaign(name, 0)],
 ];
-for (const [way, take] of Object.entries({ ...SERVICES, "Go's package": takeAsGoDoes }))
-  for (const [kind, lease] of Object.entries(LEASES))
+for (const [way, take] of Object.entries({ ...SERVICES, "Go's package": takeAsGoDoes })) {
+  for (const [kind, lease] of Object.entries(LEASES)) {
     TAKERS.push([`${way} with ${kind}`, async (name) => take(name, await lease())]);
+  }
+}
 
 describe.each(Object.entries(SERVICES))('an abandoned call of %s', (name, take) => {
   it('leaves the key to the call that has repeated it', async () => {

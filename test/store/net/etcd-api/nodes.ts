@@ -36,12 +36,13 @@ export class EtcdNodes {
       });
     }
     await Promise.all(members.map((_, at) => this.startNode(at, true)));
-    for (const at of members.keys())
+    for (const at of members.keys()) {
       await vi.waitFor(
         async () =>
           expect(await this.own(at, 'node.status', {})).not.toMatchObject({ leader: null }),
         20_000,
       );
+    }
     return this;
   }
 

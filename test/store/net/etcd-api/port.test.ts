@@ -44,11 +44,12 @@ describe('the login', () => {
   it('is a token, as a password or with each call, until the token is removed', async () => {
     await using nodes = await new EtcdNodes().start(1);
     const stranger = nodes.client(0, {});
-    for (const method of ['Range', 'Put', 'Status', 'MemberList', 'LeaseLeases'] as const)
+    for (const method of ['Range', 'Put', 'Status', 'MemberList', 'LeaseLeases'] as const) {
       await expect(stranger.call(method, KEY)).rejects.toMatchObject({
         code: 16,
         details: expect.stringContaining('a login is needed'),
       });
+    }
     await expect(stranger.stream('Watch').next()).rejects.toMatchObject({ code: 16 });
     await expect(
       stranger.call('Authenticate', { password: tokenOf('peer') }),
@@ -81,8 +82,9 @@ describe('the login', () => {
       ca: authority.certificate,
       crt: node.certificate,
       key: node.key,
-    }))
+    })) {
       nodes.write(name, pem);
+    }
     await nodes.start(1, { tls: { caFile: 'ca', certFile: 'crt', keyFile: 'key' } });
     nodes.endpoints[0] = nodes.endpoints[0]?.replace('127.0.0.1', 'localhost') ?? '';
     const as = (own: CertificateWithKey | null) =>
@@ -117,10 +119,11 @@ describe('the login', () => {
       { origin: 'http://pages.test' },
       { 'sec-fetch-site': 'cross-site' },
       { host: 'rebound.test' },
-    ])
+    ]) {
       expect(await post(nodes, '/v3/kv/deleterange', '{"key":"aw=="}', headers)).toMatchObject({
         status: 403,
       });
+    }
     expect((await nodes.client(0, {}).call('Range', KEY)).count).toBe(1);
   });
 });
@@ -144,8 +147,9 @@ describe('the gateway', () => {
       status: 200,
       members,
     });
-    for (const path of ['kv/range', 'watch', 'maintenance/status'])
+    for (const path of ['kv/range', 'watch', 'maintenance/status']) {
       expect(await post(nodes, `/v3/${path}`, '{}', {})).toMatchObject({ status: 401 });
+    }
   });
 
   it('names what is wrong with a request', async () => {
@@ -183,13 +187,15 @@ describe('the gateway', () => {
       '{"key":"aw==","limit":" 1"}',
       '{"key":"aw==","note":"\\\\"}}',
       ' {"key":"aw=="}{"key":"bb=="}',
-    ])
+    ]) {
       expect(await post(nodes, '/v3/kv/range', body), body).toMatchObject({
         status: 200,
         kvs: [{ key: 'aw==' }],
       });
-    for (const body of ['null', ' \n'])
+    }
+    for (const body of ['null', ' \n']) {
       expect(await post(nodes, '/v3/maintenance/status', body)).toMatchObject({ status: 200 });
+    }
     expect(await post(nodes, '/v3/kv/range', '{"key":[256]}')).toMatchObject({ status: 400 });
   });
 

@@ -49,11 +49,13 @@ describe('the probes', () => {
     await using nodes = await new EtcdNodes().start(1);
     const get = (path: string, headers = {}) =>
       fetch(`http://${nodes.endpoints[0]}${path}`, { headers });
-    for (const path of ['/livez', '/health?serializable=true'])
+    for (const path of ['/livez', '/health?serializable=true']) {
       expect((await get(path)).status).toBe(200);
+    }
     await expect.poll(async () => (await get('/readyz')).status).toBe(200);
-    for (const headers of [{}, { authorization: tokenOf('peer') }])
+    for (const headers of [{}, { authorization: tokenOf('peer') }]) {
       expect((await get('/metrics', headers)).status).toBe(401);
+    }
     expect(
       await (await get('/metrics', { authorization: `Bearer ${tokenOf('client')}` })).text(),
     ).toContain('# TYPE raftkv_');
@@ -61,8 +63,9 @@ describe('the probes', () => {
     const asPassword = (token: string) =>
       get('/metrics', { authorization: `Basic ${btoa(`me:${token}`)}` });
     expect((await asPassword(tokenOf('client'))).status).toBe(200);
-    for (const token of ['', 'wrong', tokenOf('peer')])
+    for (const token of ['', 'wrong', tokenOf('peer')]) {
       expect((await asPassword(token)).status).toBe(401);
+    }
   });
 
   it('name the setting for a host name that they refuse', async () => {

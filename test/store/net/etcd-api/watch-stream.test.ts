@@ -24,14 +24,16 @@ function progressFrom(start_revision: number): readonly string[] {
       whenClosed: () => {},
       fail: () => {},
       send: (revision, { created, watch_id }) => {
-        if (created !== true)
+        if (created !== true) {
           reported.push(`${watch_id === -1 ? 'requested' : 'periodic'} ${revision}`);
+        }
       },
     },
   );
   const create_request = { key: Buffer.from('k'), start_revision, progress_notify: true };
-  for (const request of [{ create_request }, { progress_request: {} }])
+  for (const request of [{ create_request }, { progress_request: {} }]) {
     stream.receive(requestDeserialize(requestSerialize(request)));
+  }
   for (; store.revision <= 7; store.revision += 1) {
     stream.answerProgress();
     stream.notifyProgress();

@@ -239,13 +239,15 @@ it.each([
         const member = new Member(isVoter);
         let known: KnownDisk | undefined;
         for (const { does, isSeen, isDowngraded } of steps) {
-          if (isOld && isDowngraded && does === 'restart' && member.claim.state !== 'empty')
+          if (isOld && isDowngraded && does === 'restart' && member.claim.state !== 'empty') {
             known = adoptDisk(known, { claim: null, url: HERE, ip: '' }, member.claim.last);
+          }
           member[does]();
           const claim = isOld ? asRelease040(member.claim) : member.claim;
           expect(judgeDisk(known, applicantOf(claim), HERE)).toBe('current');
-          if (isSeen && claim.state !== 'empty')
+          if (isSeen && claim.state !== 'empty') {
             known = adoptDisk(known, applicantOf(claim), claim.last);
+          }
         }
       }),
     );

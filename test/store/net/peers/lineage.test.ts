@@ -50,11 +50,13 @@ it('stays bounded and true to its history, whatever is compacted, skipped or los
       let compacted = 0;
       let keeper = new LineageKeeper([], () => {});
       for (const does of steps) {
-        if (does === 'write' || does === 'elect')
+        if (does === 'write' || does === 'elect') {
           terms.push((terms.at(-1) ?? 0) + Number(does === 'elect'));
+        }
         if (does === 'compact') compacted = terms.length;
-        if (does === 'crash')
+        if (does === 'crash') {
           keeper = new LineageKeeper(cutAfter(keeper.current, terms.length - 3), () => {});
+        }
         if (does !== 'follow') continue;
         keeper.follow(logOf(terms, compacted));
         expect(areInConflict(keeper.current, extend([], logOf(terms)))).toBe(false);

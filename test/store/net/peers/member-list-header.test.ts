@@ -68,8 +68,9 @@ let links: () => readonly { readonly refusal?: string | undefined }[] = () => []
 
 describe('the member list in a handshake', () => {
   it('comes back as it was told, and anything else is no list', () => {
-    for (const each of [list('n1'), list('n1 n2 n3', 17), list('a,b ü %')])
+    for (const each of [list('n1'), list('n1 n2 n3', 17), list('a,b ü %')]) {
       expect(decodeMemberListHttpHeader(encodeMemberListHttpHeader(each))).toEqual(each);
+    }
     for (const other of [
       undefined,
       '',
@@ -82,8 +83,9 @@ describe('the member list in a handshake', () => {
       '0 n1 n2',
       '0 %',
       `0 ${'n,'.repeat(20)}n`,
-    ])
+    ]) {
       expect(decodeMemberListHttpHeader(other), String(other)).toBeNull();
+    }
   });
 
   it('lets a peer in that has the same, a newer or an older one, or tells none', async () => {

@@ -6,8 +6,9 @@ import type { RaftMessage } from '../../../../src/store/raft/messages.ts';
 it('holds the messages of an election, and no others, until every first call has ended', () => {
   const delivered: string[] = [];
   const hold = new VoteHold(['n1', 'n2'].map(asNodeId), ({ type }) => delivered.push(type));
-  for (const type of ['vote-request', 'append-request', 'vote-reply'])
+  for (const type of ['vote-request', 'append-request', 'vote-reply']) {
     hold.receive({ type } as RaftMessage);
+  }
   hold.dialEnded(asNodeId('n1'));
   expect(delivered).toEqual(['append-request']);
   hold.dialEnded(asNodeId('n2'));

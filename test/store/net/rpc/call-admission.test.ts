@@ -90,9 +90,10 @@ class Connection {
 
   /** What was in one read of the socket. */
   send(from: number, count: number): void {
-    for (let i = from; i < from + count; i += 1)
+    for (let i = from; i < from + count; i += 1) {
       if (this.queue.admits()) this.begin(`${i}`);
       else this.queue.hold(Buffer.from(`${i}`));
+    }
   }
 
   begin(text: string): void {

@@ -60,9 +60,15 @@ describe('batches', () => {
       SERVER_FEATURE_HEADERS,
       CLIENT_FEATURE_HEADERS,
       { 'x-raftkv-batch-calls': '1000' },
-    ])
+    ]) {
       expect(connectionFeatures(connectionWith(headers)).batchCalls).toBe(LIMITS.batchCalls);
-    for (const headers of [{}, { 'x-raftkv-batch-calls': 'many' }, { 'x-raftkv-batch-calls': '0' }])
+    }
+    for (const headers of [
+      {},
+      { 'x-raftkv-batch-calls': 'many' },
+      { 'x-raftkv-batch-calls': '0' },
+    ]) {
       expect(connectionFeatures(connectionWith(headers)).batchCalls).toBe(1);
+    }
   });
 });

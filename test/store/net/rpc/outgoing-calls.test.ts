@@ -27,8 +27,9 @@ class Connection {
   }
 
   answer(count: number): void {
-    for (const id of this.unread.splice(0, count))
+    for (const id of this.unread.splice(0, count)) {
       this.calls.settle({ jsonrpc: '2.0', id, result: 'done' });
+    }
   }
 }
 

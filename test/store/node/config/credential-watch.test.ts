@@ -117,8 +117,9 @@ it.each(['etcd.key', 'etcd.crt', 'etcd-ca.crt'].flatMap(listDamage))(
   async ({ damage, file, state }) => {
     const config = JSON.parse(readFileSync(at('n1/node.json'), 'utf8'));
     const tls = { certFile: 'etcd.crt', keyFile: 'etcd.key', caFile: 'etcd-ca.crt' };
-    for (const [setting, name] of Object.entries(tls))
+    for (const [setting, name] of Object.entries(tls)) {
       copyFileSync(at(`n1/${config.tls[setting]}`), at(`n1/${name}`));
+    }
     writeFileSync(at('n1/node.json'), JSON.stringify({ ...config, etcdApi: { port: 2379, tls } }));
     const before = await loadNodeConfig(at('n1/node.json'));
     const node = { replaceCredentials: vi.fn(), noteReloadFailure: vi.fn() };

@@ -38,8 +38,9 @@ function write(value: unknown): string {
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), "raftkv's config-"));
-  for (const role of ['client', 'admin', 'peer'])
+  for (const role of ['client', 'admin', 'peer']) {
     writeFileSync(join(folder, `${role}.token`), `${tokenOf(role)}\n`, { mode: 0o600 });
+  }
 });
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
@@ -126,8 +127,9 @@ describe('loadConfig', () => {
       'surprise',
       'client.token line 1 holds no token',
       'peer.token: ENOENT',
-    ])
+    ]) {
       expect(message).toContain(part);
+    }
   });
 
   it('refuses to listen for other machines without certificates, and members that are there twice', async () => {

@@ -15,8 +15,9 @@ it('does not halt a learner whose new disk is half filled when a member that kne
   cluster.start();
   await until('a leader', () => cluster.hasConverged());
   const first = cluster.leader() ?? expect.fail();
-  for (let count = 0; count < 100; count += 1)
+  for (let count = 0; count < 100; count += 1) {
     first.replica?.propose(PUT, simDeadlineFromNow(first.clock, 9_000), () => {});
+  }
   const id = cluster.unusedNodeId;
   new SimMemberChangeInjector(cluster, () => {}).add(id, true);
   await until('the learner', () => cluster.members.length === 4 && cluster.hasConverged());

@@ -46,11 +46,12 @@ async function startChecked(snapshotEntries: number) {
 
 /** Some records are larger than the pieces in which files are read. */
 async function write(count: number): Promise<void> {
-  for (let at = 0; at < count; at += 1)
+  for (let at = 0; at < count; at += 1) {
     await call('n1', 'kv.put', {
       key: `k${at % 7}`,
       value: 'v'.repeat(at % 5 === 0 ? 150_000 : 900),
     });
+  }
 }
 
 function overwrite(path: string, position: number, bytes: Buffer): void {

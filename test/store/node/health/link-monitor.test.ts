@@ -21,8 +21,9 @@ it("counts a peer's short runs until one lasts", () => {
   const runFor = (process: string, ms: number): void => {
     monitor.noteProcess(peer, process);
     vi.advanceTimersByTime(ms);
-    for (let attempt = 0; attempt < 2; attempt += 1)
+    for (let attempt = 0; attempt < 2; attempt += 1) {
       monitor.noteFailure(peer, '', 'nothing listens (ECONNREFUSED)');
+    }
   };
   // The first process may have run long before this node started.
   for (const process of ['first', 'a', 'b', 'c']) runFor(process, 4_000);

@@ -26,8 +26,9 @@ describe('the log of a node', () => {
 
   it('writes each distinct line', () => {
     const { lines, log } = quiet();
-    for (const role of ['leader', 'follower', 'candidate', 'pre-candidate', 'learner', 'x', 'y'])
+    for (const role of ['leader', 'follower', 'candidate', 'pre-candidate', 'learner', 'x', 'y']) {
       log('info', 'role', { role });
+    }
     expect(lines).toHaveLength(7);
   });
 

@@ -52,8 +52,9 @@ describe('log', () => {
         const leader = new RaftLog(entriesOf(ours));
         const follower = new RaftLog(entriesOf(theirs));
         let agreed = 0;
-        while (agreed < Math.min(ours.length, theirs.length) && ours[agreed] === theirs[agreed])
+        while (agreed < Math.min(ours.length, theirs.length) && ours[agreed] === theirs[agreed]) {
           agreed += 1;
+        }
         let previous = leader.last;
         let rounds = 0;
         while (!follower.holds(previous)) {
@@ -276,11 +277,12 @@ function applyToBoth(step: LogStep, packed: RaftLog, plain: RaftLog): void {
   } else if ('compact' in step) {
     for (const log of [packed, plain]) log.compact(asLogIndex(offset.index + step.compact));
   } else {
-    for (const log of [packed, plain])
+    for (const log of [packed, plain]) {
       log.restore(
         { index: asLogIndex(last.index + step.restore), term: last.term },
         asWallClockTime(9),
       );
+    }
   }
 }
 

@@ -11,8 +11,14 @@ it('admits an unknown node only if it knows a newer configuration and can be ans
   const own = { self: n1, members: [n1, n2], list: list(5), decidesAlone: false };
   const claim = { peer: n3, list: list(6), hasAddress: true };
   expect(judgePeer(own, claim)).toBeNull();
-  for (const other of [{ list: list(5) }, { list: list(4) }, { list: null }, { hasAddress: false }])
+  for (const other of [
+    { list: list(5) },
+    { list: list(4) },
+    { list: null },
+    { hasAddress: false },
+  ]) {
     expect(judgePeer(own, { ...claim, ...other })?.hint).toMatch(/^n3 is not a member/);
+  }
   expect(judgePeer({ ...own, decidesAlone: true }, claim)).not.toBeNull();
 });
 
@@ -22,8 +28,9 @@ it('refuses a member whose list contradicts its own, but not one that sends none
   expect(judgePeer(own, { ...claim, list: list(0, [n2, n3]) })?.hint).toMatch(
     /^n2 counts n2, n3 as voters, n1 counts n1, n2/,
   );
-  for (const other of [list(0), list(4, [n2, n3]), null])
+  for (const other of [list(0), list(4, [n2, n3]), null]) {
     expect(judgePeer(own, { ...claim, list: other })).toBeNull();
+  }
 });
 
 it('refuses a voter of a newer configuration while it decides alone', () => {

@@ -37,8 +37,9 @@ class MixedCluster {
         let message = this.cluster.wire[0];
         message !== undefined;
         message = this.cluster.wire[0]
-      )
+      ) {
         this.cluster.deliver(message);
+      }
       this.cluster.advance(10);
       for (const { id } of this.cluster.up()) this.cluster.tick(id);
     }
@@ -124,8 +125,9 @@ describe('a feature', () => {
       mixed.run(ELECTION_MS);
       // The first answers to the renewed question are lost.
       mixed.featuresOfN3 = null;
-      for (const message of [...late, ...late])
+      for (const message of [...late, ...late]) {
         mixed.cluster.step(N1, { type: 'message', message });
+      }
       mixed.run(100);
       mixed.featuresOfN3 = after;
       mixed.run(2 * ELECTION_MS);

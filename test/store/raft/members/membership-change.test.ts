@@ -37,8 +37,9 @@ class Members {
         let message = this.cluster.wire[0];
         message !== undefined;
         message = this.cluster.wire[0]
-      )
+      ) {
         this.cluster.deliver(message);
+      }
       this.cluster.advance(10);
       for (const { id } of this.cluster.up()) this.cluster.tick(id);
     }
@@ -160,8 +161,9 @@ describe('a change of the members', () => {
     members.run(1_000);
     members.change({ type: 'promote', id: N4 });
     // The joint configuration is out, and its leader gone.
-    for (const message of members.cluster.wire.filter(({ from }) => from === N1))
+    for (const message of members.cluster.wire.filter(({ from }) => from === N1)) {
       members.cluster.deliver(message);
+    }
     expect(members.configurationOf(N2).outgoing).toEqual([N1, N2, N3]);
     members.cluster.crash(N1);
     members.run(4_000);

@@ -73,8 +73,9 @@ class One {
       this.sent.push(...ready.messages, ...ready.messagesAfterPersist);
       for (const { ticket, index } of ready.grantedReads) this.granted.push([ticket, index]);
       this.failed.push(...ready.failedReads);
-      if (ready.seq !== null)
+      if (ready.seq !== null) {
         this.core.step(asMillis(this.now), { type: 'persisted', seq: ready.seq });
+      }
     }
     return this;
   }

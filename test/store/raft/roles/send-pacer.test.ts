@@ -59,8 +59,9 @@ class Led {
 describe('a leader that is not busy', () => {
   it('sends entries and the commit index to all at once', () => {
     const led = new Led(3);
-    for (let count = 0; count < busyWrites; count += 1)
+    for (let count = 0; count < busyWrites; count += 1) {
       expect(led.write()).toEqual(['n2+1', 'n3+1', 'n2+0', 'n3+0']);
+    }
   });
 
   it('starts to count again after a pause', () => {
@@ -100,8 +101,9 @@ describe('a busy leader', () => {
   function timeUntilSpareIsServed(led: Led, beforeWrite = () => {}): number {
     for (let passedMs = 0; passedMs < 100; passedMs += 2) {
       beforeWrite();
-      if ([...led.write(), ...led.wait(2)].some((append) => /^n3\+[1-9]/.test(append)))
+      if ([...led.write(), ...led.wait(2)].some((append) => /^n3\+[1-9]/.test(append))) {
         return passedMs + 2;
+      }
     }
     return Number.POSITIVE_INFINITY;
   }

@@ -202,11 +202,13 @@ describe('a snapshot on the disk', () => {
     };
     const whole = chunksOf(() => bytes.length);
     expect(whole.length).toBeGreaterThan(5);
-    for (const size of [1, 3, 8, 63, 64, 65, 110, 1_000])
+    for (const size of [1, 3, 8, 63, 64, 65, 110, 1_000]) {
       expect(chunksOf(() => size)).toEqual(whole);
+    }
     const random = createSeededRandom(2);
-    for (let round = 0; round < 50; round += 1)
+    for (let round = 0; round < 50; round += 1) {
       expect(chunksOf(() => random.integer(1, 300))).toEqual(whole);
+    }
   });
 
   it('is restored from many portions, and damage in any of them is reported only after all reads have ended', () => {
@@ -281,8 +283,9 @@ describe('a snapshot on the disk', () => {
         const random = createSeededRandom(crashAt);
         const next = power ? disk.afterPowerLoss(random) : disk.afterProcessCrash(random);
         const names = filterSnapshotFileNames(namesIn(next));
-        for (const name of names)
+        for (const name of names) {
           expect(load(next, `${DIR}/${name}`).error, `step ${crashAt}`).toBeNull();
+        }
         if (named !== null) expect(names).toHaveLength(1);
         whole += names.length;
       }

@@ -137,8 +137,9 @@ class LogUnderTest {
         isRefused ? { ...batch, entries: [], commit: index } : batch,
         (_error, lacksRoom) => {
           isRefused ||= lacksRoom === true;
-          if (!isRefused && batch.commit > index)
+          if (!isRefused && batch.commit > index) {
             this.#stored.set(++this.#lastIndex, 'x'.repeat(SMALL));
+          }
         },
       );
     }

@@ -109,8 +109,9 @@ describe('a record', () => {
 
   it('cut at any byte is refused', () => {
     const bytes = encode(entryOf('hello'));
-    for (let size = 0; size < bytes.length; size += 1)
+    for (let size = 0; size < bytes.length; size += 1) {
       expect(decode(bytes.subarray(0, size))).toBeNull();
+    }
   });
 
   it('of another segment is refused', () => {

@@ -47,8 +47,9 @@ describe('the write-ahead log', () => {
   it('groups what arrives while the disk works, into one write and one sync, and answers in order', () => {
     const { disk, store } = begin();
     const answered: number[] = [];
-    for (let i = 1; i <= 20; i += 1)
+    for (let i = 1; i <= 20; i += 1) {
       store.append(batch(i), (error) => answered.push(error === null ? i : -i));
+    }
     expect(answered).toEqual([]);
     disk.run();
     expect(answered).toEqual(Array.from({ length: 20 }, (_, i) => i + 1));

@@ -86,8 +86,9 @@ export class BurstLoad {
       replica?.machine.hasUnfinishedRevision !== true ||
       replica.halted !== null ||
       this.#random.next() >= 0.05
-    )
+    ) {
       return;
+    }
     this.#note(`reads ${id} inside a large revision`);
     this.#cluster.referee.checkState(replica.machine.range(BURST_KEYS_QUERY), BURST_PREFIX);
   }
@@ -129,8 +130,9 @@ export class BurstLoad {
     if (this.#pending >= MAX_PENDING || !this.#cluster.hasLeader()) return;
     const draw =
       this.#cluster.leader()?.isQuotaFull && this.#random.next() < 0.6 ? drawCleanup : drawBurst;
-    for (const write of draw(`b1.${this.#writes.length}`, this.#random))
+    for (const write of draw(`b1.${this.#writes.length}`, this.#random)) {
       this.#write(write).catch(this.#fail);
+    }
   }
 
   async #write(drawn: BurstWrite): Promise<void> {

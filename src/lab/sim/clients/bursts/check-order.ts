@@ -65,7 +65,8 @@ function positionOf(
 }
 
 function reportsChange(result: SimOperationResult & { readonly outcome: 'ok' }): boolean {
-  if (result.type === 'transaction')
+  if (result.type === 'transaction') {
     return result.results.some((step) => step.type !== 'delete' || step.deleted > 0);
+  }
   return result.type !== 'delete' || result.deleted;
 }

@@ -79,7 +79,8 @@ function isOutage(error: RpcError): boolean {
 }
 
 function isCallError(error: unknown): error is Error {
-  if (error instanceof RpcError)
+  if (error instanceof RpcError) {
     return error.kind !== 'INVALID_PARAMS' && error.kind !== 'INTERNAL';
+  }
   return error instanceof ClaimTimeoutError || error instanceof LeaseLostError;
 }

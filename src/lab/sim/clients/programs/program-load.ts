@@ -78,18 +78,21 @@ export class ProgramLoad {
     const cluster = this.#cluster;
     const { network, queue } = cluster;
     // A follower is a path only if the client has heard of it.
-    if (fault === 'cut from the leader' && cluster.membersMayChange)
+    if (fault === 'cut from the leader' && cluster.membersMayChange) {
       await cluster.pass(LEARN_MEMBERS_MS);
+    }
     const nodes = [...cluster.nodes.keys()];
     const leader = cluster.leader()?.id;
     this.#options.note('sim', `last fault of the programs: ${fault}`);
     const outageMs = fault === 'outage' ? drawMs(this.#random, OUTAGE) : 0;
     for (const program of this.#programs) {
       const { name } = program.machine;
-      if (fault === 'cut from the leader' && leader !== undefined && cluster.voters.length > 1)
+      if (fault === 'cut from the leader' && leader !== undefined && cluster.voters.length > 1) {
         this.#heals.add(this.#cut(name, [leader]));
-      if (fault === 'slow links and a new leader')
+      }
+      if (fault === 'slow links and a new leader') {
         for (const node of nodes) this.#heals.add(network.delay(name, node, SLOW_LINK_MS));
+      }
       if (fault === 'outage') queue.after(outageMs, this.#cut(name, nodes));
       program.judge.pathSince = queue.now + outageMs;
       program.finishWithAllTasks();

@@ -170,8 +170,9 @@ export class SimProgram {
     };
     const ended = await run();
     this.machine.onWrite = null;
-    if (isDefinite(ended))
+    if (isDefinite(ended)) {
       this.#options.cluster.referee.refusals.callFailed(method, requests, ended);
+    }
     return ended;
   }
 
@@ -191,8 +192,9 @@ export class SimProgram {
     const isCurrent = (): boolean =>
       mirror !== null &&
       (mirror.revision >= revision || showsState(mirror, model, MIRRORED_PREFIX, revision));
-    while (!isCurrent() && queue.now < dueAt)
+    while (!isCurrent() && queue.now < dueAt) {
       await sleep(this.machine.runtime.clock, LONGEST_PAUSE_MS);
+    }
     assert(isCurrent(), 'a mirror catches up with the store', () => ({
       revision,
       mirrored: mirror?.revision,

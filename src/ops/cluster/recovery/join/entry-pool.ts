@@ -46,8 +46,9 @@ export class EntryPool {
     if (index === this.base.index && record !== null) this.#keep(known, index, record);
     if (index <= this.base.index) return;
     const before = index === 1 ? asTerm(0) : termBefore;
-    if (before !== undefined && before !== term)
+    if (before !== undefined && before !== term) {
       this.#notePredecessor(known, { index: asLogIndex(index - 1), term: before });
+    }
     if (record !== null) this.#keep(known, index, record);
   }
 
@@ -62,8 +63,9 @@ export class EntryPool {
     while (index >= this.base.index) {
       const known = this.#terms.get(term);
       assert(known !== undefined, 'the term of each end and predecessor is known');
-      if (known.lowest <= this.base.index)
+      if (known.lowest <= this.base.index) {
         return [{ index: this.base.index, term }, ...terms.reverse()];
+      }
       const predecessor = known.predecessor ?? (commitIndex >= this.base.index ? this.base : null);
       if (predecessor?.index !== known.lowest - 1) return null;
       terms.push({ index: known.lowest, term });

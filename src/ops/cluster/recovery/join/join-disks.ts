@@ -72,12 +72,14 @@ export async function joinDisks(
     mostRecent !== undefined &&
     mostRecent !== chosen &&
     compareEnds(mostRecent.last, best.last) > 0
-  )
+  ) {
     reasons.push({ kind: 'unproved-replacement', id: mostRecent.disk.id });
+  }
   if (chosen === undefined) return unjoined;
   // The same log is still better than the snapshot of a diverged disk.
-  if (compareEnds(chosen.last, best?.last ?? pool.base) === 0 && best?.disk !== 'diverged')
+  if (compareEnds(chosen.last, best?.last ?? pool.base) === 0 && best?.disk !== 'diverged') {
     return unjoined;
+  }
   return {
     ...unjoined,
     joined: await describeAsDisk({ ...chosen, commitIndex: committed.commitIndex }, pool, newest),

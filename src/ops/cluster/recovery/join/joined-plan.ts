@@ -25,8 +25,9 @@ export async function improveByJoins(
   plain: RecoveryPlan,
   folders: readonly ReadableFolder[],
 ): Promise<JoinedPlan> {
-  if (losesNothing(plain) || !folders.some(({ hasLostEntries }) => hasLostEntries))
+  if (losesNothing(plain) || !folders.some(({ hasLostEntries }) => hasLostEntries)) {
     return { plan: plain, joinedLog: null, leftBehind: 0, reasons: [] };
+  }
   const disks = folders.map(({ facts }) => facts);
   const reasons: SkipReason[] = [];
   const results: JoinResult[] = [];

@@ -42,8 +42,9 @@ export class LogFiles {
     if (repairFrom === null) return [present];
     const quarantined = this.#list('quarantine').flatMap((name) => parseQuarantineName(name) ?? []);
     const moved = quarantined.filter(({ term }) => term === repairFrom);
-    if (moved.length < quarantined.length)
+    if (moved.length < quarantined.length) {
       this.unused.push({ kind: 'earlier-repair', path: join(this.#dir, 'quarantine') });
+    }
     return moved.length === 0 ? [present] : [present, this.#readWith(moved)];
   }
 

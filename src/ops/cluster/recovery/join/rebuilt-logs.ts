@@ -63,7 +63,7 @@ export function rebuildLog(
 ): RebuiltLog | null {
   for (const end of ends.toReversed()) {
     const terms = pool.traceBack(end, end.commitIndex);
-    if (terms !== null)
+    if (terms !== null) {
       return {
         disk,
         terms,
@@ -71,6 +71,7 @@ export function rebuildLog(
         commitIndex: end.commitIndex,
         last: findLastIntact(pool, terms, end),
       };
+    }
   }
   return null;
 }
@@ -97,8 +98,9 @@ function* listIds(
 ): Generator<LogEntryId> {
   for (const [position, { index: first, term }] of terms.entries()) {
     const next = Math.min(terms[position + 1]?.index ?? Number.POSITIVE_INFINITY, end.index + 1);
-    for (let index = Math.max(first, base.index + 1); index < next; index += 1)
+    for (let index = Math.max(first, base.index + 1); index < next; index += 1) {
       yield { index: asLogIndex(index), term };
+    }
   }
 }
 

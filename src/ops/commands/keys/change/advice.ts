@@ -21,8 +21,9 @@ export function formatRevert(
 ): string {
   const namesOf = (isPrefix: boolean): string[] =>
     scope.filter((each) => each.isPrefix === isPrefix).map(({ name }) => name);
-  if (namesOf(true).includes(''))
+  if (namesOf(true).includes('')) {
     return formatCommand(context, 'revert', [], { all: true, ...flags });
+  }
   return formatCommand(context, 'revert', namesOf(false), { prefix: namesOf(true), ...flags });
 }
 
@@ -126,8 +127,9 @@ export async function adviseRevert(
   const check = await checkRevert(context, outcome, scope, options);
   if ('problem' in check) return [check.problem];
   const { to, until } = check;
-  if (check.hasOnlyOwnWrites)
+  if (check.hasOnlyOwnWrites) {
     return [`To take it back: ${formatRevert(context, scope, { to, until })}`];
+  }
   if (context.journal !== undefined) return ['To take it back: revert'];
   const dryRun = formatRevert(context, scope, { to, until, 'dry-run': true });
   return [`A revert would include what other clients wrote meanwhile. To see it: ${dryRun}`];

@@ -75,8 +75,9 @@ export async function applyBatch(
     if (!(error instanceof RpcError) || error.outcome === 'definite') throw error;
     const inquiry = inquiryOptions(options);
     try {
-      if (error.retry !== undefined)
+      if (error.retry !== undefined) {
         return outcomeOf((await error.retry(inquiry)) as TransactionResult);
+      }
       // etcd has no sessions. The comparisons let only one of two attempts succeed, but a range has
       // none.
       const found =
@@ -129,8 +130,9 @@ export async function findApplied(
         kv,
         { ...first.range, keysOnly: true },
         at(revision),
-      ))
+      )) {
         if (kvs.some(({ createRevision }) => createRevision <= after)) return false;
+      }
       return true;
     };
     const emptied = await findFirst(after, newest, hasNoOldKey);
@@ -167,9 +169,11 @@ async function findFirst(
       await holds(middle).catch((error: unknown) =>
         isCompacted(error) ? false : Promise.reject(error),
       )
-    )
+    ) {
       high = middle;
-    else low = middle;
+    } else {
+      low = middle;
+    }
   }
   return high;
 }

@@ -109,21 +109,24 @@ export async function advance(kv: KvClient, run: Run, options: CallOptions): Pro
   try {
     const needsCheck = applied.length === 0 && pending.length > 0 && run.replans === 0;
     const conflicts = needsCheck ? await findConflicts(kv, plan.changes, options) : [];
-    if (conflicts.length > 0)
+    if (conflicts.length > 0) {
       return plan.verb === 'revert'
         ? await replan(kv, run, run.pending.length, options)
         : stopAtConflict(run, conflicts);
+    }
     if (options.signal?.aborted) return interrupt(run);
     try {
       const done = await applyBatch(kv, { batch, after: lastRevisionOf(run) }, options);
-      if (done !== null)
+      if (done !== null) {
         return { ...run, pending, applied: [...applied, { ...done, batch }], replans: 0 };
+      }
     } catch (error) {
       if (isUnknownOutcome(error)) return stopAtError(run, 'unknown', error);
       if (!isExpiredLease(error)) throw error;
     }
-    if (plan.verb === 'revert' && run.replans < MAX_REPLANS)
+    if (plan.verb === 'revert' && run.replans < MAX_REPLANS) {
       return await replan(kv, run, 1, options);
+    }
     return stopAtConflict(run, await findConflicts(kv, batch, options).catch(() => []));
   } catch (error) {
     return options.signal?.aborted ? interrupt(run) : stopAtError(run, 'failed', error);
@@ -164,8 +167,9 @@ export async function conclude(kv: KvClient, run: Run, options: CallOptions): Pr
   const { plan, applied, stop } = run;
   const first = applied.find(({ keyCount }) => keyCount > 0);
   const newKeys: string[] = [];
-  if (first === undefined || stop?.type === 'unknown')
+  if (first === undefined || stop?.type === 'unknown') {
     return { ...run, isInHistory: null, newKeys };
+  }
   const hasOtherWrites = lastRevisionOf(run) - plan.revision > applied.length;
   if (stop === null && hasOtherWrites) {
     const own = new Set(plan.changes.map(({ target }) => target));

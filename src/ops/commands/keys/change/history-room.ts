@@ -11,8 +11,9 @@ const REFRESH_MS = 1_000;
 
 /** Any node may lead at the time of a revert, so the shortest history counts. */
 async function readHistoryLength(driver: ClusterDriver): Promise<number> {
-  if (driver.status().nodes.every(({ status }) => status === null))
+  if (driver.status().nodes.every(({ status }) => status === null)) {
     await driver.refresh(REFRESH_MS);
+  }
   const lengths = driver
     .status()
     .nodes.flatMap(({ status }) => status?.settings ?? [])
@@ -38,9 +39,11 @@ export async function findRevertProblem(
   const limits = driver.dialect?.keepsWholeHistory
     ? null
     : historyLimitsFor(await readHistoryLength(driver));
-  if (limits !== null && (count > limits.changes || replaced + written > limits.units))
+  if (limits !== null && (count > limits.changes || replaced + written > limits.units)) {
     return `This cannot be undone: it makes ${size}, and the history keeps at most ${formatCountWithNoun(limits.changes, 'change')} and ${formatByteSize(limits.units)}.`;
-  if (Math.max(replaced, written) + count * KEY_OVERHEAD_BYTES > MAX_PLAN_BYTES)
+  }
+  if (Math.max(replaced, written) + count * KEY_OVERHEAD_BYTES > MAX_PLAN_BYTES) {
     return `This cannot be undone in one step: it makes ${size}, which is more than a revert holds in memory.`;
+  }
   return null;
 }

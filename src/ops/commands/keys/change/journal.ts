@@ -74,8 +74,9 @@ export function listWrites(
 /** Returns `journal` itself if the update changes nothing. */
 export function updateJournal(journal: Journal, label: string, update: JournalUpdate): Journal {
   const { written = [], unsettled, reverted, refused } = update;
-  if (refused !== undefined)
+  if (refused !== undefined) {
     return journal.map((entry) => (entry.id === refused ? { ...entry, isRefused: true } : entry));
+  }
   if (reverted !== undefined) return withoutReverted(journal, reverted);
   if (written.length === 0 && unsettled === undefined) return journal;
   return [

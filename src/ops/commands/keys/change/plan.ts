@@ -110,11 +110,12 @@ export function createPlanBudget(
   let bytes = 0;
   return ({ key, value }) => {
     bytes += key.length + value.length + KEY_OVERHEAD_BYTES;
-    if (bytes > MAX_PLAN_BYTES)
+    if (bytes > MAX_PLAN_BYTES) {
       throw new UsageError(
         `these keys need more than ${formatByteSize(MAX_PLAN_BYTES)} of memory`,
         { next },
       );
+    }
   };
 }
 
@@ -246,8 +247,9 @@ export async function planCopy(
       resumes !== null &&
       source.createRevision > resumes &&
       newNames.some((name) => source.key.startsWith(name))
-    )
+    ) {
       return;
+    }
     spend(source);
     moves.push({ source, from, target: newName(from) + source.key.slice(from.name.length) });
   });
@@ -257,14 +259,16 @@ export async function planCopy(
     const name = quoteConsoleShellWord(target);
     const problem = dialect?.hasByteKeys && target !== '' ? null : findKeyProblem(target);
     if (problem !== null) throw new UsageError(`a new name is not valid: ${problem.detail}`);
-    if (sources.has(target))
+    if (sources.has(target)) {
       throw new UsageError(`${name} is both an old and a new name`, {
         next: 'choose another name',
       });
-    if (targets.has(target))
+    }
+    if (targets.has(target)) {
       throw new UsageError(`two keys would get the name ${name}`, {
         next: `${verb} them separately`,
       });
+    }
     targets.add(target);
   }
   const existing = await readKeys(kv, [...targets], { ...options, revision }, createPlanBudget());

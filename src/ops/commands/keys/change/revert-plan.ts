@@ -77,9 +77,11 @@ async function planEntry(
         revision: revision - 1,
       })) {
         kvs.forEach(spend);
-        for (const before of kvs)
-          if (!writes.has(before.key))
+        for (const before of kvs) {
+          if (!writes.has(before.key)) {
             writes.set(before.key, { key: before.key, revision, expected: 0, before });
+          }
+        }
       }
     } catch (error) {
       noteLoss(error);
@@ -129,8 +131,9 @@ export async function planAgain(
   options: CallOptions,
 ): Promise<Plan> {
   const { scope: selections, to, until } = revert;
-  if (to > 0 || until !== null)
+  if (to > 0 || until !== null) {
     return planRevertTo(kv, { selections, to, until, dropsLeases }, options);
+  }
   // Without `until`, only the revert of a key that revision 1 has created goes back to revision 0.
   const writes = selections.map(({ name }) => ({
     key: name,
@@ -165,10 +168,11 @@ export async function planRevertTo(
     options,
   );
   const until = request.until ?? newest;
-  if (Math.max(to, until) > newest)
+  if (Math.max(to, until) > newest) {
     throw new UsageError(`revision ${Math.max(to, until)} does not exist yet`, {
       next: `the newest is ${newest}`,
     });
+  }
   const changed = await listChangedKeys(kv, selections, [to, until], options);
   const writes = [...changed].map(([key, expected]): PastWrite => {
     // A key that left the first selection and appeared in the second one was renamed.
@@ -237,12 +241,17 @@ export async function planWrites(
   for (const write of writes) {
     const { key, before, expected } = write;
     const modRevision = current.get(key)?.modRevision ?? 0;
-    if (before === undefined) kept.set(key, 'compacted');
-    else if (isResultOf(stepOf(write), current.get(key)))
+    if (before === undefined) {
+      kept.set(key, 'compacted');
+    } else if (isResultOf(stepOf(write), current.get(key))) {
       alreadyReverted.push({ ...write, expected: modRevision });
-    else if (modRevision !== expected) kept.set(key, modRevision === 0 ? 'deleted' : 'written');
-    else if (!dropsLeases && expired.has(before?.lease)) kept.set(key, 'lease-expired');
-    else open.set(key, write);
+    } else if (modRevision !== expected) {
+      kept.set(key, modRevision === 0 ? 'deleted' : 'written');
+    } else if (!dropsLeases && expired.has(before?.lease)) {
+      kept.set(key, 'lease-expired');
+    } else {
+      open.set(key, write);
+    }
   }
   // Both names of a renamed key change in one transaction, so that its value always has one of
   // them.
@@ -291,8 +300,9 @@ async function findExpiredLeases(
       .catch((error: unknown) =>
         isExpiredLease(error) ? expired.add(lease) : Promise.reject(error),
       );
-  for (let at = 0; at < leases.length; at += PARALLEL_LEASES)
+  for (let at = 0; at < leases.length; at += PARALLEL_LEASES) {
     await Promise.all(leases.slice(at, at + PARALLEL_LEASES).map(check));
+  }
   return expired;
 }
 

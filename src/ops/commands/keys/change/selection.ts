@@ -47,8 +47,9 @@ export async function visitSelection(
     for await (const page of readRangePages(kv, range, reading)) {
       reading = { ...options, revision: page.revision };
       for (const each of page.kvs) {
-        if (visited.has(each.key) || match(each) === null || from.except?.includes(each.key))
+        if (visited.has(each.key) || match(each) === null || from.except?.includes(each.key)) {
           continue;
+        }
         visited.add(each.key);
         visit(each, from);
       }
@@ -86,10 +87,11 @@ export async function readKeys(
       if (names.length > 1 && error instanceof RpcError && error.kind === 'FORBIDDEN') return null;
       throw error;
     });
-    if (page === null)
+    if (page === null) {
       return read(names.slice(0, names.length >> 1)).then(() =>
         read(names.slice(names.length >> 1)),
       );
+    }
     for (const each of page.kvs.filter(({ key }) => wanted.has(key))) {
       if (keep !== 'keys') keep(each);
       found.set(each.key, each);
@@ -98,8 +100,9 @@ export async function readKeys(
     return page.more ? read(names.filter((name) => compareKeys(name, reached) > 0)) : undefined;
   };
   const sorted = [...wanted].sort(compareKeys);
-  for (let at = 0; at < sorted.length; at += LIMITS.rangeRows)
+  for (let at = 0; at < sorted.length; at += LIMITS.rangeRows) {
     await read(sorted.slice(at, at + LIMITS.rangeRows));
+  }
   return found;
 }
 

@@ -125,8 +125,9 @@ export function describeProgress(run: Run): string {
   const hasNames = plan.changes[0]?.range === undefined;
   const reason = stop === null ? '' : ` Reason: ${stop.problem}.`;
   if (done === 0 && stop?.type !== 'unknown') return `Nothing was changed.${reason}`;
-  if (stop === null)
+  if (stop === null) {
     return `${verb} ${done === 1 && hasNames ? nameOf(last) : formatCountWithNoun(done, 'key')}.`;
+  }
   const [next = []] = pending;
   const all = formatCountWithNoun(done + countKeys(pending.flat()), 'key');
   const doubtful = hasNames

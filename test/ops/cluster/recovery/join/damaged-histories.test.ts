@@ -62,9 +62,11 @@ function damageLog(member: Member, damage: Damage, random: RandomSource) {
     const { bytes, end } = pick(random, segments);
     const at = random.integer(0, end);
     const sector = at - (at % SECTOR_BYTES);
-    if (damage === 'sectors')
+    if (damage === 'sectors') {
       bytes.subarray(sector, sector + SECTOR_BYTES).fill(pick(random, [0, 0x55]));
-    else bytes.writeUInt8(bytes.readUInt8(at) ^ (1 << random.integer(0, 8)), at);
+    } else {
+      bytes.writeUInt8(bytes.readUInt8(at) ^ (1 << random.integer(0, 8)), at);
+    }
   }
   for (const { path, bytes } of segments) member.disk.put(path, bytes);
   for (let starts = pick(random, [0, 0, 1, 2]); starts > 0; starts -= 1) {

@@ -140,8 +140,9 @@ describe('two logs that could fill each other', () => {
   });
 
   it('are not joined if their lineages differ behind the damage', async () => {
-    for (const [name, id] of ['n1', 'n2'].entries())
+    for (const [name, id] of ['n1', 'n2'].entries()) {
       writeChecked(id, PEER_DISKS_FILE, { peers: {}, lineage: [[2, 3, 4, name]] });
+    }
     expect(await recover()).toEqual(['112', 2, 'contradiction']);
   });
 
@@ -265,13 +266,16 @@ describe('a log in small segments', () => {
       flipHeaderBit(n1, 1);
       const noop: LogEntry = { ...(NEW[0] as LogEntry), kind: 'noop', data: '' };
       const dirs = [save(n1), save(write('n2', kind === 'has diverged' ? NEW : [noop]))];
-      if (kind === 'has diverged') writeFileSync(join(dirs[1] ?? '', DIVERGENCE_FILE), '{}');
-      else
-        for (const [life, dir] of dirs.entries())
+      if (kind === 'has diverged') {
+        writeFileSync(join(dirs[1] ?? '', DIVERGENCE_FILE), '{}');
+      } else {
+        for (const [life, dir] of dirs.entries()) {
           writeFileSync(
             join(dir, DISK_FILE),
             encodeChecked({ history, life: String(life).repeat(16) }),
           );
+        }
+      }
       expect((await plan()).best).toMatchObject({ id: 'n1', last: { index: 5 } });
     },
   );

@@ -37,8 +37,9 @@ export const pick = <T>(random: RandomSource, list: readonly T[]) =>
 
 export function stateOf(log: readonly LogEntry[]) {
   const machine = new KvMachine();
-  for (const { data, index, kind, time } of log)
+  for (const { data, index, kind, time } of log) {
     if (kind === 'command') machine.applyEntry(index, data, time);
+  }
   return machine;
 }
 
@@ -148,13 +149,18 @@ export class WrittenHistory {
     const member = pick(this.#random, this.members);
     const choice = this.#random.integer(0, 20);
     const leader = this.#leader;
-    if (leader === null || choice < 2) this.#elect(member);
-    else if (choice < 4 && takesSnapshots && member.commit > member.snapshotIndex) {
+    if (leader === null || choice < 2) {
+      this.#elect(member);
+    } else if (choice < 4 && takesSnapshots && member.commit > member.snapshotIndex) {
       this.#writeSnapshot(member);
       member.compact();
-    } else if (choice === 4) this.#changeMembers(leader, member);
-    else if (member === leader) this.#put(leader);
-    else this.#replicate(leader, member);
+    } else if (choice === 4) {
+      this.#changeMembers(leader, member);
+    } else if (member === leader) {
+      this.#put(leader);
+    } else {
+      this.#replicate(leader, member);
+    }
     if (this.#leader !== null) this.#commit(this.#leader);
   }
 

@@ -50,9 +50,11 @@ function expectKeys({ keys }: World, intended: Keys, isExempt: (key: string) => 
 
 function expectCount({ text, writes }: Typed, writesPerKey: number): void {
   const shown = /^\w+ed "/.test(text) ? 1 : numberIn(text, /^\w+ed ([\d,]+)/);
-  if (/outcome is unknown|^\(unknown\)/.test(text))
+  if (/outcome is unknown|^\(unknown\)/.test(text)) {
     expect(shown * writesPerKey).toBeLessThanOrEqual(writes.size);
-  else expect(shown * writesPerKey).toBe(writes.size);
+  } else {
+    expect(shown * writesPerKey).toBe(writes.size);
+  }
 }
 
 function expectTrueReasons(
@@ -94,24 +96,29 @@ async function takeBack(
   for (let line: string | undefined = first; line !== undefined; ) {
     const typed = await world.type(line, hasFaults);
     expectCount(typed, 1);
-    if (world.touched.size === 0 && typed.result.exit === 0)
+    if (world.touched.size === 0 && typed.result.exit === 0) {
       expect(numberIn(typed.preview, /reverts ([\d,]+)/)).toBe(typed.writes.size);
-    for (const [key, { before }] of typed.writes)
+    }
+    for (const [key, { before }] of typed.writes) {
       expect(before, `the revert replaced ${key}`).toEqual(writes.get(key)?.after);
-    for (const { key, reason } of (typed.result.json as { kept?: KeptKey[] }).kept ?? [])
+    }
+    for (const { key, reason } of (typed.result.json as { kept?: KeptKey[] }).kept ?? []) {
       reasons.set(key, reason);
+    }
     isLost ||= /compacted/.test(typed.text);
     // Only the journal keeps old values for a revert that has stopped.
-    if (isLost)
+    if (isLost) {
       expect(first === 'revert' ? isInHistory : world.changeCount - startedAt <= HISTORY).toBe(
         false,
       );
+    }
     line = adviceIn(typed, 'To finish');
   }
   if (!isLost) expectTrueReasons(world, change, reasons);
   for (const [key, oldName] of oldNames) {
-    if (reasons.has(oldName) && !world.touched.has(key) && !world.touched.has(oldName))
+    if (reasons.has(oldName) && !world.touched.has(key) && !world.touched.has(oldName)) {
       expect(world.keys.get(key)).toBe(intended.get(key));
+    }
   }
   expectKeys(world, intended, (key) => writes.has(key) || world.touched.has(key));
 }
@@ -137,8 +144,9 @@ async function planChange(world: World, random: RandomSource): Promise<Plan | nu
   const oldName = (key: string) => from + key.slice(to.length);
   for (const [key, { value, lease }] of sources) {
     if (verb !== 'copy') intended.delete(key);
-    if (verb !== 'del')
+    if (verb !== 'del') {
       intended.set(newName(key), { value, lease: dropsLeases ? undefined : lease });
+    }
   }
   const flags = `--prefix --in-batches${dropsLeases ? ' --no-lease' : ''}${random.next() < 0.5 ? ' --overwrite' : ''}`;
   const line = verb === 'del' ? `del --prefix ${from}` : `${verb} ${from} ${to} ${flags}`;
@@ -159,21 +167,25 @@ function changeOf({ isRename, oldName }: Plan, { writes }: Typed, startedAt: num
 }
 
 function expectTruePreview({ keyCount, writesPerKey }: Plan, { preview, writes }: Typed): void {
-  if (preview !== '')
+  if (preview !== '') {
     expect(numberIn(preview, /^(?:deletes|copies|renames) ([\d,]+)/m)).toBe(keyCount);
-  if (writes.size > 0)
+  }
+  if (writes.size > 0) {
     expect(preview.includes('cannot be undone')).toBe(keyCount * writesPerKey > HISTORY);
+  }
 }
 
 function expectTrueResult({ writesPerKey }: Plan, line: string, typed: Typed): void {
   const writes = [...typed.writes.values()];
   expectCount(typed, writesPerKey);
-  if (typed.result.exit === 0)
+  if (typed.result.exit === 0) {
     expect(numberIn(typed.text, /^(\d+) \w+ will expire/m)).toBe(
       writes.filter(({ after }) => after?.lease).length,
     );
-  if (!line.includes('--overwrite'))
+  }
+  if (!line.includes('--overwrite')) {
     expect(writes.filter(({ before, after }) => before && after)).toEqual([]);
+  }
 }
 
 /** Types a random command, and often its advice on how to finish it or to take it back. */
@@ -198,14 +210,16 @@ async function changeKeys(
     const finish = adviceIn(typed, 'To finish');
     const revert = adviceIn(typed, 'To take it back');
     const isComplete = finish === undefined && (!isFirst || writes.size > 0);
-    if (isComplete)
+    if (isComplete) {
       expectKeys(
         world,
         plan.intended,
         (key) => world.touched.has(key) || world.touched.has(plan.oldName(key)),
       );
-    if (revert !== undefined)
+    }
+    if (revert !== undefined) {
       expect(world.changeCount - startedAt - world.touched.size).toBeLessThanOrEqual(HISTORY);
+    }
     if (revert !== undefined && random.next() < 0.3) {
       if (random.next() < 0.5) await world.interfere([...writes.keys()]);
       await takeBack(world, revert, change, true);
@@ -234,8 +248,9 @@ async function runSeed(seed: number): Promise<string> {
           : changeKeys(world, random, changes));
       }
       const stored: Keys = new Map();
-      for await (const { kvs } of readRangePages(kv, {}))
+      for await (const { kvs } of readRangePages(kv, {})) {
         for (const { key, value, lease } of kvs) stored.set(key, { value, lease });
+      }
       expectKeys(world, stored, () => false);
     },
     { historyLimits: historyLimitsFor(HISTORY) },

@@ -105,8 +105,9 @@ export class World {
     const key = names.length === 0 ? 'a/0' : pick(this.#random, names);
     const kind = pick(this.#random, ['put', 'put', 'create', 'delete', 'revoke']);
     this.transcript.push(`(other writer: ${kind} ${key})`);
-    if (kind === 'put' || kind === 'create')
+    if (kind === 'put' || kind === 'create') {
       return this.#put(kind === 'put' ? key : `${key}+`, undefined);
+    }
     const lease = kind === 'revoke' ? this.leases.shift() : undefined;
     await (lease === undefined ? this.#other.delete(key) : this.#other.revokeLease(lease));
     for (const [name, version] of this.keys) {
@@ -162,8 +163,9 @@ export class World {
     const fault =
       this.#command.hasFaults && this.#random.next() < 0.5 ? pick(this.#random, FAULTS) : null;
     this.transcript.push(`(transaction: ${fault ?? 'no fault'})`);
-    if (fault === 'other writer')
+    if (fault === 'other writer') {
       await this.interfere(request.compare?.map(({ key }) => key) ?? []);
+    }
     if (fault === 'interruption') this.#command.interrupt.abort();
     if (fault === 'lost request') throw new RpcError('UNKNOWN_OUTCOME');
     const heal = fault === 'cut link' ? this.#clients.cut() : null;
