@@ -97,6 +97,7 @@ export function writeBytesAsJson(bytes: Uint8Array, json: Uint8Array, offset: nu
       end += lengths[byte] ?? 0;
     }
   }
+
   json[end] = QUOTE;
   return end + 1;
 }
@@ -148,6 +149,7 @@ function decodeWithEscapes(bytes: Uint8Array): string {
     view.setUint16(end, code, true);
     at += length === 0 ? 1 : length;
   }
+
   return units.toString('utf16le', 0, end);
 }
 
@@ -165,8 +167,10 @@ function sequenceLength(bytes: Uint8Array, at: number): number {
   const first = bytes[at] ?? 0;
   if (first < 0x80) return 1;
   if (first < 0xc2 || first > 0xf4) return 0;
+
   const length = 2 + Number(first >= 0xe0) + Number(first >= 0xf0);
   const second = bytes[at + 1] ?? 0;
+
   // Lower and upper limit of a UTF-8 sequence's second byte. They exclude overlong forms,
   // surrogates and code points above U+10FFFF.
   let least = 0x80;
@@ -175,6 +179,7 @@ function sequenceLength(bytes: Uint8Array, at: number): number {
   else if (first === 0xf0) least = 0x90;
   else if (first === 0xed) most = 0x9f;
   else if (first === 0xf4) most = 0x8f;
+
   if (second < least || second > most) return 0;
   for (let i = 2; i < length; i += 1) if (((bytes[at + i] ?? 0) & 0xc0) !== 0x80) return 0;
   return length;
@@ -211,5 +216,6 @@ function writeCodePoint(bytes: Buffer, at: number, code: number): number {
     }
     end = bytes.writeUInt8(0x80 | ((code >>> 6) & 0x3f), end);
   }
+
   return bytes.writeUInt8(0x80 | (code & 0x3f), end);
 }

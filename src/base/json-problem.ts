@@ -35,6 +35,7 @@ export function findJsonSyntaxProblem(text: string): JsonSyntaxProblem | null {
     at += expected === null ? blanks.length : matched.length;
     commaAt = mark === ',' ? at - 1 : null;
   }
+
   const rest = text.slice(at).trimStart();
   if (rest !== '') {
     return {
@@ -42,6 +43,7 @@ export function findJsonSyntaxProblem(text: string): JsonSyntaxProblem | null {
       problem: `unexpected ${excerpt(rest)}`,
     };
   }
+
   return expected === 'comma' && open.length === 0
     ? null
     : { line: lineOf(text, at), problem: 'unexpected end of the text' };
@@ -58,6 +60,7 @@ function expectedAfter(expected: Expected, token: string, open: Bracket[]): Expe
     open.pop();
     return 'comma';
   }
+
   switch (expected) {
     case 'first value':
     case 'value':

@@ -17,11 +17,13 @@ export function exceedsJsonBytes(text: string, maxBytes: number): boolean {
   if (text.length <= extraBytes && !CONTROLS.some((control) => text.includes(control))) {
     return false;
   }
+
   const bytes = Buffer.from(text);
   let escapes = 0;
   for (let at = 0; at < bytes.length && escapes <= extraBytes; at += 1) {
     escapes += ESCAPE_BYTES[bytes[at] ?? 0] ?? 0;
   }
+
   return escapes > extraBytes;
 }
 

@@ -49,6 +49,7 @@ export class LinkWindow {
     const at = this.#unanswered.findLastIndex((message) => message.position <= position);
     const newest = at < 0 ? undefined : this.#unanswered.splice(0, at + 1).at(-1);
     if (newest === undefined) return;
+
     const roundTripMs = now - newest.sentAt;
     this.#shortestMs = Math.min(this.#shortestMs, roundTripMs);
     if (now >= this.#best.endsAt) {
@@ -58,6 +59,7 @@ export class LinkWindow {
         endsAt: now + PERIOD_ROUND_TRIPS * roundTripMs,
       };
     }
+
     this.#best.current = Math.max(
       this.#best.current,
       newest.inflightBytes / Math.max(1, roundTripMs),

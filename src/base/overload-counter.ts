@@ -46,6 +46,7 @@ export class OverloadCounter {
         { since: now, count: calls },
       ];
     }
+
     return OVERLOADS[cause].data;
   }
 

@@ -80,6 +80,7 @@ export class PackedRecordQueue {
       'a record is in a page',
       () => index,
     );
+
     const { bytes, view, first } = page;
     return {
       bytes,
@@ -136,11 +137,13 @@ export class PackedRecordQueue {
     if (last !== undefined && last.end + bytes + PLACE_BYTES * last.count <= last.bytes.length) {
       return last;
     }
+
     const fitting = bytes <= PAGE_BYTES ? this.#takeSpare() : undefined;
     const size = Math.max(
       bytes,
       last === undefined ? FIRST_BYTES : Math.min(PAGE_BYTES, 2 * last.bytes.length),
     );
+
     const page = fitting ?? newPage(size);
     page.first = this.#next;
     page.count = 0;

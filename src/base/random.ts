@@ -25,6 +25,7 @@ export function createSeededRandom(seed: number): RandomSource {
     mixed ^= mixed + Math.imul(mixed ^ (mixed >>> 7), mixed | 61);
     return ((mixed ^ (mixed >>> 14)) >>> 0) / 4_294_967_296;
   };
+
   return {
     next,
     integer: (from, to) => from + Math.floor(next() * (to - from)),

@@ -30,6 +30,7 @@ export class TimeHeap<Item extends TimeOrderedHeapItem = TimeOrderedHeapItem> {
     const items = this.#items;
     const last = items.pop();
     if (last === undefined || items.length === 0) return;
+
     let index = 0;
     for (;;) {
       let childAt = 2 * index + 1;
@@ -43,6 +44,7 @@ export class TimeHeap<Item extends TimeOrderedHeapItem = TimeOrderedHeapItem> {
       items[index] = child;
       index = childAt;
     }
+
     items[index] = last;
   }
 

@@ -94,9 +94,11 @@ function checkOrder(numbered: readonly Revisioned[]): ConsistencyViolation | nul
   const returned = [...numbered].sort(
     (a, b) => latestEffectMicros(a.operation) - latestEffectMicros(b.operation),
   );
+
   const called = numbered
     .filter(({ operation }) => !operation.stale)
     .sort((a, b) => a.operation.call - b.operation.call);
+
   let highest: Revisioned | null = null;
   let next = 0;
   for (const each of called) {
@@ -110,6 +112,7 @@ function checkOrder(numbered: readonly Revisioned[]): ConsistencyViolation | nul
     const text = `${describeOperation(each.operation)}: it was called after ${describeOperation(highest.operation)} had returned`;
     return violation('revision-order', text, [each.operation, highest.operation]);
   }
+
   return null;
 }
 
@@ -153,20 +156,24 @@ class Replay {
     this.#free = new UnclaimedRevisions(
       numbered.flatMap(({ revision, isChange }) => (isChange ? [revision] : [])),
     );
+
     const floor = new HighestRevisionByTime(
       numbered.map(({ operation, revision }) => ({ end: latestEffectMicros(operation), revision })),
     );
+
     this.#uncertain = new UnknownOutcomeWritesByKey(
       history.filter((operation) => operation.outcome !== 'failed' && !certain.has(operation)),
       floor,
       this.#leases,
     );
+
     for (const operation of history) {
       for (const key of keysTouchedByOperation(operation, this.#leases)) this.#stateOf(key);
       if (operation.op === 'range') {
         for (const { key } of operation.result?.kvs ?? []) this.#stateOf(key);
       }
     }
+
     this.#sorted = [...this.#keys.keys()].sort(compareByCodePoints);
   }
 
@@ -255,6 +262,7 @@ class Replay {
       const problem = this.#expect(operation, key, value, at);
       if (problem !== null) return problem;
     }
+
     for (const [index, { key }] of possibleSteps(operation).entries()) {
       const deleted = operation.result?.results[index]?.deleted;
       if (deleted === undefined) continue;
@@ -263,6 +271,7 @@ class Replay {
         : this.#expect(operation, key, null, at);
       if (problem !== null) return problem;
     }
+
     return null;
   }
 
@@ -327,6 +336,7 @@ class Replay {
       write.used = true;
       return true;
     }
+
     return false;
   }
 
@@ -337,6 +347,7 @@ class Replay {
   ): ConsistencyViolation | null {
     const { range, result } = operation;
     if (result === null || range.countOnly) return null;
+
     const rows = new Map(result.kvs.map(({ key, value }) => [key, value]));
     const cut = result.more === true || (range.limit > 0 && result.kvs.length === range.limit);
     let left = rows.size;
@@ -350,6 +361,7 @@ class Replay {
           : this.#expect(operation, key, value ?? null, at);
       if (problem !== null) return problem;
     }
+
     return null;
   }
 

@@ -48,10 +48,12 @@ export function splitByKeys(history: readonly RecordedOperation[]): readonly Key
       forest.join(keysTouchedByOperation(operation, leases));
     }
   }
+
   const members = new Map<
     string,
     { keys: string[]; operations: RecordedOperation[]; ranged: boolean }
   >();
+
   const memberOf = (
     root: string,
   ): { keys: string[]; operations: RecordedOperation[]; ranged: boolean } => {
@@ -59,6 +61,7 @@ export function splitByKeys(history: readonly RecordedOperation[]): readonly Key
     members.set(root, found);
     return found;
   };
+
   for (const key of sorted) memberOf(`=${forest.rootOf(key)}`).keys.push(key);
   for (const operation of judged) {
     const [key] =
@@ -74,6 +77,7 @@ export function splitByKeys(history: readonly RecordedOperation[]): readonly Key
     member.operations.push(operation);
     member.ranged ||= operation.op === 'range';
   }
+
   return [...members.values()]
     .map((group) => ({
       ...group,
@@ -129,9 +133,11 @@ function dropUnobservedWrites(
 ): RecordedOperation[] {
   const unknown = operations.some(({ outcome }) => outcome === 'unknown');
   if (!unknown) return [...operations];
+
   const seen = new Map<string, ObservedValues>(
     keys.map((key) => [key, { values: new Set(), partly: false }]),
   );
+
   const touched = new Map<string, readonly string[]>();
   for (const operation of operations) {
     if (operation.op === 'range') {
@@ -146,6 +152,7 @@ function dropUnobservedWrites(
       }
     }
   }
+
   return operations.filter((operation) => {
     if (latestEffectMicros(operation) !== Number.POSITIVE_INFINITY || operation.op === 'range') {
       return true;
@@ -183,6 +190,7 @@ function scanTransaction(
     if (equal && result?.succeeded === true) of.values.add(value);
     else of.partly = true;
   }
+
   for (const [index, { key, op }] of possibleSteps(operation).entries()) {
     const of = seen.get(key);
     const reported = result?.results[index];

@@ -104,15 +104,18 @@ class TupleModel implements SequentialKvModel {
     const tuple = this.#states.get(state);
     const range = this.#ranges.get(operation);
     if (range !== undefined) return satisfiesRange(tuple, range) ? state : NO_TRANSITION;
+
     const slot = this.#operations.slotOf(operation);
     const current = tuple[slot] ?? slot;
     const next = this.#operations.step(current, operation);
     if (next === current || next === NO_TRANSITION) {
       return next === NO_TRANSITION ? NO_TRANSITION : state;
     }
+
     const step = state * this.#values.count + next;
     const known = this.#steps.get(step);
     if (known !== undefined) return known;
+
     const changed = tuple.slice();
     changed[slot] = next;
     const after = this.#states.numberOf(changed);

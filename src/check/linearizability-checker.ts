@@ -159,8 +159,10 @@ export class LinearizabilityChecker {
     const group = this.#groups.find(
       ({ operations }) => culprit !== undefined && operations.includes(culprit),
     );
+
     this.#isDone = true;
     if (group === undefined) return;
+
     const search = new LinearizationSearch(group);
     const found = search.run(Math.min(this.#budget, TIMELINE_BUDGET));
     this.#states += search.visited;
@@ -169,6 +171,7 @@ export class LinearizabilityChecker {
       'the quick rules and the search disagree',
       () => violation.text,
     );
+
     this.#culprit = { group, order: longestOrder(group, search.best()) };
   }
 
@@ -178,6 +181,7 @@ export class LinearizabilityChecker {
       this.#nextRound();
       return;
     }
+
     task.search ??= new LinearizationSearch(task.group);
     const before = task.search.visited;
     const found = task.search.run(Math.min(SLICE_STATES, this.#statesLeftForGroup, this.#budget));
@@ -265,6 +269,7 @@ function orderViolation(
     culprit === undefined
       ? ''
       : `; then ${formatModelState(state)}, and ${describeOperation(culprit)} must come next`;
+
   return {
     rule: 'no-order',
     keys,

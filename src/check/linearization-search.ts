@@ -95,6 +95,7 @@ export class LinearizationSearch {
     this.#isOpenEnded = operations.map(
       (operation) => latestEffectMicros(operation) === Number.POSITIVE_INFINITY,
     );
+
     this.#placed = new LinearizedOperationSet(this.#isOpenEnded);
     this.#remaining = new UnlinearizedOperations(this.#model, count);
     this.#prunes = options.prunes !== false;
@@ -161,6 +162,7 @@ export class LinearizationSearch {
       this.#previous[node] = last;
       last = node;
     };
+
     let call = 0;
     for (const at of returns) {
       while (call < operations.length && (operations[call]?.call ?? 0) <= (ends[at] ?? 0)) {
@@ -168,6 +170,7 @@ export class LinearizationSearch {
       }
       append(1 + operations.length + at);
     }
+
     while (call < operations.length) append(1 + call++);
     append(HEAD);
   }
@@ -182,6 +185,7 @@ export class LinearizationSearch {
       this.#node = this.#after(this.#node);
       return;
     }
+
     this.#branchAt[this.#branches] = this.#length;
     this.#branchState[this.#branches] = this.#state;
     this.#branches += 1;

@@ -44,6 +44,7 @@ export class LinearizedOperationSet {
       if (isOpenEnded) nextOpenEnded += 1;
       else nextKnown += 1;
     }
+
     this.#hashes = Int32Array.from(openEnded, () => random.integer(0, 4_294_967_296) | 0);
   }
 

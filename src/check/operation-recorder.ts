@@ -123,6 +123,7 @@ export class OperationRecorder {
     if (outcome === 'unknown') {
       this.#generations.set(open.process, (this.#generations.get(open.process) ?? 0) + 1);
     }
+
     const { name: process, stale } = open;
     const revision = response?.revision ?? null;
     this.#sink({

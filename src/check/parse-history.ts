@@ -76,6 +76,7 @@ export class HistoryParser {
         `more than ${MAX_OPERATIONS} operations; check the history in parts, each from fresh keys`,
       );
     }
+
     try {
       this.operations.push(parseOperation(line));
     } catch (error) {
@@ -98,10 +99,12 @@ function parseOperation(line: string): RecordedOperation {
     throw new Error(`an operation with outcome "${outcome}" needs a "return" time`);
   }
   if (ended !== null && ended < call) throw new Error('"return" is before "call"');
+
   const { process } = fields;
   if (typeof process !== 'string' && typeof process !== 'number') {
     throw new Error('"process" must be a string or a number');
   }
+
   return {
     process: String(process),
     call,
@@ -144,6 +147,7 @@ function parseCall(fields: Fields, result: Fields | null): RecordedCall {
   if (op !== 'put' && op !== 'get' && op !== 'delete' && op !== 'cas') {
     throw new Error('"op" must be "put", "get", "delete", "cas", "range", "txn" or "revoke"');
   }
+
   const key = text(fields['key'], 'key');
   switch (op) {
     case 'put':
@@ -188,6 +192,7 @@ function createTransactionAction(
   const success = steps('success');
   const failure = steps('failure');
   if (result === null) return { op: 'txn', compare, success, failure, result };
+
   const succeeded = flag(result['succeeded'], 'result.succeeded');
   const { length } = succeeded ? success : failure;
   const results = parseResults(result);
@@ -196,6 +201,7 @@ function createTransactionAction(
       `"result.results" must have one element for each of the ${length} steps that ran`,
     );
   }
+
   return { op: 'txn', compare, success, failure, result: { succeeded, results } };
 }
 

@@ -161,6 +161,7 @@ export class SingleKeyOperationColumns {
     if (operation.op === 'get') {
       this.#values[at] = values.numberOf(slot, operation.result?.value ?? null);
     }
+
     if (operation.op !== 'cas') return;
     const { result } = operation;
     const current =

@@ -43,11 +43,13 @@ export function findObviousViolations(
       found.set(violation.operations[0], violation);
     }
   };
+
   for (const operation of history) add(checkResponse(operation));
   for (const [key, of] of byKey(history)) {
     const finder = new ChangeFinder(of.changes);
     for (const { value, by } of of.seen) add(checkValue(key, value, by, of, finder));
   }
+
   return [...found.values()]
     .sort((a, b) => (a.operations[0]?.call ?? 0) - (b.operations[0]?.call ?? 0))
     .slice(0, max);
@@ -66,6 +68,7 @@ function byKey(history: readonly RecordedOperation[]): ReadonlyMap<string, KeyHi
     keys.set(key, known);
     return known;
   };
+
   const leases = findLeaseKeys(history);
   for (const operation of history) {
     for (const write of possibleWrites(operation, leases)) {
@@ -75,6 +78,7 @@ function byKey(history: readonly RecordedOperation[]): ReadonlyMap<string, KeyHi
       at(key).seen.push({ value, by: operation });
     }
   }
+
   return keys;
 }
 
@@ -130,6 +134,7 @@ function checkValue(
   const writers = (value === null ? of.deletes : (of.writers.get(value) ?? [])).filter(
     (writer) => writer !== by,
   );
+
   const [writer] = writers;
   const violation = (
     rule: ConsistencyViolation['rule'],
@@ -162,6 +167,7 @@ function checkValue(
       others,
     );
   }
+
   // A value with a single writer, or the initial absence of the key, cannot return once a later
   // write has replaced it.
   if (by.stale || writers.length > (value === null ? 0 : 1)) return null;
@@ -169,10 +175,12 @@ function checkValue(
     writer === undefined ? Number.NEGATIVE_INFINITY : latestEffectMicros(writer),
   );
   if (change === null || latestEffectMicros(change) >= by.call) return null;
+
   const what =
     value === null
       ? 'had already created the key, and no operation deletes it'
       : 'had already replaced it';
+
   return violation(
     'overwritten',
     `${describeOperation(change)} ${what}`,
@@ -224,10 +232,12 @@ function checkResponse(operation: RecordedOperation): ConsistencyViolation | nul
   if (operation.op === 'cas') text = casProblem(operation);
   else if (operation.op === 'range') text = rangeProblem(operation);
   if (text === null) return null;
+
   const keys =
     operation.op === 'range'
       ? (operation.result?.kvs ?? []).map(({ key }) => key)
       : keysTouchedByOperation(operation, new Map());
+
   return {
     rule: 'impossible-answer',
     keys,

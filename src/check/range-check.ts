@@ -41,13 +41,16 @@ export function createRangeConstraint(
     selectKeysInRecordedRange(keys, range),
     (key) => slotOf.get(key) ?? 0,
   );
+
   const rowSlots = Int32Array.from(rows, ({ key }) => slotOf.get(key) ?? 0);
   const rowValues = Int32Array.from(rows, ({ key, value }) =>
     range.keysOnly ? UNREPORTED_VALUE : values.numberOf(slotOf.get(key) ?? 0, value),
   );
+
   const isComplete =
     result !== null && result.more !== true && range.limit === 0 && !range.countOnly;
   const reported = new Int32Array(keys.length).fill(UNTOUCHED);
+
   // A complete response proves that the keys it does not return are absent. As a value, the number
   // of a slot means that its key is absent.
   for (const slot of slots) reported[slot] = isComplete ? slot : UNREPORTED_VALUE;
@@ -97,9 +100,11 @@ export function satisfiesRange(
     }
     present += 1;
   }
+
   if (count !== null && count !== present) return false;
   if (rowSlots.length > present || rowSlots.length > limit) return false;
   if (!rows) return rowSlots.length === 0;
+
   return more === null
     ? rowSlots.length === Math.min(present, limit)
     : more === rowSlots.length < present;

@@ -113,6 +113,7 @@ export class UnknownOutcomeWritesByKey {
         else others.push(write);
       }
     }
+
     for (const writes of this.#byKey.values()) {
       writes.sort((a, b) => Number(b.isShared) - Number(a.isShared) || a.call - b.call);
     }

@@ -33,16 +33,20 @@ export function isLinearizableByRevision(group: KeyGroup): boolean {
     else if (latestEffectMicros(operation) === Number.POSITIVE_INFINITY) unanswered.push(at);
     else return false;
   }
+
   if (unanswered.length > MAX_UNANSWERED) return false;
   const model = createSequentialKvModel(group);
   const revisionOf = (at: number): number => operations[at]?.revision ?? 0;
+
   // In the tried order, reads at a revision come after the write that created it.
   answered.sort(
     (a, b) =>
       revisionOf(a) - revisionOf(b) || Number(model.isRead(a)) - Number(model.isRead(b)) || a - b,
   );
+
   const order = new SuggestedOrder(group, model, unanswered);
   if (answered.every((at) => order.place(at) || operations[at]?.outcome === 'unknown')) return true;
+
   const ordered = answered.flatMap((at) => operations[at] ?? []).filter(hasReturned);
   return unanswered.length > 0 && searchAroundOrder(group, ordered);
 }
@@ -59,6 +63,7 @@ function searchAroundOrder(group: KeyGroup, ordered: readonly RecordedOperation[
   for (let at = latest.length - 2; at >= 0; at -= 1) {
     latest[at] = Math.min(latest[at] ?? 0, latest[at + 1] ?? 0);
   }
+
   if (ordered.some(({ call }, at) => call > (latest[at] ?? 0))) return false;
   const firstPlace = (call: number): number =>
     bisect(0, latest.length, (at) => (latest[at] ?? 0) < call);
@@ -68,6 +73,7 @@ function searchAroundOrder(group: KeyGroup, ordered: readonly RecordedOperation[
       .filter((each) => !hasReturned(each))
       .map((each) => ({ ...each, call: 3 * firstPlace(each.call) })),
   ].sort((a, b) => a.call - b.call);
+
   return (
     new LinearizationSearch({ ...group, operations }).run(
       STATES_PER_OPERATION * operations.length,
@@ -110,6 +116,7 @@ class SuggestedOrder {
         return false;
       }
     }
+
     return this.#placeNext(at);
   }
 
@@ -147,6 +154,7 @@ class SuggestedOrder {
     ) {
       return false;
     }
+
     this.#state = next;
     this.#latestCall = Math.max(this.#latestCall, operation.call);
     return true;

@@ -64,11 +64,13 @@ function renderChart(report: LinearizabilityReport): string {
   const violations = report.violations
     .map(({ rule, text }) => `<li>${escapeHtml(rule)}: ${escapeHtml(text)}</li>`)
     .join('\n');
+
   const { culprit } = report;
   const order =
     culprit === null
       ? ''
       : `The longest valid order has ${culprit.order.placed.length} of ${culprit.group.operations.length} operations; then ${formatModelState(layout.state)}. `;
+
   const hidden =
     layout.hidden > 0 ? `${layout.hidden} more operations on the same keys are not shown. ` : '';
   return `<h2>What is wrong</h2>

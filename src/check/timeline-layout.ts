@@ -59,6 +59,7 @@ export function layoutTimeline(
   const others = [...unordered(report, violating), ...[...places.keys()].reverse()].filter(
     concerned,
   );
+
   const wanted = [...new Set([...violating, ...others])];
   const shown: RecordedOperation[] = [];
   for (const operation of wanted) {
@@ -66,6 +67,7 @@ export function layoutTimeline(
     shown.push(operation);
     if (shown.length > violating.length && columnsOf(shown).count > maxColumns) shown.pop();
   }
+
   const columns = columnsOf(shown);
   const lanes = lanesOf(shown);
   const bars = shown.map((operation) => ({
@@ -76,6 +78,7 @@ export function layoutTimeline(
     place: places.get(operation) ?? null,
     isViolating: violating.includes(operation),
   }));
+
   return {
     lanes: lanes.names,
     bars: bars.sort(byPosition),
@@ -178,6 +181,7 @@ function columnsOf(operations: readonly RecordedOperation[]): Columns {
       ? [call]
       : [call, { time: end, isReturn: true, operation }];
   });
+
   events.sort((a, b) => a.time - b.time || Number(a.isReturn) - Number(b.isReturn));
   const from = new Map<RecordedOperation, number>();
   const to = new Map<RecordedOperation, number>();
@@ -186,6 +190,7 @@ function columnsOf(operations: readonly RecordedOperation[]): Columns {
     if (at > 0 && events[at - 1]?.isReturn !== isReturn) column += 1;
     (isReturn ? to : from).set(operation, column);
   }
+
   return { from, to, count: column + 1 };
 }
 
@@ -203,10 +208,12 @@ function lanesOf(operations: readonly RecordedOperation[]): {
     lane.busyUntil = latestEffectMicros(operation);
     lane.operations.push(operation);
   }
+
   lanes.sort((a, b) => Number(a.name > b.name) - Number(a.name < b.name));
   const of = new Map(
     lanes.flatMap((lane, at) => lane.operations.map((operation) => [operation, at] as const)),
   );
+
   return { names: lanes.map(({ name }) => name), of };
 }
 

@@ -66,6 +66,7 @@ function rows(
   const names = lanes.map((name) =>
     truncateGraphemes(escapeForTerminal(name), MAX_NAME - 2, glyphs.cut),
   );
+
   const nameCells = Math.max(0, ...names.map((name) => stringWidth(name)));
   const room = width - nameCells - 2;
   const pitch = clamp(Math.floor((room - 1) / Math.max(1, columns - 1)), 2, COLUMN_CELLS * 3);
@@ -92,6 +93,7 @@ function draw(
   for (let cell = first; cell <= last; cell += 1) {
     row[cell] = to === null && cell > first + pitch ? glyphs.open : line;
   }
+
   row[first] = glyphs.call;
   if (to !== null) row[last] = glyphs.end;
   const label = isViolating && mark.length < last - first - 1 ? `!${mark}` : mark;
@@ -99,6 +101,7 @@ function draw(
     to === null
       ? first + 1
       : Math.max(first + 1, Math.floor((first + last - label.length + 1) / 2));
+
   for (const [at, character] of [...label].entries()) {
     if (middle + at < Math.max(last, first + 2)) row[middle + at] = character;
   }
@@ -116,6 +119,7 @@ function legend(
     escapeForTerminal(
       `${isViolating ? '!' : ' '} ${(marks[at] ?? '').padStart(markCells)}  ${operation.process} ${describeCall(operation)}`,
     );
+
   const placed = bars.flatMap((bar, at) => (bar.place === null ? [] : [line(at, bar)]));
   const others = bars.flatMap((bar, at) => (bar.place === null ? [line(at, bar)] : []));
   if (culprit !== null) {
@@ -124,12 +128,14 @@ function legend(
     );
     lines.push(...placed, escapeForTerminal(`and then ${formatModelState(state)}`));
   }
+
   if (others.length > 0) {
     lines.push(
       culprit === null ? 'These operations contradict each other' : 'No valid position exists for',
       ...others,
     );
   }
+
   if (hidden > 0) lines.push(`${hidden} more operations on the same keys are not shown.`);
   return lines;
 }

@@ -198,6 +198,7 @@ export class TransactionModel implements SequentialKvModel {
   ): Int32Array | null {
     const holds = compares.every(({ equal, slot, value }) => (state[slot] === value) === equal);
     if (succeeded !== null && succeeded !== holds) return null;
+
     const next = state.slice();
     for (const { deleted, lease, op, slot, value } of holds ? success : failure) {
       if (op === 'get') {
@@ -208,6 +209,7 @@ export class TransactionModel implements SequentialKvModel {
       next[slot] = op === 'put' ? value : slot;
       next[this.#keys.length + slot] = lease;
     }
+
     return next;
   }
 
@@ -234,6 +236,7 @@ export class TransactionModel implements SequentialKvModel {
       failure: NO_STEPS,
       succeeded: isKnown ? true : null,
     });
+
     switch (op) {
       case 'range':
         return createRangeConstraint(operation, this.#keys, this.#slotOf, this.#values);
@@ -335,16 +338,19 @@ function footprintOfProgram({ compares, failure, succeeded, success }: Program):
   const reportedBranch = succeeded ? success : failure;
   const steps = succeeded === null ? [...success, ...failure] : reportedBranch;
   const observed = new Map<number, number>();
+
   // If the transaction requires an exact value of a key, this replaces a weaker requirement on the
   // same key.
   const observe = (slot: number, value: number): void => {
     if ((observed.get(slot) ?? ANY_VALUE) === ANY_VALUE) observed.set(slot, value);
   };
+
   const needsSuccess =
     succeeded === true || (succeeded === null && failure.every(({ op }) => op === 'get'));
   for (const { equal, slot, value } of compares) {
     observe(slot, equal && needsSuccess ? value : ANY_VALUE);
   }
+
   const writtenSlots = new Set<number>();
   const written: number[] = [];
   for (const step of steps) {
@@ -355,6 +361,7 @@ function footprintOfProgram({ compares, failure, succeeded, success }: Program):
     writtenSlots.add(step.slot);
     written.push(left);
   }
+
   return { observed, written, writtenSlots, isRead: succeeded !== null && writtenSlots.size === 0 };
 }
 

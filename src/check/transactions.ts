@@ -42,6 +42,7 @@ export function findLeaseKeys(
     const keys = found.get(lease) ?? new Set();
     found.set(lease, keys.add(key));
   };
+
   for (const operation of history) {
     if (operation.outcome === 'failed') continue;
     if (operation.op === 'put') {
@@ -50,6 +51,7 @@ export function findLeaseKeys(
       for (const step of possibleSteps(operation)) if (step.op === 'put') add(step);
     }
   }
+
   return new Map([...found].map(([lease, keys]) => [lease, [...keys]]));
 }
 

@@ -50,6 +50,7 @@ export class VisitedStates {
   add(placed: Pick<LinearizedOperationSet, 'hash' | 'size' | 'write'>, state: number): boolean {
     const hash = mix(placed.hash ^ Math.imul(state + 1, 0x9e3779b1));
     this.#reserve(HEADER_WORDS + placed.size);
+
     // The new record is written after the last one, so that it can be compared with the others. It
     // is kept only if no equal record exists.
     const at = this.#end;
@@ -63,6 +64,7 @@ export class VisitedStates {
       if (this.#isSame(at, end, other)) return false;
       slot = (slot + 1) & mask;
     }
+
     this.#slots[slot] = at;
     this.#end = end;
     this.#count += 1;

@@ -55,6 +55,7 @@ export function splitHistoryIntoWindows(
       hasResult
     );
   });
+
   const ours = new Set(answered.filter(isChange).map(({ revision }) => revision));
   const firsts = new Map<number, number>();
   for (const revision of [...ours].sort((a, b) => a - b)) {
@@ -63,6 +64,7 @@ export function splitHistoryIntoWindows(
       ours.has(revision - 1) ? (firsts.get(revision - 1) ?? revision - 1) : revision - 1,
     );
   }
+
   const windows = new Map<number, Answered[]>();
   for (const operation of answered) {
     const first = firsts.get(operation.revision) ?? operation.revision;
@@ -70,6 +72,7 @@ export function splitHistoryIntoWindows(
     windows.set(first, window);
     window.push(operation);
   }
+
   return [...windows.values()].map((window) => ({
     history: windowOf(window),
     answers: window.length,
@@ -106,9 +109,11 @@ function windowOf(operations: readonly Answered[]): readonly RecordedOperation[]
   const touched = new Set(
     operations.flatMap((operation) => (operation.op === 'range' ? [] : [operation.key])),
   );
+
   const ofKeys = operations.flatMap((operation) =>
     operation.op === 'range' ? gets(operation, touched) : [operation],
   );
+
   const begin = Math.min(...operations.map(({ call }) => call));
   const initial = new Map<string, string | null>();
   const changed = new Set<string>();
@@ -119,9 +124,11 @@ function windowOf(operations: readonly Answered[]): readonly RecordedOperation[]
     if (seen !== undefined && isOpen) initial.set(operation.key, seen);
     if (isChange(operation)) changed.add(operation.key);
   }
+
   const before = [...initial].flatMap(([key, value]): RecordedOperation[] =>
     value === null ? [] : [initialWrite(key, value, begin)],
   );
+
   return [...before, ...ofKeys];
 }
 
@@ -176,6 +183,7 @@ function gets(
 ): readonly OfKey[] {
   const { range, result, op: _, ...rest } = operation;
   if (result === null || range.keysOnly || range.countOnly) return [];
+
   const rows = new Map(result.kvs.map(({ key, value }) => [key, value]));
   const isComplete = result.more === false && (range.limit === 0 || rows.size < range.limit);
   const get = (key: string, value: string | null): OfKey => ({
@@ -184,10 +192,12 @@ function gets(
     key,
     result: { value },
   });
+
   const found = [...rows]
     .filter(([key]) => touched.has(key))
     .map(([key, value]) => get(key, value));
   if (!isComplete) return found;
+
   const missing = [...touched].filter((key) => !rows.has(key) && isKeyInRecordedRange(key, range));
   return [...found, ...missing.map((key) => get(key, null))];
 }

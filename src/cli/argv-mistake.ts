@@ -88,9 +88,11 @@ export function explainArgvMistake(message: string, argv: readonly string[]): Us
   if (spec === null && first === 'fault' && second !== undefined) {
     return unknownFaultError(second, position.given);
   }
+
   const help = adviseHelp(
     spec === null ? COMMAND_NAMES.find((name) => name === first) : argvName(spec),
   );
+
   const option = /^unknown option '(-[^=']*)/.exec(message)?.[1];
   if (option !== undefined) {
     return (
@@ -100,6 +102,7 @@ export function explainArgvMistake(message: string, argv: readonly string[]): Us
   if (spec === null || !/^(too many arguments|missing required argument)/.test(message)) {
     return new UsageError(message, { next: help });
   }
+
   return wrongCountError(message, { ...position, spec });
 }
 
@@ -137,6 +140,7 @@ function unknownOptionError(
     'help',
     ...(words.length === 0 ? ['version'] : []),
   ];
+
   const name = option.replace(/^--?/, '');
   // `rm -rf KEY` is wrong in more than its flag.
   const other =
@@ -144,6 +148,7 @@ function unknownOptionError(
     (adviseOnArgumentAsFlag(spec, name) ??
       (spec.name === 'rm' ? adviseOnGuess({ spec, positional, given }) : null));
   if (other !== null) return new UsageError(message, { next: other });
+
   const foreign = FOREIGN_FLAGS.get(option)?.find((each) => flags.includes(each));
   // A single letter is similar to too many flags, so it is compared only with those of the command
   // itself.
@@ -151,6 +156,7 @@ function unknownOptionError(
     name.length > 1
       ? flags
       : flags.filter((each) => listFlags(spec?.flags ?? {}).some((own) => own.name === each));
+
   const near =
     foreign === undefined ? didYouMean(name, candidates, '--') : `did you mean --${foreign}?`;
   const mayBeValue = near === null || name.length === 1;
@@ -169,6 +175,7 @@ export function wrongCountError(message: string, typed: TypedCommand): UsageErro
   const bareFlag = positional.find(
     (word) => word === 'help' || flagsOf(spec).some(({ name }) => name === word),
   );
+
   const isExcess = positional.length > spec.params.length;
   const next =
     isExcess && bareFlag !== undefined ? `did you mean --${bareFlag}? Otherwise ${help}` : null;
@@ -194,6 +201,7 @@ function adviseOnLastArgument({ spec, positional, given }: TypedCommand): string
       ? `${meaning}, add the argument -`
       : `${meaning}: ${formatCommand(argvTargetOf(given), spec.name, [...positional, '-'])}`;
   }
+
   return spec.params.at(-1)?.kind === 'value' && positional.length > spec.params.length
     ? `quote a value that has spaces, and ${adviseHelp(spec.name)}`
     : null;
@@ -260,6 +268,7 @@ function unknownCommandError({ words, given }: ArgvPosition, argv: readonly stri
       next: `to end a fault: ${next}; to take back a change to a key: ${revert}`,
     });
   }
+
   const other = findCommand(name, COMMAND_REGISTRY);
   // `words` lacks the command's own flags, without which the line would do something else.
   const hasOwnFlag = argv.some(
@@ -269,6 +278,7 @@ function unknownCommandError({ words, given }: ArgvPosition, argv: readonly stri
       !words.includes(word) &&
       findFlag(null, word.replace(/=.*/s, '')) === null,
   );
+
   const args = commandLineWordsFromArgv(words.slice(1)).map((word) => ({ ...word, quoted: true }));
   const isComplete = other !== null && !hasOwnFlag && acceptsWords(other, args);
   rejectCliOnlyCommand(
@@ -277,9 +287,11 @@ function unknownCommandError({ words, given }: ArgvPosition, argv: readonly stri
     isComplete ? name : 'help',
     isComplete ? words.slice(1) : [name],
   );
+
   if (HELP_TOPICS.has(name) || listManualPages().has(name)) {
     return new UsageError(message, { next: `see raftkv-tui help ${name}` });
   }
+
   const near = suggestSimilarWords(name, [...COMMAND_NAMES, ...FAULT_NAMES]).map(withFaultWord);
   const suggestion = near.length === 0 ? '' : ` (did you mean ${near.join(' or ')}?)`;
   return new UsageError(message + suggestion, { next: 'see raftkv-tui --help' });

@@ -49,6 +49,7 @@ export function readArgvPosition(argv: readonly string[]): ArgvPosition {
       else given.push({ key: found.key, text: value ?? '' });
     }
   }
+
   return {
     spec: commandOf(words),
     words,

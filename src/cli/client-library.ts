@@ -126,6 +126,7 @@ export class RaftKvClient extends ClusterClient {
         `No node of '${file.name}' runs. Start it with: ${cliCommandForCluster(dir, 'start')}`,
       );
     }
+
     const found = await loadClientOptions(dir, file, 'client');
     // A program that retries after NO_QUORUM must not do so forever once the cluster is gone.
     const dial: NodeDialer = (request) =>
@@ -134,6 +135,7 @@ export class RaftKvClient extends ClusterClient {
         .catch((error: unknown) =>
           Promise.reject(error instanceof RpcError ? refuseIfGone(error) : error),
         );
+
     return new RaftKvClient({ ...found, dial, ...rest });
   }
 
@@ -168,6 +170,7 @@ function whichCluster(
       `${settings.problem}. Correct the line, or give both options: home and cluster.`,
     );
   }
+
   const chosenHome = givenHome ?? settings.home;
   const name = cluster ?? settings.cluster;
   return {

@@ -65,6 +65,7 @@ async function completeFlag(typed: string, context: CompletionContext): Promise<
       { text: '--help', summary: 'show the options and examples' },
     ]);
   }
+
   const flag = findFlag(context.spec, name);
   const values = flag === null ? [] : await completeValue(flagSlot(flag), value, context);
   return values === FILES ? FILES : withHead(`${name}=`, values);
@@ -89,6 +90,7 @@ function listNames(words: readonly string[]): readonly CompletionCandidate[] {
     text: argvName(spec).replace('fault ', ''),
     summary: spec.summary,
   });
+
   const commands = [...TOP_LEVEL_SPECS.map(named), { text: 'fault', summary: FAULT_SUMMARY }];
   switch (words.join(' ')) {
     case '':

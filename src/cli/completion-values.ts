@@ -71,8 +71,10 @@ export async function listValues(
   const source = VALUE_SOURCES.get(`${context.spec?.name} ${name}`);
   if (source !== undefined) return source(context);
   if (kind === 'file') return paths(context);
+
   const words = [...plain(choices ?? []), ...described(extraChoices ?? [])];
   if (kind !== 'node' && kind !== 'node-set' && kind !== 'groups') return { values: words };
+
   // Nodes can be selected only in the console.
   const keywords = described(NODE_SELECTOR_KEYWORDS).filter(({ text }) => text !== 'selected');
   const layouts = kind === 'groups' ? described(PARTITION_LAYOUT_KEYWORDS) : [];
@@ -113,6 +115,7 @@ async function listNodes(context: CompletionContext): Promise<readonly Completio
   if (context.given.some(({ key }) => key === 'url' || key === 'endpoints' || key === 'engine')) {
     return [];
   }
+
   const cluster = selectedCluster(context);
   const { readConnectionConfig } = await import('../ops/cluster/files/operator-folder.ts');
   try {
@@ -163,16 +166,19 @@ async function listConfigWords(context: CompletionContext): Promise<Offer> {
     ...described(schemas.map(([name, { summary }]) => [name, summary])),
     ...plain(REBINDABLE_ACTIONS.map((action) => `keys.${action}`)),
   ];
+
   const before = context.positional.join(' ');
   if (before === '') {
     return { values: [...plain(CONFIG_ACTIONS), ...names.slice(0, schemas.length)] };
   }
   if (['get', 'set', 'unset'].includes(before)) return { values: names };
+
   const [name, schema] =
     schemas.find(([each]) => before === each || before === `set ${each}`) ?? [];
   if (schema === undefined) return { values: [] };
   if ('enum' in schema) return { values: plain(schema.enum) };
   if (schema.type === 'boolean') return { values: plain(['true', 'false']) };
+
   return name === 'home'
     ? paths(context)
     : { values: await listClusters(context), isList: name === 'read-only' };

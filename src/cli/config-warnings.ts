@@ -31,6 +31,7 @@ export async function findSettingWarning(
     return `$RAFTKV_HOME overrides this setting. To use the setting: ${USER_SHELL.unsetVariables(['RAFTKV_HOME']).replace(/;$/, '')}`;
   }
   if (name !== 'read-only' && name !== 'cluster') return null;
+
   const known = await listLocalClusters(globals);
   const names = value.split(',');
   const unknown = names.filter((each) => !known.includes(each));
@@ -50,11 +51,13 @@ export async function findSettingWarning(
     ]);
     return `${problem} You may mean: ${setLine(name, [...meant].join())}`;
   }
+
   // Any other name may be that of a remote cluster, or of one that is yet to be started.
   const unlisted = known.filter((each) => !names.includes(each));
   const meant = names.map((each) =>
     unknown.includes(each) ? (suggestSimilarWords(each, unlisted)[0] ?? each) : each,
   );
+
   const mistyped = names.find((each, at) => each !== meant[at]);
   return mistyped === undefined
     ? null

@@ -40,6 +40,7 @@ export async function runConfigCommand(invocation: CliCommandInvocation): Promis
     await printLinesOrJson(io, globals, [path], { path });
     return 0;
   }
+
   const values = readValues(io.env);
   switch (action) {
     case 'show':
@@ -100,6 +101,7 @@ async function show({ io, globals }: CliCommandInvocation, values: Values): Prom
       'keys of the console, as in config keys.undo z,Ctrl-X; config keys lists them all',
     ],
   ]);
+
   const keys = [...chosenKeys(values)].map(([action, keys]) => `keys.${action} ${keys}`);
   const json = Object.fromEntries(names.map((each) => [each, values[each] ?? null]));
   await printLinesOrJson(io, globals, [...lines, ...keys], {
@@ -145,6 +147,7 @@ function setKeys(
       next: 'z, Ctrl-X, or several with commas; none',
     });
   }
+
   try {
     const notes = checkChoice(chosenKeys(values), action, text);
     write(env, `keys.${action}`, text);
@@ -160,10 +163,12 @@ function openStore(env: Environment): Conf<Values> {
   const rules = Object.entries(USER_SETTING_SCHEMAS).map(
     ([name, { summary: _, ...rule }]) => [name, rule] as const,
   );
+
   const schema = {
     ...Object.fromEntries(rules),
     keys: { type: 'object', additionalProperties: { type: 'string' } },
   } as const;
+
   return new Conf<Values>({
     projectName: 'raftkv-tui',
     cwd: userConfigDir(env),
@@ -197,10 +202,12 @@ function readValues(env: Environment): Values {
   const path = userSettingsPath(env);
   const text = readPreferenceFile(path);
   if (text.trim() === '') return {};
+
   const problem =
     findJsonFileProblem(path, text) ??
     (/^\s*[^\s{]/.test(text) ? `${path}:1: the settings must be a JSON object` : null);
   if (problem !== null) throw configError(problem);
+
   try {
     return openStore(env).store;
   } catch (error) {
@@ -228,10 +235,12 @@ async function set(
       next: USER_SETTING_SCHEMAS[name].summary,
     });
   }
+
   const wantsSwitch = USER_SETTING_SCHEMAS[name].type === 'boolean';
   if (wantsSwitch && value !== 'true' && value !== 'false') {
     throw new UsageError(`${name} cannot be "${value}"`, { next: 'true or false' });
   }
+
   try {
     write(invocation.io.env, name, wantsSwitch ? value === 'true' : value);
   } catch (error) {
@@ -240,6 +249,7 @@ async function set(
     const near = 'enum' in schema ? didYouMean(value, schema.enum) : null;
     throw new UsageError(`${name} cannot be "${value}"`, { next: near ?? schema.summary });
   }
+
   const warning = await findSettingWarning(invocation, name, value, String(before[name] ?? ''));
   return warning === null ? [] : [`warning: ${warning}`];
 }

@@ -42,6 +42,7 @@ export async function dispatch(
   assertSupportsCluster(isRemote ? { ...spec, cluster: 'any' } : spec, globals);
   const missing = findMissingArgument(spec, positional, given);
   if (missing !== null) throw wrongCountError(missing, { spec, positional, given });
+
   warnOfUnverifiedTls(io, globals);
   const args = bindArguments(spec, positional, given);
   const invocation = {
@@ -51,15 +52,18 @@ export async function dispatch(
     flags: args.flags,
     flagWords: toWords(spec, given),
   };
+
   warnOfOverriddenFlags(spec, args, invocation);
   const program = PROGRAM_COMMANDS.find((each) => each === spec);
   if (program === undefined) {
     return (await import('./one-shot.ts')).runOneShot(spec, args, invocation, word);
   }
+
   const run = (await LOADERS[program.name]()) as (
     invocation: CliCommandInvocation,
   ) => Promise<number>;
   if (effectOf(spec, args) === 'reads') return run(invocation);
+
   const { admitProgram } = await import('../ops/commands/gate.ts');
   const { readOnlyReasonOf } = await import('../ops/terminal/write-access.ts');
   const name = isRemote ? null : await clusterOnDisk(spec, args, globals.cluster);
@@ -151,6 +155,7 @@ function globalsOf(
   if (settings.warning !== undefined && spec.cluster !== 'none') {
     err.write(`warning: ${escapeForTerminal(settings.warning)}\n`);
   }
+
   const home = flags.home ?? env['RAFTKV_HOME'] ?? null;
   const json = flags.json || flags.writeOut === 'json';
   const login = {
@@ -163,9 +168,11 @@ function globalsOf(
       skipsVerification: flags.insecureSkipTlsVerify,
     },
   };
+
   const attached = spec.name === 'attach' ? positional : [];
   const urls = parseUrlList([...flags.url, ...flags.endpoints, ...attached.filter(isClusterUrl)]);
   const isNamed = urls.length + attached.length > 0 || flags.cluster !== null;
+
   // `start` and `torture` have an --engine of their own.
   const usesEnvironment = flags.engine === 'etcd' && !isNamed && !('engine' in spec.flags);
   return {

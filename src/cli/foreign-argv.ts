@@ -35,11 +35,13 @@ export function translateRedisEtcdArgv(argv: readonly string[]): readonly string
       next: `use a pipe: ${formatCommand(target, 'watch KEY')} | ${USER_SHELL.forEachLine('COMMAND')}`,
     });
   }
+
   // A command line that contains `--` is never translated from redis-cli or etcdctl.
   if (argv.includes('--')) return null;
   if (argv.includes(`${SKIP_VERIFY}=true`)) {
     return argv.map((text) => (text === `${SKIP_VERIFY}=true` ? SKIP_VERIFY : text));
   }
+
   const globals: string[] = [];
   const typed: string[] = [];
   for (let i = 0; i < argv.length; i += 1) {
@@ -57,10 +59,12 @@ export function translateRedisEtcdArgv(argv: readonly string[]): readonly string
       typed.push(text);
     }
   }
+
   const words = commandLineWordsFromArgv(withCommandFirst(typed));
   const commands = listAvailableCommands('argv', null);
   const own = translateRedisEtcdSyntax(words, commands, target);
   const [name = '', ...rest] = own.map(({ text }) => text);
+
   // Users of redis-cli write `GET`.
   const known = findCommand(name, commands) === null ? name : name.toLowerCase();
   return own === words && known === name ? null : [known, ...rest, ...globals];

@@ -56,6 +56,7 @@ async function run(argv: readonly string[]): Promise<number> {
     enableCache();
     return (await import('../ops/cluster/proxy/proxy-process.ts')).runProxyProcess(file, isStandby);
   }
+
   if (process.pid === 1) process.once('SIGINT', exitUnlessHandled);
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     // EPIPE: the program that read this output, such as `head`, has closed the pipe. That is not an
@@ -64,13 +65,16 @@ async function run(argv: readonly string[]): Promise<number> {
     process.stderr.write(`raftkv-tui: cannot write standard output: ${error.message}\n`);
     process.exit(1);
   });
+
   if (isSource()) {
     enableCache();
     return (await import('./run-process.ts')).runProcess(argv);
   }
+
   const runWholeProgram = async (): Promise<never> =>
     exit(await runProgramFromBundle(argv, CACHE_DIR));
   if (Object.hasOwn(LOADERS, command ?? '')) return runWholeProgram();
+
   return runOneShotFromBundle(argv, CACHE_DIR, runWholeProgram);
 }
 

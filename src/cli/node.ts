@@ -11,6 +11,7 @@ export async function runNodeServerCommand(
   if (flags.check) {
     return (await import('../ops/manage/check-node.ts')).runNodeCheck(invocation, flags.config);
   }
+
   const { runNodeUntilSignal } = await import('../store/node/main.ts');
   return runNodeUntilSignal(flags.config, {
     acceptLoss: flags.acceptDataLoss,

@@ -40,6 +40,7 @@ export async function runOneShot(
   const complete = await withStandardInput(spec, typed, io);
   const known = spec.withoutCluster?.(complete) ?? null;
   if (known !== null) return printCommandResult(io, globals, known);
+
   const opened = await openCluster(spec, complete, invocation).catch((error: unknown) => {
     if (spec.diagnoses === true && error instanceof NoAnswerError) return error;
     throw error;
@@ -47,6 +48,7 @@ export async function runOneShot(
   if (opened instanceof NoAnswerError) {
     return printCommandResult(io, globals, { ...commandResultFromError(opened, false), exit: 4 });
   }
+
   const { args, driver } = opened;
   const print = (result: CommandResult): Promise<number> =>
     printCommandResult(
@@ -54,6 +56,7 @@ export async function runOneShot(
       globals,
       withFullWidthAdvice(result, [spec.name, ...invocation.args, ...invocation.flagWords]),
     );
+
   const interrupt = installInterruptHandler();
   try {
     if (spec.group === 'keys and values') refuseStopped(driver);
@@ -126,11 +129,13 @@ async function openCluster(
   if (spec.waitsForNodes !== true || typeof deadline !== 'number' || mustNotWait === true) {
     return { driver: await open(), args };
   }
+
   const { driver, leftMs } = await awaitCluster(open, deadline, (cause) => {
     if (!globals.quiet && !globals.json) {
       io.err.write(`Waiting for the cluster until the deadline. ${escapeForTerminal(cause)}\n`);
     }
   });
+
   return { driver, args: { ...args, flags: { ...args.flags, deadline: leftMs } } };
 }
 

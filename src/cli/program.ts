@@ -148,6 +148,7 @@ export function parseArgv(typed: readonly string[], io: HelpOutput): ParsedArgv 
       outputError: () => {},
     })
     .configureHelp({ formatHelp });
+
   addFlags(program, {}, given);
   const add = (parent: Command, spec: CommandSpec): void => {
     const command = addCommand(parent, spec).action(() => {
@@ -155,9 +156,11 @@ export function parseArgv(typed: readonly string[], io: HelpOutput): ParsedArgv 
     });
     addFlags(command, spec.flags, given, spec.examples);
   };
+
   const { faults = [], others = [] } = Object.groupBy(SPECS, ({ group }) =>
     group === 'faults' ? group : 'others',
   );
+
   // Describing all commands takes longer than most of them run.
   const named = findCommand(argv[0] ?? '', others);
   for (const spec of named === null ? others : [named]) add(program, spec);
@@ -176,6 +179,7 @@ export function parseArgv(typed: readonly string[], io: HelpOutput): ParsedArgv 
     for (const spec of faults) add(fault, spec);
     addFlags(addHelpCommand(program, io), {}, given);
   }
+
   if (argv.length === 0) program.outputHelp();
   else program.parse(argv, { from: 'user' });
   return parsed;
@@ -223,6 +227,7 @@ function printHelpOn(
     parent?.commands.find((each) =>
       [each.name(), ...each.aliases()].some((known) => known === word),
     );
+
   const topic = HELP_TOPICS.get(name);
   const command = find(program, name) ?? find(find(program, 'fault'), name);
   if (topic !== undefined) {

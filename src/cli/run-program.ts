@@ -61,6 +61,7 @@ export async function runExternalProgram(
 ): Promise<number> {
   signal.throwIfAborted();
   const supervisor = new Supervisor(signal, leavesBackground);
+
   // Ctrl-Z stops the whole job. Without a terminal, SIGTSTP would stop this process alone.
   const handled: readonly NodeJS.Signals[] = isatty(0) ? FATAL : [...FATAL, 'SIGTSTP', 'SIGCONT'];
   for (const name of handled) process.on(name, supervisor.receive);

@@ -21,6 +21,7 @@ export async function runUnpackCommand({
   const { files }: { readonly files: readonly string[] } = JSON.parse(
     readPackageFile('package.json'),
   );
+
   const paths = [...files, ...UNLISTED].flatMap(listPackageFiles);
   await createFolder(folder);
   try {
@@ -36,12 +37,14 @@ export async function runUnpackCommand({
     await removeFolder(folder);
     throw new UsageError(`cannot write to ${folder}`, { next: errorMessageOf(error) });
   }
+
   const licences = paths.filter((path) => /^LICENSE|NOTICES/.test(path));
   const lines = [
     `Wrote ${paths.length} files to ${folder}.`,
     `The manual begins at ${join(folder, 'docs/README.md')}.`,
     `The licences in that folder are ${licences.sort().join(', ')}.`,
   ];
+
   await printLinesOrJson(io, globals, lines, { dir: resolve(folder), files: paths.length });
   return 0;
 }

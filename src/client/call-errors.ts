@@ -123,6 +123,7 @@ export async function mapWrite<Raw, Result>(
     }
     throw error;
   }
+
   return convert(raw);
 }
 

@@ -181,6 +181,7 @@ export class Caller {
       known ??= new Attempts(this.#finder, call, this.#turns, this.#pool, this.#overloadPause);
       return known;
     };
+
     let silenceMs = FIRST_SURVEY_MS;
     while (call.deadline.remainingMs > 0 && !this.#pool.closed) {
       const target = call.to === 'leader' ? this.#finder.target : null;
@@ -205,6 +206,7 @@ export class Caller {
       // another attempt.
       if (call.deadline.remainingMs < TIMER_TOLERANCE_MS) break;
     }
+
     throw attempts().timeoutError(this.#pool.closed);
   }
 
@@ -214,12 +216,14 @@ export class Caller {
       return attempts.nextInTurn((endpoint) => this.#turns.avoids(endpoint));
     }
     if (call.to === 'anyone') return attempts.anyNode(this.#silences);
+
     const endpoint = await this.#finder.byId(call.to.node, call.deadline);
     if (endpoint === null && call.deadline.remainingMs > 0) {
       throw new RpcError('INVALID_PARAMS', {
         detail: `There is no node '${call.to.node}' among the reachable nodes.`,
       });
     }
+
     return endpoint;
   }
 
@@ -245,8 +249,10 @@ export class Caller {
     const { deadline, gate } = call;
     const remainingMs = Math.min(Math.ceil(deadline.remainingMs), LIMITS.maxRequestDeadlineMs);
     if (remainingMs === 0) return { type: 'late' };
+
     const after = gate?.begin();
     if (after === null) return { type: 'held' };
+
     const isPipelined = after !== undefined && after.length > 0;
     const isRelayed = call.forward === undefined && this.#finder.isRelay(endpoint);
     const forward = call.forward ?? isRelayed;
@@ -257,6 +263,7 @@ export class Caller {
       isPipelined ? { ...params, after } : params,
       remainingMs,
     );
+
     try {
       // A crowded leader is slow when all its clients call at once, and a search would connect each
       // of them to every node.
@@ -428,16 +435,19 @@ class Attempts {
     this.#tried.add(endpoint);
     const mayHaveArrived = outcome.type === 'silent' || outcome.error.outcome === 'unknown';
     if (this.#call.isUnrepeatable && mayHaveArrived) throw new RpcError('UNKNOWN_OUTCOME');
+
     this.#silentRelay = mayHaveArrived && this.#finder.isRelay(endpoint) ? endpoint : null;
     if (outcome.type === 'silent') {
       this.#maybeApplied = true;
       return;
     }
+
     this.#last = outcome.error;
     this.#call.onFailure?.(outcome.error);
     if (outcome.type === 'unreachable') {
       return this.#onUnreachable(endpoint, outcome.error, wasTried);
     }
+
     return this.#onErrorResponse(endpoint, outcome.error, wasTried);
   }
 
@@ -467,6 +477,7 @@ class Attempts {
       });
       throw this.finalError(new RpcError('UPGRADE_NEEDED', { detail }));
     }
+
     switch (this.#reaction(error.kind)) {
       case 'give-up':
         throw this.finalError(error);
@@ -530,6 +541,7 @@ class Attempts {
     const uncancelledEnd = closed ? 'The client was closed' : 'Timed out';
     const end = this.#call.deadline.cancelled ? 'Cancelled' : uncancelledEnd;
     const reason = closed ? { reason: CLIENT_CLOSED } : {};
+
     // UNKNOWN_OUTCOME as the last error is not quoted: it only says that no response arrived, which
     // the message reports anyway.
     const last = this.#last?.kind === 'UNKNOWN_OUTCOME' ? undefined : this.#last?.message;
@@ -538,6 +550,7 @@ class Attempts {
       relay === undefined
         ? []
         : [`${relay}, which forwards the calls to the leader, has not answered in time`];
+
     const found = [...held, ...this.#finder.failures].join('; ');
     // The NOT_LEADER error of a single node explains less than the result of asking all nodes for
     // the leader.
@@ -550,10 +563,12 @@ class Attempts {
         detail: `${end} without an answer; the write may have been applied.${detail}`,
       });
     }
+
     const kind =
       this.#last !== null && REACTION[this.#last.kind] !== 'unknown'
         ? this.#last.kind
         : 'NO_QUORUM';
+
     return new RpcError(kind, {
       ...this.#last?.data,
       ...reason,

@@ -37,11 +37,14 @@ export function checkCalls<T extends object>(
         Array.isArray(given[2]) &&
         typeof given[1] === 'number' &&
         given[2][given[1]] === given[0];
+
       const args = isMapped ? [given[0]] : given;
       const problem = findProblem(signature, args);
       if (problem === null) return method.apply(this, args);
+
       const error = invalidInput(problem);
       if (signature.isSync === true) throw error;
+
       return Promise.reject(error);
     }
     Object.defineProperty(owner, name, { value: checked, writable: true, configurable: true });
@@ -133,6 +136,7 @@ export function record(
         : advice.find(([names]) => names.test(plain))?.[1];
       if (instead !== undefined) return `${what} cannot have '${name}': ${instead}`;
     }
+
     return null;
   };
 }

@@ -137,9 +137,11 @@ export class ClusterClient extends KvClient {
       runtime: options.runtime ?? REAL_RUNTIME,
       hasTransactions: true,
     });
+
     if (options.endpoints.length === 0) {
       throw new TypeError('a client needs the URL of at least one node');
     }
+
     const dial = withOneLife(options.dial ?? dialNode);
     this.#pool = new ConnectionPool({
       dial: options.clientName === undefined ? dial : withName(dial, options.clientName),
@@ -157,6 +159,7 @@ export class ClusterClient extends KvClient {
         this.#watches.router.closed(endpoint);
       },
     });
+
     this.#finder = new LeaderFinder(this.#pool, options.endpoints.map(toEndpoint));
     this.#watches = new Watches(this, this.#pool, this.#finder);
     this.#caller = new Caller(this.#pool, this.#finder);
@@ -167,6 +170,7 @@ export class ClusterClient extends KvClient {
       failures: () => this.#finder.failures,
       sessionWindow: options.sessionWindow,
     });
+
     this.#defaultDeadlineMs = options.defaultDeadlineMs ?? LIMITS.requestDeadlineMs;
     this.#locks = new Locks(this, this.#defaultDeadlineMs);
     this.#opensNoSession = options.opensNoSession === true;
@@ -304,6 +308,7 @@ export class ClusterClient extends KvClient {
   ): Promise<void> {
     const deadline = this.#deadline(options);
     const endpoint = await this.#finder.byId(node, deadline);
+
     // The event listener is registered before the request, since the first event may arrive with
     // the response.
     if (endpoint !== null) this.#subscriptions.set(endpoint, listener);
@@ -465,6 +470,7 @@ export class ClusterClient extends KvClient {
       changes,
       ...this.#target(route, params, options),
     };
+
     try {
       return parseRpcResult(method, await this.#caller.run(call));
     } catch (error) {
@@ -487,11 +493,13 @@ export class ClusterClient extends KvClient {
       };
     }
     if (route !== 'read') return { to: 'leader', isUnrepeatable: route === 'write' };
+
     const single = isStale(params) ? 'anyone' : 'leader';
     const somewhere = readFrom === 'any' ? 'each-in-turn' : single;
     const to = node === undefined ? somewhere : { node };
     // A call for the leader is forwarded only if it goes through a relay.
     if (to === 'leader') return { to };
+
     // A follower must ask the leader before a linearizable read.
     return { to, forward: !isStale(params) };
   }

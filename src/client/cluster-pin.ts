@@ -59,6 +59,7 @@ export class ClusterPin {
       connection.close();
       throw unreachableNode(url, describeReplacedNode(clusterId));
     }
+
     if (this.#id === null) {
       this.#probing ??= this.#choose(url, clusterId).finally(() => {
         this.#probing = null;
@@ -68,6 +69,7 @@ export class ClusterPin {
         throw error;
       });
     }
+
     if (clusterId === this.#id) return;
     this.#setAside(url, connection);
     throw this.#mismatch(url, connection);
@@ -98,6 +100,7 @@ export class ClusterPin {
       }
       this.#setAside(url, connection);
     };
+
     await new Promise<void>((resolve) => {
       const cancelTimer = this.#options.clock.after(PROBE_WAIT_MS, resolve);
       void Promise.allSettled(this.#options.urls.filter((url) => url !== first).map(checkUrl)).then(
@@ -107,12 +110,14 @@ export class ClusterPin {
         },
       );
     });
+
     const mix = describeClusterMix(responses);
     if (mix !== null) {
       throw refuse(
         `${mix} Stop the nodes of the old one, or give only the endpoints of the right one.`,
       );
     }
+
     this.#id = clusterId;
   }
 

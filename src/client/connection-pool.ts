@@ -125,6 +125,7 @@ export class ConnectionPool {
     const timeoutMs = this.stretch(
       dialTimeoutMs * (this.#slowToDial.has(endpoint) ? SLOW_DIAL_FACTOR : 1),
     );
+
     const startedAt = this.runtime.clock.now();
     const connection = await dial({
       url: endpoint.url,
@@ -144,6 +145,7 @@ export class ConnectionPool {
       if (this.runtime.clock.now() - startedAt > dialTimeoutMs / 2) this.#slowToDial.add(endpoint);
       else this.#slowToDial.delete(endpoint);
     });
+
     if (!this.#closed) await this.#pin.admit(endpoint.url, connection);
     const previous = this.#open.get(endpoint);
     if (previous !== undefined) {
@@ -151,11 +153,13 @@ export class ConnectionPool {
       this.#open.delete(endpoint);
       onClose(endpoint);
     }
+
     if (this.#closed) {
       connection.close();
       throw closedError();
     }
     if (!connection.open) return connection;
+
     isAdmitted = true;
     this.#open.set(endpoint, connection);
     onOpen(endpoint, connection);

@@ -47,14 +47,17 @@ export class ClientDeadline {
         cancelTimer();
         listeners?.delete(expire);
       };
+
       const expire = (): void => {
         end();
         resolve(TIMED_OUT);
       };
+
       const cancelTimer = this.#clock.after(
         Math.ceil(Math.min(atMostMs, this.remainingMs)),
         expire,
       );
+
       listeners?.add(expire);
       promise.then(
         (value) => {

@@ -41,6 +41,7 @@ async function openConnection(
   const handlers = new Map(
     NOTIFICATIONS.map((method) => [method, (params: unknown) => onNotification(method, params)]),
   );
+
   const tls = ca === null ? null : { ca };
   const { socket, clusterId, isAnnounced, isReplaced, relayedBy, batchWrites } = await dial(
     { url, token, tls, timeoutMs, headers },
@@ -56,6 +57,7 @@ async function openConnection(
       }),
     }),
   );
+
   const batcher = new WriteBatcher((...call) => socket.request(...call), batchWrites, clock);
   return new OpenConnection(
     socket,

@@ -158,6 +158,7 @@ export class LeaseRenewer {
         call.signal,
         this.#clock,
       );
+
       return (granted) => {
         kept ??= this.#keepFresh(granted, sentAt, call, deadline).catch((error: unknown) => {
           kept = undefined;
@@ -169,6 +170,7 @@ export class LeaseRenewer {
         return kept;
       };
     };
+
     return await mapWrite(this.#client.grantLease(ttlMs, options), keepWithin(options), keepWithin);
   }
 
@@ -187,6 +189,7 @@ export class LeaseRenewer {
       deadlineMs: deadline.remainingMs,
       isBackground: true,
     });
+
     let lease = granted;
     let sentAt = grantSentAt;
     while (this.#clock.now() - sentAt > lease.ttlMs * MAX_GRANT_SHARE) {
@@ -196,6 +199,7 @@ export class LeaseRenewer {
       sentAt = this.#clock.now();
       lease = await this.#client.grantLease(lease.ttlMs, rest());
     }
+
     return this.keep(lease, sentAt);
   }
 
@@ -227,6 +231,7 @@ export class LeaseRenewer {
     if (this.#isClosed || this.#gone.has(lease)) return;
     this.#leases.delete(lease);
     if (this.#leases.size === 0) this.#cancelTimer();
+
     // The listeners of the lease's signal may call this method again, so the revocation is
     // registered first. A call with its own deadline or signal cannot share the revocation of
     // another one.
@@ -315,9 +320,11 @@ export class LeaseRenewer {
         due.push(lease);
       }
     }
+
     for (let at = 0; at < due.length; at += LIMITS.leasesPerCall) {
       void this.#renew(due.slice(at, at + LIMITS.leasesPerCall), now);
     }
+
     this.#schedule();
   }
 
@@ -351,6 +358,7 @@ export class LeaseRenewer {
       const retryAt = this.#clock.now() + Math.max(MIN_RETRY_MS, shortest * SHARED_CALL_SHARE);
       for (const lease of leases) lease.renewAt = retryAt;
     }
+
     this.#schedule();
   }
 }

@@ -149,12 +149,14 @@ export class KvClient {
       expect: expect === null ? null : convertKvValueToText(expect),
       value: convertKvValueToText(value),
     };
+
     const isText =
       !isNonUtf8ByteText(texts.value) &&
       (texts.expect === null || !isNonUtf8ByteText(texts.expect));
     if (lease === undefined && (isText || !this.hasTransactions)) {
       return await mapWrite(this.call('kv.cas', { key, ...texts }, options), decodeSwap);
     }
+
     return await mapWrite(
       this.transaction(casTransaction(key, expect, value, lease), options),
       ({ results, revision, succeeded }) => ({

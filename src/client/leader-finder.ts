@@ -178,6 +178,7 @@ export class LeaderFinder {
       const refusal = await this.#pace.rest(deadline, jitter(this.#pool.runtime, pauseMs));
       if (refusal !== undefined && this.#target === null) throw refusal;
     }
+
     return this.#target;
   }
 
@@ -250,8 +251,10 @@ export class LeaderFinder {
   ): Promise<boolean> {
     if (this.#pace.gapMs > 0) await this.#pace.rest(deadline, 0);
     if (deadline.remainingMs === 0) return false;
+
     const survey = await deadline.within(this.#joinSurvey(silent));
     if (survey === TIMED_OUT) return false;
+
     const { follower, leader } = survey;
     if (leader === silent && isRelayed) {
       // The relay has become the leader, so it may have forwarded the call to a former leader that
@@ -261,12 +264,14 @@ export class LeaderFinder {
     }
     if (leader !== null) return leader !== silent;
     if (follower === null || follower.endpoint === silent || this.#target === silent) return false;
+
     const allowedMs =
       this.#pool.stretch(UNREACHABLE_AFTER_MS) +
       (this.#probes.lastAnswer(follower.endpoint)?.tookMs ?? 0);
     if (this.#probes.silenceMs(silent) > allowedMs && !this.#probes.isAdvancing(silent)) {
       return true;
     }
+
     const status = this.#probes.lastAnswer(silent)?.status ?? null;
     return (
       status !== null &&
@@ -341,6 +346,7 @@ export class LeaderFinder {
     const now = this.#clock.now();
     this.#leaderlessSince ??= now;
     if (now - this.#leaderlessSince <= this.#learnEveryMs) return;
+
     this.#leaderlessSince = now;
     // `refreshMembers` asks the first one.
     for (const endpoint of this.#endpoints
@@ -406,6 +412,7 @@ export class LeaderFinder {
       this.#endpoints.splice(this.#endpoints.indexOf(endpoint), 1);
       this.#unreachable.delete(endpoint);
     }
+
     for (const id of this.#announced.keys()) {
       if (!members.some((member) => member.id === id)) this.#announced.delete(id);
     }
@@ -501,6 +508,7 @@ export class LeaderFinder {
     const learned = isGivenReachable
       ? [...this.#unreachable].filter((endpoint) => !this.#given.has(endpoint))
       : [];
+
     const notAwaited = new Set(silent === null ? learned : [...learned, silent]);
     // The search for the leader gets a copy of the endpoint list, so that it does not wait for
     // members learned meanwhile.
@@ -515,26 +523,32 @@ export class LeaderFinder {
         this.#askAgain = askAgain;
       },
     );
+
     const { failed, follower, leader, willNotify } = survey;
     // If a leader has responded and calls fail all the same, no election need follow.
     this.#pace.onSurveyEnded(willNotify && (leader === null || leader === silent));
     if (leader === null) for (const endpoint of failed) void this.#awaitLateAnswer(endpoint);
+
     // A survey may end before a node has had the time to respond.
     const isUnreachable = (endpoint: NodeEndpoint): boolean =>
       this.#unreachable.has(endpoint) ||
       !this.#probes.isAsking(endpoint) ||
       this.#probes.silenceMs(endpoint) >= SURVEY_MS / 2;
+
     const unreachable = failed.filter(
       (endpoint) => isUnreachable(endpoint) && !this.#probes.isAdvancing(endpoint),
     );
+
     this.#unreachable.clear();
     for (const endpoint of unreachable) this.#unreachable.add(endpoint);
+
     // Without a leader, a node that answers may be a leftover copy on the member's old machine.
     for (const { id } of leader === null ? [...this.#endpoints] : failed) this.#adoptAnnounced(id);
     this.#failures = leader === null ? survey.reasons : [];
     if (leader !== null) this.#aimAt(leader);
     else if (follower !== null) this.#followNamed(follower.leader, follower.endpoint);
     else this.#widenSearch();
+
     // A survey that is refused may take no time, so the calls that wait for the next one would
     // never join any.
     const refusal = refusalIn(survey.refusal);

@@ -26,11 +26,13 @@ export function withOneLife(dial: NodeDialer, given?: string): NodeDialer {
       mustRedial = reported !== life;
       if (mustRedial) connection?.close();
     };
+
     connection = await dial({
       ...request,
       headers: { ...request.headers, [LIFE_HEADER]: life ?? NO_LIFE },
       onNotification,
     });
+
     if (mustRedial) connection.close();
     return connection;
   };

@@ -63,11 +63,13 @@ export class RoleProbes {
       remindedAt: now,
       answer: this.#request(endpoint, now),
     };
+
     this.#pending.set(endpoint, pending);
     if (now - pending.remindedAt >= this.#pool.stretch(REMIND_AFTER_MS)) {
       pending.remindedAt = now;
       this.#remind(endpoint);
     }
+
     return pending.answer;
   }
 
@@ -113,6 +115,7 @@ export class RoleProbes {
     } catch (error) {
       problem = error;
     }
+
     const answer = { endpoint, status, problem, tookMs: this.#pool.runtime.clock.now() - askedAt };
     this.#pending.delete(endpoint);
     this.#answers.set(endpoint, answer);

@@ -75,6 +75,7 @@ function options(
     deadlineMs: optional(DEADLINE),
     signal: optional(must('signal', 'an AbortSignal, such as controller.signal', isSignal)),
   };
+
   const check = record('The options', { ...common, ...fields }, [TIMEOUT, SIGNAL, ...advice]);
   return (value) => {
     if (value === undefined) return null;

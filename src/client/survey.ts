@@ -61,6 +61,7 @@ export async function surveyNodesForLeader(
     endpoints.every(
       (each) => notAwaited.has(each) || responses.some(({ endpoint }) => endpoint === each),
     );
+
   await new Promise<void>((resolve) => {
     const { clock } = pool.runtime;
     const hasStatus = (): boolean => responses.some(({ status }) => status !== null);
@@ -68,6 +69,7 @@ export async function surveyNodesForLeader(
       cancelTimer();
       resolve();
     };
+
     let isLate = false;
     const endsAt = clock.now() + pool.stretch(LONGEST_SURVEY_MS);
     const onTimeout = (): void => {
@@ -81,6 +83,7 @@ export async function surveyNodesForLeader(
       for (const { endpoint } of failed) ask(endpoint);
       cancelTimer = clock.after(Math.min(pool.stretch(SURVEY_MS), endsAt - clock.now()), onTimeout);
     };
+
     let cancelTimer = clock.after(SURVEY_MS, onTimeout);
     const onAnswer = (answer: RoleAnswer): void => {
       responses = [...responses.filter(({ endpoint }) => endpoint !== answer.endpoint), answer];
@@ -94,6 +97,7 @@ export async function surveyNodesForLeader(
         cancelTimer = clock.after(SURVEY_MS, resolve);
       }
     };
+
     const ask = (endpoint: NodeEndpoint): void =>
       void probes.ask(endpoint).then((answer) => isOver || onAnswer(answer));
     for (const endpoint of endpoints) ask(endpoint);
@@ -101,11 +105,13 @@ export async function surveyNodesForLeader(
       if (!isOver && endpoints.includes(endpoint)) ask(endpoint);
     });
   });
+
   isOver = true;
   const silent = endpoints.filter(
     (each) =>
       !responses.some(({ endpoint }) => endpoint === each) && probes.silenceMs(each) >= SURVEY_MS,
   );
+
   const follower = followerOf(responses);
   const claimant = leaderOf(responses);
   const isDeposed = (follower?.term ?? 0) > (claimant?.status?.term ?? 0);
@@ -175,6 +181,7 @@ export function summarizeNodeFailures(
     const what = text === describeStoppedNode(endpoint.id) ? 'not running' : text;
     nodes.set(what, [...(nodes.get(what) ?? []), endpoint.id ?? endpoint.url]);
   }
+
   return [...nodes].map(([what, names]) => `${names.join(', ')}: ${what}`);
 }
 

@@ -95,24 +95,29 @@ function encodeCondition(condition: KeyCondition & { readonly key: string }): Wi
       `${lost} is undefined in a condition: give it a value, or leave the field out`,
     );
   }
+
   const comparisons: WireComparison[] = [];
   if (exists !== undefined) {
     if (typeof exists !== 'boolean') throw invalidInput('exists must be true or false');
     comparisons.push({ key, target: 'version', operand: 0, result: exists ? 'greater' : 'equal' });
   }
+
   for (const { operand, result } of relationsOf('value', value)) {
     comparisons.push({ key, target: 'value', result, ...encodeWireValue(operand) });
   }
+
   for (const [name, target] of Object.entries(NUMBER_TARGETS)) {
     for (const relation of relationsOf(name, condition[name as keyof typeof NUMBER_TARGETS])) {
       comparisons.push({ key, target, ...relation });
     }
   }
+
   if (comparisons.length === 0) {
     throw invalidInput(
       `the condition on '${key}' compares nothing: add a field such as exists, value or modRevision`,
     );
   }
+
   return comparisons;
 }
 
@@ -137,6 +142,7 @@ function encodeStep(step: TransactionStep): WireOperation {
   if (fields === undefined) {
     throw invalidInput(`a step needs one of the fields ${Object.keys(STEP_FIELDS).join(', ')}`);
   }
+
   refuseUnknown(`a ${fields[0]} step`, step, fields);
   if ('put' in step) {
     return {
@@ -151,6 +157,7 @@ function encodeStep(step: TransactionStep): WireOperation {
     return { type: 'range', key: step.get };
   }
   if ('range' in step) return { type: 'range', ...withoutNulls(step.range) };
+
   return typeof step.delete === 'string'
     ? { type: 'delete', key: step.delete }
     : { type: 'delete', ...withoutNulls(step.delete) };

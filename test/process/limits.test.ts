@@ -94,8 +94,8 @@ it.skipIf(process.platform !== 'linux')(
     await client.put('small', '1', { deadlineMs: 20_000 });
     let refilled = await fill();
     if (refilled <= count / 4) {
-      // A snapshot that began before the delete keeps the deleted values until it is written, which a
-      // busy machine delays.
+      // A snapshot that began before the delete keeps the deleted values until it is written, which
+      // a busy machine delays.
       await until(async () => (await readSnapshotIndex()) > snapshotAtDelete);
       refilled = await fill(refilled);
     }

@@ -75,8 +75,8 @@ describe('nodes with different member lists', () => {
       const n5 = asNodeId('n5');
       const misconfigure = (id: NodeId, config: NodeConfig) =>
         id === n1 || id === n2 ? without(n4, n5)(id, config) : {};
-      // A group may elect a leader before it hears of the other one, so one node of each group starts
-      // first.
+      // A group may elect a leader before it hears of the other one, so one node of each group
+      // starts first.
       for (const id of ids(5)) await cluster.stopNode(id);
       await restart(cluster, [n1, n3], misconfigure);
       const reason =

@@ -38,10 +38,12 @@ export function formatLine(
         : `--${name}${looksLikeFlag(String(value)) ? '=' : ' '}${quote(String(value))}`;
     }),
   );
+
   const words =
     typeof command === 'string'
       ? [command]
       : command.map((word) => (/^--[\w-]*$/.test(word) ? word : quote(word)));
+
   if (args.some(looksLikeFlag) && !words.includes('--')) words.push('--');
   words.push(...args.map(quote));
   words.splice(words.includes('--') ? words.indexOf('--') : words.length, 0, ...options);

@@ -189,6 +189,7 @@ export function wrapTextByWord(text: string, width: number, ellipsis: string): r
       line = truncateTextToWidth(word, width, ellipsis);
     }
   }
+
   return line === '' ? lines : [...lines, line];
 }
 
@@ -245,6 +246,7 @@ export function wrapMultilingualText(
       lineWidth = measureTextWidth(line);
     }
   }
+
   const last = line.trimEnd();
   return last === '' ? lines : [...lines, last];
 }

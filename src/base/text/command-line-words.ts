@@ -89,6 +89,7 @@ function readWord(line: string, start: number, escapesBeforeSpace: boolean): Com
     text = line.slice(at, end);
     at = end;
   }
+
   while (at < line.length && !isSpace(line[at])) {
     const character = line[at] ?? '';
     if (character === '"' || character === "'") {
@@ -105,6 +106,7 @@ function readWord(line: string, start: number, escapesBeforeSpace: boolean): Com
       at += run.length;
     }
   }
+
   return { text, start, end: at, quoted };
 }
 
@@ -126,6 +128,7 @@ function readSingleQuoted(
     text += `${line.slice(from, close - 1)}'`;
     from = close + 1;
   }
+
   throw new UsageError('this quote is never closed', {
     column: start,
     next: "end the text with '",
@@ -148,6 +151,7 @@ function readDoubleQuoted(line: string, start: number): { text: string; end: num
       at += run.length;
     }
   }
+
   throw new UsageError('this quote is never closed', {
     column: start,
     next: 'end the text with "',
@@ -173,6 +177,7 @@ function readEscape(line: string, start: number): { text: string; end: number } 
   if (/^\\x[0-9a-fA-F]{2}/.test(line.slice(start, start + 4))) return readByteEscapes(line, start);
   const simple = SIMPLE_ESCAPES[line[start + 1] ?? ''];
   if (simple !== undefined) return { text: simple, end: start + 2 };
+
   const match = /^\\(?:u\{([0-9a-fA-F]{1,6})\}|u([0-9a-fA-F]{4}))/.exec(
     line.slice(start, start + 12),
   );
@@ -183,6 +188,7 @@ function readEscape(line: string, start: number): { text: string; end: number } 
     });
   }
   if (match[2] !== undefined) return readJsonEscape(line, start, Number.parseInt(match[2], 16));
+
   const code = Number.parseInt(match[1] ?? '', 16);
   // Keys are shown with these escapes for their bytes that are not UTF-8.
   const isByte = code >= ESCAPE_BASE + 0x80 && code <= ESCAPE_BASE + 0xff;
@@ -234,6 +240,7 @@ function matchingBracket(line: string, start: number): number {
       if (open.length === 0) return at + 1;
     }
   }
+
   throw new UsageError(`this ${line[start]} is never closed`, {
     column: start,
     next: 'close it, or put the whole text in single quotes',

@@ -13,12 +13,14 @@ export function parseDuration(text: string, longestMs: number = LONGEST_MS): num
   if (amount === undefined) {
     throw new UsageError(`"${text}" is not a duration`, { next: 'write it as 500ms, 10s or 2m' });
   }
+
   const ms = Number(amount) * (UNIT_MS[match?.[2] ?? 'ms'] ?? 1);
   if (ms > longestMs) {
     throw new UsageError(`"${text}" is too long`, {
       next: `the longest duration is ${formatDuration(longestMs)}`,
     });
   }
+
   return Math.round(ms);
 }
 
@@ -32,6 +34,7 @@ export function parseDurationRange(text: string): readonly [number, number] {
     const ms = parseDuration(text);
     return [ms, ms];
   }
+
   const high = text.slice(dots + 2);
   const unit = /[a-z]+$/.exec(high)?.[0] ?? '';
   const low = text.slice(0, dots);
@@ -42,6 +45,7 @@ export function parseDurationRange(text: string): readonly [number, number] {
       next: 'write the smaller duration first: 80ms..120ms',
     });
   }
+
   return [min, max];
 }
 

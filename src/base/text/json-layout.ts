@@ -51,6 +51,7 @@ export function indentJson(json: string, maxLines = Number.POSITIVE_INFINITY): r
       lines.push('  '.repeat(Math.min(depth, MAX_INDENTS)));
     }
   }
+
   return lines;
 }
 

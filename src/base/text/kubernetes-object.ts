@@ -40,6 +40,7 @@ export function parseKubernetesObjectName(value: string): KubernetesObjectName |
     };
   }
   if (!value.startsWith(MAGIC)) return null;
+
   const unknown = readFields(textToBytes(value.slice(MAGIC.length, MAGIC.length + MAX_UNITS)));
   const type = readFields(unknown.get(1) ?? EMPTY);
   const metadata = readFields(readFields(unknown.get(2) ?? EMPTY).get(1) ?? EMPTY);
@@ -83,6 +84,7 @@ function readFields(bytes: Uint8Array): ReadonlyMap<number, Uint8Array> {
     }
     return value;
   };
+
   while (at < bytes.length) {
     const tag = readVarint();
     const field = Math.floor(tag / 8);
@@ -103,5 +105,6 @@ function readFields(bytes: Uint8Array): ReadonlyMap<number, Uint8Array> {
       break;
     }
   }
+
   return fields;
 }

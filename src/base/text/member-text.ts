@@ -25,6 +25,7 @@ export function describeMembers({ voters, outgoing, learners }: MemberLists): st
 export function describeMemberChange(before: MemberLists, after: MemberLists): string | null {
   if (describeMembers(before) === describeMembers(after)) return null;
   if (after.outgoing.length > 0) return `members: ${describeMembers(after)}`;
+
   const voted = before.outgoing.length > 0 ? before.outgoing : before.voters;
   const changes = [
     ...clause('added learner', without(after.learners, before.learners)),
@@ -34,5 +35,6 @@ export function describeMemberChange(before: MemberLists, after: MemberLists): s
       without([...new Set([...voted, ...before.learners])], [...after.voters, ...after.learners]),
     ),
   ];
+
   return `${changes.length === 0 ? 'members' : changes.join(', ')}: ${describeMembers(after)}`;
 }

@@ -15,6 +15,7 @@ export function shortenName(
 ): string {
   const longest = Math.max(name.length, ...names.map((each) => each.length));
   if (longest <= maxLength) return name;
+
   const room = Math.max(1, maxLength - ellipsis.length);
   const tail = (text: string): string =>
     text.length <= maxLength ? text : ellipsis + text.slice(-room);
@@ -24,6 +25,7 @@ export function shortenName(
     if (text.length <= maxLength) return text;
     return ellipsis + text.slice(from, from + Math.max(1, room - ellipsis.length)) + ellipsis;
   });
+
   const cut =
     [tail, head, ...middles].find((each) => new Set(names.map(each)).size === names.length) ?? tail;
   return cut(name);

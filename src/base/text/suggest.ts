@@ -12,6 +12,7 @@ export function suggestSimilarWords(
 ): readonly string[] {
   const wanted = typed.toLowerCase();
   if (wanted.length === 0 || wanted.length > MAX_COMPARED_CHARACTERS) return [];
+
   // With more edits, unrelated words match: `scale` is two edits from `stall`, and `destroy` three
   // from `history`.
   const allowed = Math.min(3, Math.ceil(wanted.length / 5));

@@ -114,6 +114,7 @@ export class CommandSearch {
       );
     }
     if (run.failed !== null) return this.#describeFailure({ faults, run }, run.failed, this.#runs);
+
     const ending = run.hasGivenUp ? ' The program ended with an allowed error.' : '';
     const requests = faults.length === 0 ? [] : ['', ...formatRequests(run)];
     return {
@@ -150,11 +151,13 @@ export class CommandSearch {
         first,
       );
     }
+
     const found = await this.#search.find(first);
     if (this.#search.singleFaults.total === 0) {
       return unusable('None of the chosen faults fits a request of the command.', first);
     }
     if (found?.run.failed == null) return this.#describePass(first);
+
     const foundIn = this.#runs;
     if (found.run.schedule.hits.length === 0) {
       return unusable(
@@ -162,6 +165,7 @@ export class CommandSearch {
         found.run,
       );
     }
+
     const { run } = await this.#search.reduce(found);
     return this.#describeFailure(
       { run, faults: run.schedule.hits.map(({ fault }) => fault) },
@@ -194,12 +198,14 @@ export class CommandSearch {
       `Run ${this.#runs + 1}${left}: ${formatFaults(faults)}`,
       this.#search.coverage.places,
     );
+
     const startedAt = performance.now();
     const run = await this.#options.runTrial(faults);
     if (!faults.some(({ kind }) => HOLD_KINDS.includes(kind))) {
       this.#timed.runs += 1;
       this.#timed.totalMs += performance.now() - startedAt;
     }
+
     this.#runs += 1;
     this.#first ??= run;
     const write = findLostWrite(faults, this.#first);
@@ -215,16 +221,20 @@ export class CommandSearch {
     const { combinations, singles } = this.#search.plan;
     const { maxRuns } = this.#options;
     const firstRound = singles.filter(({ repetition }) => repetition === 0).length;
+
     // `#laterRuns` already counts the run that is about to start.
     const allowed =
       maxRuns === null
         ? firstRound + LATER_RUNS - Math.max(0, this.#laterRuns - 1)
         : maxRuns - this.#runs;
+
     const runs = Math.min(singles.length + combinations, allowed);
     if (runs <= 0) return 0;
+
     const holdsMs = singles
       .slice(0, runs)
       .reduce((sum, { opening }) => sum + (opening.holdMs ?? 0), 0);
+
     return (runs * this.#timed.totalMs) / this.#timed.runs + holdsMs;
   }
 
@@ -266,6 +276,7 @@ export class CommandSearch {
   #describePass({ writes }: TrialResult): Finding {
     const { coverage, limit } = this.#search;
     const { kinds, maxRuns } = this.#options;
+
     // The number of a service's writes depends on how long it runs.
     const needsAllWrites =
       this.#setting.driver === null && (kinds === FIRST_RELEASE || kinds.includes('lose-reply'));
@@ -282,6 +293,7 @@ export class CommandSearch {
     } else if (limit === null && isIncomplete) {
       notes.push('The command is not deterministic: it did not make some requests again.');
     }
+
     return {
       verdict: isIncomplete ? 'incomplete' : 'passed',
       lines: this.#describeCoverage(notes),
@@ -313,6 +325,7 @@ export class CommandSearch {
           ]
         : []),
     ];
+
     return {
       verdict: 'failed',
       lines,

@@ -21,6 +21,7 @@ export async function openDriverEndpoint(target: string): Promise<DriverEndpoint
     from.on('error', () => to.destroy()).on('close', () => sockets.delete(from));
     from.pipe(to);
   };
+
   const server = createServer({ noDelay: true }, (driver) => {
     const node = connect({ host, port: Number(port), noDelay: true }, () => {
       const { localPort = 0 } = node;
@@ -30,6 +31,7 @@ export async function openDriverEndpoint(target: string): Promise<DriverEndpoint
     forward(driver, node);
     forward(node, driver);
   });
+
   await once(server.listen(0, host), 'listening');
   return {
     address: `${host}:${(server.address() as AddressInfo).port}`,

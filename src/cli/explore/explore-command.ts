@@ -33,6 +33,7 @@ export async function runExploreCommand({ args, flags, globals, io }: Invocation
   const replay = parseReplay(flags);
   const interrupt = installInterruptHandler();
   const status = new StatusLine(io.err, globals.quiet || globals.json);
+
   // Keys may have wide characters, and a line that wraps could not be erased.
   const shorten = (line: string): string =>
     status.isLive ? textPrefixOfWidth(line, (io.err.columns || 80) - 1) : line;
@@ -42,6 +43,7 @@ export async function runExploreCommand({ args, flags, globals, io }: Invocation
     timeoutMs: flags.timeout ?? DEFAULT_TIMEOUT_MS,
     signal: interrupt.signal,
   };
+
   const search = new CommandSearch(setting, {
     kinds,
     maxRuns: flags.maxRuns,
@@ -49,6 +51,7 @@ export async function runExploreCommand({ args, flags, globals, io }: Invocation
     runTrial: (faults) => runTrial(setting, faults),
     onRun: (text, places) => status.show(shorten(text), formatCoverage(places).map(shorten)),
   });
+
   let finding: Finding;
   try {
     finding = await (replay === null ? search.find() : search.replay(replay));
@@ -59,6 +62,7 @@ export async function runExploreCommand({ args, flags, globals, io }: Invocation
     status.end();
     interrupt.done();
   }
+
   const { failure = null, lines, verdict } = finding;
   await printLinesOrJson(io, globals, lines, {
     verdict,
@@ -66,6 +70,7 @@ export async function runExploreCommand({ args, flags, globals, io }: Invocation
     ...search.tally,
     failure,
   });
+
   return EXIT_CODES[verdict];
 }
 
@@ -86,12 +91,14 @@ function parseReplay({ only, replay, restart }: Invocation['flags']): readonly F
   if (only !== null) {
     throw new UsageError('--only and --replay both choose the run', { next: 'give one of them' });
   }
+
   const faults = parseFaults(replay, 'command');
   if (faults === null) {
     throw new UsageError('--replay takes the text that a failure prints', {
       next: "for example: --replay 'lose-request at put:jobs/#2'",
     });
   }
+
   if (!restart) refuseCrashes(faults.map(({ kind }) => kind));
   return faults;
 }

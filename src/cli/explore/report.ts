@@ -33,6 +33,7 @@ export function formatCoverage(places: readonly PlaceCoverage[]): readonly strin
   const legend = Object.entries(MARKS).flatMap(([mark, words]) =>
     used.has(mark) ? words.join(' ') : [],
   );
+
   const table = alignTextColumns(
     [
       ['', ...heads.map(([first = '']) => first)],
@@ -42,6 +43,7 @@ export function formatCoverage(places: readonly PlaceCoverage[]): readonly strin
     [],
     measureTextWidth,
   );
+
   return [...table.filter((line) => line !== ''), legend.join('   ')];
 }
 
@@ -50,11 +52,13 @@ export function formatRequests({ requests }: TrialResult): readonly string[] {
   const shown = requests.filter((_, at) =>
     struck.some((other) => Math.abs(at - other) <= SHOWN_REQUESTS),
   );
+
   const rows = shown.map(({ atMs, connection, faults, text }) => [
     formatPreciseTime(atMs),
     String(connection),
     [text.replace(/ by anonymous$/, ''), ...faults].join(': '),
   ]);
+
   return alignTextColumns([['time', 'connection', 'request'], ...rows], [0]).map(
     (line, at) => `${shown[at - 1]?.faults.length ? FAULT_MARK : '  '} ${line}`,
   );
@@ -125,9 +129,11 @@ export function formatRepeatCommand(setting: TrialSetting, faults: readonly Faul
       ? { only: first.number }
       : { replay: formatFaults(faults) }),
   };
+
   const flags = Object.entries(given).flatMap(([name, value]) =>
     value === null ? [] : [`--${name}`, String(value)],
   );
+
   const program = wordsToStartProgram(process.env, process.argv[1]);
   return [...program, 'explore', ...(restart ? ['--restart'] : []), ...flags, '--', ...command]
     .map(quoteForPosixShell)

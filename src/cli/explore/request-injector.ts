@@ -151,6 +151,7 @@ export class RequestInjector {
     } else {
       this.#calls.set(name, call);
     }
+
     if (held.stage === 'late') return this.#deliverLate(call, held);
     const due = call.isLate ? [] : this.#findDue(call, held);
     let verdict = await this.#waitForOtherFaults(call, held);
@@ -159,6 +160,7 @@ export class RequestInjector {
         verdict = await this.#strike(fault, call, held);
       }
     }
+
     await node.release(held, verdict);
     // The check must not race with a write that a fault has held until the end of the run.
     if (
@@ -175,6 +177,7 @@ export class RequestInjector {
       number: this.#connections.size + 1,
       leases: new Set(),
     };
+
     this.#connections.set(`${node.id} ${id}`, connection);
     for (const lease of request.leases) connection.leases.add(lease);
     this.#leases.note(connection.number, request);
@@ -190,6 +193,7 @@ export class RequestInjector {
       if (skipped.size < MAX_REPETITIONS) skipped.add(place);
       return call;
     }
+
     this.#counts.set(place, number);
     const atMs = Math.round(performance.now() - this.#startedAt);
     const record = {
@@ -200,6 +204,7 @@ export class RequestInjector {
       text: describeWrite(client, request),
       faults: [],
     };
+
     this.requests.push(record);
     return { ...call, record };
   }
@@ -210,6 +215,7 @@ export class RequestInjector {
     const isWatch = WATCH_METHODS.includes(method);
     const mayCrash = this.#options.crash !== null;
     const hasLease = this.#leases.longestMs > 0;
+
     // A lease that is granted late holds no key, and expires by itself.
     const changesKeys = isWrite && method !== 'lease-grant';
     const moments: Partial<Record<Moment<'command'>, boolean>> =
@@ -229,10 +235,12 @@ export class RequestInjector {
             'reply-with-lease': hasLease,
             'use-of-history': isWatch,
           };
+
     const { number, place } = record;
     const counted = moments['write-reply']
       ? this.schedule.due(['lose-reply'], ANY_WRITE, this.writes.length, place)
       : [];
+
     return [
       ...counted,
       ...this.schedule.due(
@@ -273,10 +281,12 @@ export class RequestInjector {
     if (stage !== 'request') return 'pass';
     const isRenewal = request.method === 'lease-renew';
     if (WATCH_METHODS.includes(request.method)) await this.#watchGap;
+
     // A late write does the most harm between a newer write and the next read.
     for (const { deliver, earlierWrites } of this.#late) {
       if (!request.isWrite && !isRenewal && this.writes.length > earlierWrites) await deliver();
     }
+
     // A client of the HTTP gateway renews its leases on other connections.
     for (const [blocked, verdict] of this.#blocked) {
       if (
@@ -286,6 +296,7 @@ export class RequestInjector {
         return verdict;
       }
     }
+
     return 'pass';
   }
 
@@ -393,6 +404,7 @@ export class RequestInjector {
         ),
       );
     }
+
     await ended;
     this.#blocked.delete(connection);
     return verdict;

@@ -52,6 +52,7 @@ export class StepProcess {
       for (const { pid } of members) trySignal(pid, 'SIGTERM');
       await poll(async () => (await tree.members()).length === 0, { timeoutMs: STOP_MS });
     }
+
     // The group dies at once, so that no shell in it reacts to the death of its child.
     if (this.isRunning) this.#killGroup();
     const killRest = async (): Promise<boolean> => {
@@ -59,6 +60,7 @@ export class StepProcess {
       for (const { pid } of rest) trySignal(pid, 'SIGKILL');
       return rest.length === 0;
     };
+
     await poll(killRest, { timeoutMs: STOP_MS });
   }
 
@@ -72,12 +74,14 @@ export class StepProcess {
           : errorMessageOf(error);
       throw new UsageError(`cannot run ${file}`, { next });
     });
+
     let output = '';
     for (const stream of [child.stdout, child.stderr]) {
       stream?.setEncoding('utf8').on('data', (text: string) => {
         output = (output + text).slice(-KEPT_OUTPUT_LENGTH);
       });
     }
+
     const drained = new AbortController();
     child.once('close', () => drained.abort());
     await once(child, 'exit');

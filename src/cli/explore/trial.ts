@@ -57,6 +57,7 @@ export async function runTrial(
 ): Promise<TrialResult> {
   setting.signal.throwIfAborted();
   await using cluster = await startCluster({ nodes: setting.nodes, etcdApi: 'no-login' });
+
   // The user's own variables would add a login or a certificate of another cluster.
   const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith('ETCDCTL_'));
   const env = {
@@ -64,6 +65,7 @@ export async function runTrial(
     ...(await cluster.etcdEnv()),
     RAFTKV_HOME: cluster.home,
   };
+
   const { dir, file } = await findCluster({ home: cluster.home });
   const admin = await createLocalClusterClient(dir, file, 'admin');
   try {
@@ -119,15 +121,19 @@ export class Trial {
     const prepared =
       setup === null ? null : await this.#finish(this.#start('setup', ['sh', '-c', setup]));
     if (prepared !== null && prepared.exitCode !== 0) return prepared;
+
     await this.#injector.start();
     const main = await (driver === null ? this.#supervise() : this.#drive(driver));
     if (main.exitCode !== 0 && !this.#mayGiveUp(main)) return main;
+
     this.#hasGivenUp ||= main.exitCode !== 0;
     if (check === null) return null;
+
     await this.#injector.stop();
     const checked = await this.#finish(
       this.#start('check', ['sh', '-c', check], { RAFTKV_EXIT_CODE: String(main.exitCode ?? '') }),
     );
+
     return checked.exitCode === 0 ? null : checked;
   }
 
@@ -165,16 +171,19 @@ export class Trial {
     const driver = this.#start('driver', ['sh', '-c', line], {
       ETCDCTL_ENDPOINTS: this.#driverEndpoint.address,
     });
+
     const served = this.#supervise();
     const driven = this.#finish(driver).then(async (outcome) => {
       this.#injector.schedule.isDisarmed = true;
       if (outcome.exitCode === 0) await this.#letServiceRecover();
       return outcome;
     });
+
     const first = await Promise.race([
       driven,
       served.then((outcome) => (outcome.exitCode === 0 ? driven : outcome)),
     ]);
+
     await driver.end('stop');
     return first;
   }
@@ -218,6 +227,7 @@ export class Trial {
       while (!either.aborted && leftMs() > 0) await pause(leftMs(), either);
       if (running.isRunning) await running.end('timeout');
     };
+
     const [outcome] = await Promise.all([running.outcome.finally(() => ended.abort()), limit()]);
     return outcome;
   }

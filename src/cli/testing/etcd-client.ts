@@ -59,10 +59,12 @@ export function createEtcdTestClient(
       `'${foreign}' is an option of this store's protocol. On etcd, client() takes only defaultDeadlineMs and clientName`,
     );
   }
+
   const client: SharedClient = new EtcdTestClient(
     listLocalMembers(file),
     checkDuration('defaultDeadlineMs', defaultDeadlineMs),
   );
+
   // The published type of `client()` is the class. The methods that it has beyond the shared ones
   // are added below, and refuse.
   return client as RaftKvClient;
@@ -82,6 +84,7 @@ class EtcdTestClient extends KvClient implements SharedClient {
       members.map(({ url }) => url),
       NO_CREDENTIALS,
     );
+
     const kv = etcdClient(new EtcdCaller(transport, members));
     const closed = new AbortController();
     const untilClosed = (signal?: AbortSignal): AbortSignal =>
@@ -101,6 +104,7 @@ class EtcdTestClient extends KvClient implements SharedClient {
       calls.add(pending);
       return pending.finally(() => calls.delete(pending));
     };
+
     super({
       call,
       watch: (query, options) =>
@@ -112,6 +116,7 @@ class EtcdTestClient extends KvClient implements SharedClient {
         ),
       hasTransactions: true,
     });
+
     this.#transport = transport;
     this.#closed = closed;
     this.#calls = calls;

@@ -166,6 +166,7 @@ export async function startCluster(options: TestClusterOptions = {}): Promise<Te
       "Node's sockets do not work while process.nextTick is fake. Leave 'nextTick' out of the option toFake.",
     );
   }
+
   const engine = options.engine === 'etcd' ? await loadEtcdEngine(options) : null;
   const ports = await reservePorts();
   const closers: Closers = [ports.release];
@@ -293,10 +294,12 @@ class RunningCluster implements TestCluster {
     const output = await this.run(`fault ${line}`);
     const { fault: id, notes } = Object(output.json);
     if (notes === undefined) return output;
+
     const action = (await readActiveFaults(this.dir)).find((fault) => fault.id === id)?.action;
     if (action !== undefined && isClientFaultAction(action) && action.client !== null) {
       this.#unseenClients.add(action.client);
     }
+
     return output;
   }
 
@@ -349,15 +352,18 @@ class RunningCluster implements TestCluster {
     // A leader that is cut off still reports its role, but serves no read.
     const read = (deadlineMs: number): Promise<unknown> =>
       this.#driver.kv.get('leader', { deadlineMs });
+
     // A member of etcd that is cut off holds a read for seconds, so short reads find the other
     // members sooner.
     const hasRead =
       this.#engine !== null &&
       (await poll(() => read(READ_MS).catch(() => null), { timeoutMs: SETTLE_MS }));
+
     if (!hasRead) await read(this.#engine === null ? SETTLE_MS : READ_MS);
     await until(this.#driver, () =>
       this.#driver.status().leader === null ? 'there is no leader' : null,
     );
+
     return this.#driver.status().leader ?? this.leader();
   }
 

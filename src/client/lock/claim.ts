@@ -53,6 +53,7 @@ export async function putClaim(
 ): Promise<Claim | null> {
   if (lease.alias !== undefined) return null;
   const key = claimKey(name, lease.id);
+
   // Without the value, etcd 3.7 would leave out the lease too.
   const read = { range: { prefix: key, limit: 1 } };
   const request = {
@@ -60,6 +61,7 @@ export async function putClaim(
     success: [{ put: key, value, lease }, read],
     failure: [read],
   };
+
   const explain = (error: unknown): never => {
     if (
       !(error instanceof RpcError) ||
@@ -72,16 +74,19 @@ export async function putClaim(
       detail: `the name of a lock or election is limited to ${LIMITS.lockNameBytes} bytes`,
     });
   };
+
   const options: RouteOptions = { signal, isBackground: true };
   const { results, succeeded } = await kv.transaction(request, options).catch(explain);
   const stored = results.at(-1)?.kvs?.[0];
   if (stored?.lease === lease.id) return stored;
+
   // Another lease would fare no better, and each attempt writes.
   if (succeeded) {
     throw new Error(
       `The store has written the claim ${key}, but does not show its lease, which locks need.`,
     );
   }
+
   return null;
 }
 
@@ -95,6 +100,7 @@ export function listClaims(
   return retryReadWhenCompacted(async () => {
     const claims: KeyValue[] = [];
     let revision = 0;
+
     // Only keys that continue with a sign or a hexadecimal digit can be claims.
     for await (const page of readRangePages(
       kv,
@@ -104,6 +110,7 @@ export function listClaims(
       claims.push(...page.kvs.filter((each) => isClaimOn(name, each, page)));
       revision = page.revision;
     }
+
     return {
       claims: claims.sort((one, other) => one.createRevision - other.createRevision),
       revision,

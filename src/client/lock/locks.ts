@@ -175,6 +175,7 @@ export class Locks {
       checkDuration('deadlineMs', options.deadlineMs ?? 0) || Number.POSITIVE_INFINITY;
     const stop = new AbortController();
     const hasDeadline = Number.isFinite(deadlineMs);
+
     // A call that neither joins the queue nor has a deadline ends with the first step that fails.
     const persists = joinsQueue || Boolean(options.deadlineMs);
     let isStarting = options.needsQuorumAtStart === true && !hasDeadline;
@@ -186,6 +187,7 @@ export class Locks {
         ? retryUntilAborted(this.#kv, ended, step, hasDeadline ? undefined : warn)
         : step();
     };
+
     const wait: Wait = { name, value, joinsQueue, signal: stop.signal, persist, isQueued: false };
     const timeout = new ClaimTimeoutError();
     const defaultMs = persists ? undefined : this.#defaultDeadlineMs;
@@ -296,6 +298,7 @@ export class Locks {
         reason: `the claim ${claim.key} cannot be watched: ${errorMessageOf(error)}`,
       }),
     );
+
     await this.#revokeQuietly(lease, reason, cause);
   }
 }

@@ -103,6 +103,7 @@ export class NameElection {
         await term.release().catch(() => undefined);
       }
     }
+
     return undefined;
   }
 
@@ -136,6 +137,7 @@ export class NameElection {
   async #next(last: LeaderRead, options: WatchOptions): Promise<LeaderRead | null> {
     const { maxOutageMs = Number.POSITIVE_INFINITY, signal } = options;
     const { clock } = this.#kv.runtime;
+
     /**
      * The time since which a response is due. Null while a watch that has started limits the outage
      * itself.
@@ -145,6 +147,7 @@ export class NameElection {
       since = null;
       return options.onStart?.(node, revision);
     };
+
     for (let isRetry = false; signal?.aborted !== true; isRetry = true) {
       try {
         if (!isRetry && !(await this.#untilChange(last, { ...options, onStart }))) break;
@@ -162,6 +165,7 @@ export class NameElection {
         await sleep(clock, RETRY_MS, signal);
       }
     }
+
     return null;
   }
 

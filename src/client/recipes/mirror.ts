@@ -106,6 +106,7 @@ export class Mirror implements Iterable<KeyValue> {
       ...(deadlineMs === undefined ? {} : { deadlineMs }),
       ...(signal && { signal }),
     };
+
     await retryReadWhenCompacted(async () => {
       const keys = new Map<string, KeyValue>();
       let revision: number | null = null;
@@ -128,6 +129,7 @@ export class Mirror implements Iterable<KeyValue> {
     const onStart = (): void => {
       servedAt = clock.now();
     };
+
     while (!signal.aborted) {
       try {
         if (isCompacted) await this.#reload();
@@ -181,11 +183,13 @@ export class Mirror implements Iterable<KeyValue> {
         changes.push({ type: 'put', key, revision: kv.modRevision, kv, previous });
       }
     }
+
     for (const [key, previous] of before) {
       if (!this.#keys.has(key)) {
         changes.push({ type: 'delete', key, revision: this.#revision, kv: null, previous });
       }
     }
+
     this.#report(changes.sort((one, other) => one.revision - other.revision));
   }
 

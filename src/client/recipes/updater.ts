@@ -74,6 +74,7 @@ export class Updater {
     const tail: Promise<unknown> = Promise.all([earlier, done.promise]).then(
       () => this.#tails.get(key) === tail && this.#tails.delete(key),
     );
+
     this.#tails.set(key, tail);
     try {
       for (let isWaiting = earlier !== undefined; isWaiting; ) {
@@ -106,6 +107,7 @@ export class Updater {
       deadlineMs: deadline.remainingMs,
       isPending: true,
     });
+
     for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)) {
       const { kv, revision } = await this.#kv.get(key, { ...rest(), consistency: 'linearizable' });
       const next = await deadline.within(Promise.resolve(change(kv?.value ?? null, kv)));
@@ -169,6 +171,7 @@ export class Updater {
         options.signal,
         this.#kv.runtime.clock,
       );
+
       const rest = (): CallOptions => ({ ...options, deadlineMs: deadline.remainingMs });
       try {
         const { revision, succeeded } = (await retryWrite(options)) as TransactionResult;
@@ -177,12 +180,15 @@ export class Updater {
         if (error instanceof RpcError && error.retry !== undefined) setRetry(error, retry);
         if (!hasReason(error, SUPERSEDED)) throw error;
       }
+
       if (second !== null) {
         return second.catch((error: RpcError) => error.retry?.(rest()) ?? Promise.reject(error));
       }
+
       second = startAgain(rest());
       return second;
     };
+
     return retry;
   }
 }

@@ -25,6 +25,7 @@ export function warnOfOutage(
   ) {
     return;
   }
+
   client.runtime.warn(
     `raftkv-tui: no node has served a watch for ${Math.round(outageMs / 1_000)} s: ${cause.message}`,
     {

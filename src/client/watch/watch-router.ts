@@ -67,6 +67,7 @@ export class WatchRouter {
         error instanceof RpcError ? error : lostError(node, errorMessageOf(error)),
       ),
     );
+
     return () => this.#end(lane, id, null);
   }
 

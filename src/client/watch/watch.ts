@@ -155,11 +155,13 @@ export class Watch implements AsyncIterableIterator<PutOrDeleteEvent> {
     this.#buffer.next =
       this.#params.fromRevision ??
       (await startRevision({ deadlineMs: this.#options.deadlineMs, signal })) + 1;
+
     if (signal.aborted) return;
     const remainingMs = this.#servedAt + this.#options.deadlineMs - this.#clock.now();
     this.#cancelDeadline = this.#clock.after(remainingMs, () =>
       this.fail(this.#timeoutError(this.#lastError)),
     );
+
     // A random first node spreads the watches over the cluster.
     const { runtime } = this.#host.kv;
     const reachable = endpoints().filter((node) => !this.#host.isUnreachable(node));
@@ -167,6 +169,7 @@ export class Watch implements AsyncIterableIterator<PutOrDeleteEvent> {
     const first =
       endpoints().find(({ id }) => id === this.#options.firstNode) ??
       candidates[Math.floor(runtime.random() * candidates.length)];
+
     let turn = first === undefined ? 0 : endpoints().indexOf(first);
     while (!signal.aborted) {
       const node = endpoints()[turn % endpoints().length];
@@ -206,6 +209,7 @@ export class Watch implements AsyncIterableIterator<PutOrDeleteEvent> {
     const leaveIfFull = (): void => {
       if (isAccepted && this.#buffer.isFull) cancel();
     };
+
     const params = { ...this.#params, fromRevision: this.#buffer.resume() };
     const cancel = this.#host.router.open(
       node,
@@ -227,10 +231,12 @@ export class Watch implements AsyncIterableIterator<PutOrDeleteEvent> {
       },
       this.#acceptMs,
     );
+
     const error = await promise.finally(onAbort(this.#end.signal, cancel));
     if (error?.kind === 'UNKNOWN_OUTCOME') {
       this.#acceptMs = Math.min(1.5 * this.#acceptMs, LONGEST_ACCEPT_MS);
     }
+
     const isStillOut = isResumed && isLeaderless && this.#buffer.next === params.fromRevision;
     if (isAccepted && !isStillOut) this.#servedAt = this.#clock.now();
     return error;
@@ -257,12 +263,14 @@ export class Watch implements AsyncIterableIterator<PutOrDeleteEvent> {
     if (this.#refusal?.next !== next) {
       this.#refusal = mayPass ? null : { error, next, tried: new Set() };
     }
+
     if (this.#refusal === null) return;
     // A refused watch is more informative than a refused connection to another node.
     const isOwnLimit = isClientLimit(error) && this.#host.pool.current(node) !== null;
     if (isOwnLimit && isClientLimit(this.#refusal.error)) {
       this.#refusal = { ...this.#refusal, error };
     }
+
     const { error: refusal, tried } = this.#refusal;
     tried.add(node);
     if (
@@ -280,6 +288,7 @@ export class Watch implements AsyncIterableIterator<PutOrDeleteEvent> {
   async #skipUnchanged({ kind }: RpcError): Promise<boolean> {
     const { key } = this.#params;
     if (kind !== 'COMPACTED' || key === undefined || !this.#hasStarted) return false;
+
     const found = await this.#host.kv.get(key, { signal: this.#end.signal }).catch(() => null);
     if (
       !found?.kv ||
@@ -288,6 +297,7 @@ export class Watch implements AsyncIterableIterator<PutOrDeleteEvent> {
     ) {
       return false;
     }
+
     this.#buffer.next = found.revision + 1;
     return true;
   }

@@ -59,11 +59,13 @@ export class Watches {
       this.#checks = new AbortController();
       void this.#checkNodes(this.#checks.signal);
     }
+
     this.#open.add(watch);
     void watch.ended.then(() => {
       this.#open.delete(watch);
       if (this.#open.size === 0) this.#checks.abort();
     });
+
     if (this.#pool.closed) this.close();
     return watch;
   }

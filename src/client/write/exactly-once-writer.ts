@@ -66,12 +66,14 @@ export class ExactlyOnceWriter {
     const cancelAll = (): void => {
       for (const write of inDoubt) write.startCancel();
     };
+
     const session = new ClientWriteSession(
       () => this.#openSession(),
       cancelAll,
       () => caller.isClosed,
       sessionWindow,
     );
+
     const order = new WriteOrder();
     const window = new WriteWindow();
     const problems = (): readonly string[] => {
@@ -79,6 +81,7 @@ export class ExactlyOnceWriter {
       const last = this.#sessionProblem?.message;
       return last === undefined || known.includes(last) ? known : [...known, `Last error: ${last}`];
     };
+
     const isOverloaded = (): boolean => this.#sessionProblem?.kind === 'OVERLOADED';
     this.#context = {
       runtime,
@@ -92,6 +95,7 @@ export class ExactlyOnceWriter {
       advancedAt: 0,
       pipelinesFrom: 0,
     };
+
     this.#deadlineOf = deadlineOf;
   }
 
@@ -104,11 +108,13 @@ export class ExactlyOnceWriter {
   ): Promise<RpcMethodResult<M>> {
     const { isBackground = false, ordered = true, onNumbered } = options;
     const time = this.#timeOf(options);
+
     // Validates the parameters of a write first, so that an invalid write opens no session.
     const valid = parseRpcParams(method, params);
     const place = this.#context.order.enter(
       ordered && !isBackground ? footprintOf(method, valid) : NO_KEYS,
     );
+
     const changes = method !== 'kv.txn' || appendsEntry(method, valid);
     const write = new SessionWrite(this.#context, place, {
       method,
@@ -117,6 +123,7 @@ export class ExactlyOnceWriter {
       isBackground,
       onNumbered,
     });
+
     const calledAt = this.#context.runtime.clock.now();
     this.#pendingCount += 1;
     try {
@@ -158,10 +165,12 @@ export class ExactlyOnceWriter {
   }: RetryUnknownOptions): Promise<RetriedWrite | null> {
     const write = [...this.#unreported].at(-1);
     if (write === undefined) return null;
+
     const { method, params } = write.request;
     if (takesNewest) {
       for (const other of this.#unreported) if (other !== write) this.#unreported.delete(other);
     }
+
     if (this.#unreported.size > 1) {
       const count = this.#unreported.size;
       throw new ClusterError(
@@ -174,6 +183,7 @@ export class ExactlyOnceWriter {
         `retryUnknown() repeats only a plain put, delete or cas, and this write is a ${method}. ${USE_RETRY}`,
       );
     }
+
     try {
       const result = (await this.#retry(write, options)) as RpcMethodResult<typeof method>;
       return describeRetry(method, (params as { readonly key: string }).key, result);
@@ -239,6 +249,7 @@ export class ExactlyOnceWriter {
       this.#sessionProblem =
         error.kind === 'NOT_LEADER' || error.kind === 'UNKNOWN_OUTCOME' ? null : error;
     };
+
     const call = {
       method: 'session.open',
       params: {},
@@ -247,6 +258,7 @@ export class ExactlyOnceWriter {
       to: 'leader',
       onFailure,
     } as const;
+
     const { session } = parseRpcResult('session.open', await caller.run(call));
     this.#sessionProblem = null;
     return session;

@@ -44,6 +44,7 @@ function ofTransaction({ compare, success, failure }: RpcMethodParams<'kv.txn'>)
     // The fence of a lock: its release must not overtake the transaction.
     if (comparison.target === 'lease') points.push({ key: comparison.operand, changes: false });
   }
+
   for (const step of [...success, ...failure]) {
     const changes = step.type !== 'range';
     if (step.type === 'put' && step.lease !== undefined) {
@@ -56,6 +57,7 @@ function ofTransaction({ compare, success, failure }: RpcMethodParams<'kv.txn'>)
       spans.push({ ...toKeyBounds({ start, end, prefix }), changes });
     }
   }
+
   return { points, spans };
 }
 

@@ -28,11 +28,13 @@ export async function putBatch(
     leave();
     return Promise.allSettled(puts.map((put) => putAlone(context, put, time, null)));
   }
+
   const tickets = puts.map(() => session.next());
   const writes = puts.map((put, at) => ({
     method: 'kv.put',
     params: { ...put, ...tickets[at]?.request },
   }));
+
   let responses: Responses = [];
   let failure: unknown;
   try {
@@ -49,6 +51,7 @@ export async function putBatch(
   } catch (error) {
     failure = error;
   }
+
   leave();
   let pause: Promise<void> | undefined;
   const finish = async (put: object, at: number): Promise<Written> => {
@@ -57,14 +60,18 @@ export async function putBatch(
       ticket?.settle();
       return parseRpcResult('kv.put', response.result);
     }
+
     const error = response?.error === undefined ? failure : rpcErrorFromResponse(response.error);
     if (!isRefusal(error)) return putAlone(context, put, time, ticket);
+
     ticket?.settle();
     pause ??= deadline.sleep(error.data.retryAfterMs ?? 0);
     await pause;
     if (deadline.remainingMs === 0 && error.outcome === 'definite') throw error;
+
     return putAlone(context, put, time, null);
   };
+
   return Promise.allSettled(puts.map(finish));
 }
 

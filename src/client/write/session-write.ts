@@ -142,12 +142,14 @@ export class SessionWrite {
   startCancel(): void {
     const { caller, runtime } = this.#context;
     if (this.#work !== null || !this.isInDoubt || caller.isClosed) return;
+
     const deadline = new ClientDeadline(LIMITS.requestDeadlineMs, null, runtime.clock);
     // A cancellation first has the earlier writes cancelled, and there may be hundreds of them.
     // Each starts in a microtask, so that the stack does not overflow.
     const cancelling = Promise.resolve().then(() =>
       this.#cancel({ deadline, hasOwnDeadline: true }),
     );
+
     this.#alone(cancelling).catch((error: unknown) => {
       const refusal = refusalIn(error);
       // A refusal may need no I/O, and a loop that repeats its write must not keep timers and
@@ -233,6 +235,7 @@ export class SessionWrite {
     const params = {
       key: cancellationKeyOf([0, 1].map(() => runtime.random().toString(36).slice(2)).join('')),
     };
+
     // The store returns the write's own reply if it has one. A node turns that into an error unless
     // the write is a delete. Up to release 0.2.0, the error is INTERNAL.
     const endsOnInternal = this.request.method !== 'kv.delete';
@@ -245,12 +248,14 @@ export class SessionWrite {
     // The write would get the same answer, and take another log entry while later writes wait for
     // it.
     if (answer instanceof RpcError && answer.kind === 'SESSION_EXPIRED') return this.#fail(answer);
+
     const hasTakenNumber = answer === true;
     if (hasTakenNumber) {
       this.#freeNumber();
       order.markCancelled(this.#place);
       return;
     }
+
     try {
       this.#succeed(await this.#send(time));
     } catch (error) {
@@ -268,6 +273,7 @@ export class SessionWrite {
     const { method, params } = this.request;
     const { session, window } = this.#context;
     if (this.isInDoubt) return parseRpcResult(method, await this.#call(method, params, time, {}));
+
     for (;;) {
       if (this.#place.blockers.size > 0) await this.#awaitBlockers(time);
       this.#ticket = session.next() ?? (await session.ticket(time.deadline));
@@ -369,10 +375,12 @@ export class SessionWrite {
         context.pipelinesFrom = context.runtime.clock.now() + NO_PIPELINE_MS;
       },
     };
+
     const onFailure = (error: RpcError): void => {
       // The node refuses this write without `after` too, so the fault is in the write.
       if (hasStoppedPipelining && mayMeanUnknownParameter(error)) context.pipelinesFrom = 0;
     };
+
     const { deadline } = time;
     const params = { ...own, ...request };
     const { endsOnInternal = false, onFull } = options;
@@ -402,11 +410,13 @@ export class SessionWrite {
         reason: CLIENT_CLOSED,
       });
     }
+
     const why = [
       'Time ran out before the write was sent.',
       cause,
       this.#context.failures().join('; '),
     ];
+
     return new RpcError(this.#context.isOverloaded() ? 'OVERLOADED' : 'NO_QUORUM', {
       detail: why.filter(Boolean).join(' '),
     });

@@ -76,6 +76,7 @@ export class WriteBatcher {
     if (method === 'kv.batch' && (this.#maxWrites === 1 || this.#clock.now() < this.#batchesFrom)) {
       return Promise.reject(new RpcError('METHOD_NOT_FOUND'));
     }
+
     if (!READ_METHODS.includes(method)) this.#flush();
     return this.#send(method, params, timeoutMs);
   }
@@ -125,6 +126,7 @@ export class WriteBatcher {
       forward: writes[0]?.params.forward,
       deadlineMs,
     };
+
     this.#send('kv.batch', batch, deadlineMs)
       .then((result) => settleEach(writes, result))
       .catch((error: unknown) => {

@@ -74,6 +74,7 @@ export class WriteOrder {
       const detail = `${MAX_BLOCKED} writes of this client are waiting for earlier writes to the same keys. Await them, or pass { ordered: false }.`;
       throw new RpcError('OVERLOADED', { detail });
     }
+
     const place: Place = {
       footprint,
       state: 'active',
@@ -84,6 +85,7 @@ export class WriteOrder {
       wake: null,
       cancel: null,
     };
+
     // The loop also visits the blockers that it adds.
     for (const blocker of blockers) {
       if (blocker.state === 'active' || blocker.state === 'unknown') {
@@ -94,6 +96,7 @@ export class WriteOrder {
       if (blocker.state === 'cancelled') this.#supersede(blocker);
       else for (const earlier of blocker.blockers) blockers.add(earlier);
     }
+
     if (blockers.size > 0) this.#blocked.add(place);
     this.#add(place);
     return place;
@@ -117,6 +120,7 @@ export class WriteOrder {
         sequences.push(inFlight.sequence);
       }
     }
+
     return mayPipeline &&
       sequences.length === blockers.size &&
       sequences.length <= LIMITS.writePredecessors
@@ -152,6 +156,7 @@ export class WriteOrder {
       this.#advance(dependent);
       if (place.blockers.size > 0) dependent.wake?.();
     }
+
     place.dependents.clear();
     if (place.blockers.size === 0) this.#remove(place);
   }
@@ -213,19 +218,23 @@ export class WriteOrder {
       if (writer !== null) found.add(writer);
       if (changes) for (const reader of readers ?? []) found.add(reader);
     };
+
     for (const { key, changes } of points) {
       const users = this.#points.get(key);
       if (users !== undefined) addUsers(users, changes);
     }
+
     for (const span of spans) {
       for (const [key, users] of this.#points) {
         if (contains(span, key)) addUsers(users, span.changes);
       }
     }
+
     for (const [other, place] of this.#spans) {
       const isInWay = (part: Point | Span): boolean => conflicts(part, other);
       if (points.some(isInWay) || spans.some(isInWay)) found.add(place);
     }
+
     return found;
   }
 
@@ -234,6 +243,7 @@ export class WriteOrder {
       if (span.changes) this.#dropCovered(span);
       this.#spans.set(span, place);
     }
+
     for (const { key, changes } of place.footprint.points) {
       const { writer = null, readers = null } = this.#points.get(key) ?? {};
       this.#points.set(
@@ -276,6 +286,7 @@ export class WriteOrder {
       users.readers?.delete(place);
       if (users.writer === null && !users.readers?.size) this.#points.delete(key);
     }
+
     for (const dependent of place.dependents) {
       dependent.blockers.delete(place);
       this.#advance(dependent);

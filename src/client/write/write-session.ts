@@ -89,6 +89,7 @@ export class ClientWriteSession {
       .finally(() => {
         this.#opening = null;
       });
+
     try {
       await deadline.within(this.#opening);
     } catch (error) {
@@ -106,11 +107,13 @@ export class ClientWriteSession {
         detail: `More than ${LIMITS.proposalQueue} writes of this client are queued.`,
       });
     }
+
     const { promise: room, resolve: wake } = Promise.withResolvers<RpcError | undefined>();
     this.#waiting.push(wake);
     const ended = await deadline.within(room);
     if (ended instanceof RpcError) throw ended;
     if (ended !== TIMED_OUT) return;
+
     const index = this.#waiting.indexOf(wake);
     if (index >= 0) this.#waiting.splice(index, 1);
     // The write was woken just as it timed out, so its free sequence number goes to the next

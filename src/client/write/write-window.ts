@@ -29,6 +29,7 @@ export class WriteWindow {
       this.#units += units;
       return { turn: null, leave };
     }
+
     const { promise, resolve } = Promise.withResolvers<void>();
     const write = { units, start: resolve };
     this.#waiting.add(write);

@@ -150,12 +150,15 @@ export function updatePrompt(state: State, { prompt, set }: PromptField, message
   if (message.type === 'previewed') {
     return set({ ...prompt, preview: message.text === '' ? null : message });
   }
+
   const {
     line,
     completion: { from, to, candidates },
   } = message;
+
   const [only, second] = candidates;
   if (only === undefined) return state;
+
   const put = completedWord(message.completion, line) ?? line.slice(from, to);
   const text = line.slice(0, from) + put + line.slice(to);
   const completed = replaceEditorText(prompt.line, text, from + put.length);

@@ -52,6 +52,7 @@ function startTraffic(state: State): State {
   if (state.capabilities.has('confirmed-changes') || state.lesson !== null) {
     return runLine(state, START, 'key', { isHarmless: true });
   }
+
   return startTask(state, {
     name: 'traffic',
     changes: 'when-done',
@@ -62,6 +63,7 @@ function startTraffic(state: State): State {
         level: 1,
         text: `writes ${later.traffic.rate} times a second below traffic/, beside your data`,
       } as const;
+
       return ask(addEntry(later, START), {
         id: later.nextId,
         line: START,
@@ -81,10 +83,12 @@ function changeRate(state: State, isFaster: boolean): State {
       `No traffic is running. Press ${keyFor(state.keymap, 'traffic')} to start it.`,
     );
   }
+
   const next = isFaster ? RATES.find((each) => each > rate) : RATES.findLast((each) => each < rate);
   if (next === undefined) {
     return notify(state, `${rate} writes/s is the ${isFaster ? 'highest' : 'lowest'} rate.`);
   }
+
   return runLine({ ...state, traffic: { ...state.traffic, rate: next } }, `traffic ${next}`, 'key');
 }
 

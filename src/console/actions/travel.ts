@@ -166,11 +166,13 @@ export function showMoment(
       `No ${move === 'play' ? 'whole election' : missing} is recorded${since}.`,
     );
   }
+
   const live = state.live ?? {
     status: state.status,
     events: state.events.items,
     checks: state.checks,
   };
+
   const next = playback.set(state, { isPlaying: move === 'play' && hasNextStep(moment) });
   return showData(
     { ...next, live, moment, flash: null },

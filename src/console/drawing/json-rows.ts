@@ -32,6 +32,7 @@ export function valueRows(value: string, width: number): ValueRows {
   if (object !== null) return { kind: 'Kubernetes object', rows: objectRows(object), cut: false };
   if (isNonUtf8ByteText(value)) return byteRows(value, width);
   if (!canIndentJson(value)) return textRows(value, width);
+
   const lines = indentJson(value, MAX_ROWS);
   const rows = lines.slice(0, MAX_ROWS).flatMap((line) => wrapJson(line, width));
   return {
@@ -74,6 +75,7 @@ function byteRows(value: string, width: number): ValueRows {
       dim(` ${part.toString('latin1').replace(/[^ -~]/g, '.')}`),
     ]);
   }
+
   return { kind: 'bytes', rows, cut: perRow * (rows.length - 1) < bytes.length };
 }
 

@@ -16,11 +16,13 @@ export function panelTitle(title: string, width: number, glyphs: Glyphs, remark:
     span(truncateTextToWidth(title, Math.max(0, width - 4), glyphs.ellipsis), 'title'),
     dim(' '),
   ];
+
   const room = width - rowWidth(head);
   const note =
     rowWidth(remark) > 0 && rowWidth(remark) + 4 <= room
       ? [span(' '), ...remark, dim(` ${line}`)]
       : [];
+
   return truncateRow(
     [...head, span(line.repeat(Math.max(0, room - rowWidth(note))), 'dim'), ...note],
     width,

@@ -68,6 +68,7 @@ export function span(text: string, style: Style = 'plain', strong = false): Span
   if (isSingleWidthText(text)) {
     return { text, cells: text.length, style, strong, selected: false, inverse: false };
   }
+
   const harmless = escapeForTerminal(text);
   return {
     text: harmless,
@@ -129,6 +130,7 @@ export function rowWidth(line: Row): number {
 export function truncateRow(line: Row, width: number, ellipsis: string): Row {
   if (width <= 0) return EMPTY_ROW;
   if (rowWidth(line) <= width) return line;
+
   const visible: Span[] = [];
   let room = width - 1;
   for (const each of line) {
@@ -139,6 +141,7 @@ export function truncateRow(line: Row, width: number, ellipsis: string): Row {
     visible.push(each);
     room -= each.cells;
   }
+
   return visible;
 }
 
@@ -191,6 +194,7 @@ export function sideBySide(
     panels.reduce((before: Row, panel, x) => {
       const cells = fitRow(panel.rows[y] ?? EMPTY_ROW, panel.width, line.ellipsis);
       if (x === 0) return cells;
+
       // The divider joins the rules of the titles on both sides.
       const left = isRule(before.at(-1), before.at(-1)?.text.at(-1));
       const right = isRule(cells[0], cells[0]?.text[0]);
@@ -199,6 +203,7 @@ export function sideBySide(
       if (left && right) middle = y === 0 ? top : cross;
       else if (left) middle = toLeft;
       else if (right) middle = toRight;
+
       const divider = `${left ? line.horizontal : ' '}${middle}${right ? line.horizontal : ' '}`;
       return before.concat(dim(divider), cells);
     }, EMPTY_ROW),

@@ -75,17 +75,20 @@ export function table<T>(
         return { ...rest, cells, natural, least: Math.min(natural, shrinkTo) };
       },
     );
+
   const needed = (): number => visible.reduce((sum, { least }) => sum + least + 2, -2);
   while (visible.length > 1 && needed() > width) {
     const lowest = Math.min(...visible.map(({ keep }) => keep));
     visible = visible.filter(({ keep }) => keep !== lowest);
   }
+
   let spare = width - needed();
   const widths = visible.map(({ least, natural }) => {
     const more = Math.min(spare, natural - least);
     spare -= more;
     return least + more;
   });
+
   return Array.from({ length: items.length + 1 }, (_, y) =>
     visible.flatMap(({ cells, align }, x) => [
       ...(x === 0 ? [] : [span('  ')]),

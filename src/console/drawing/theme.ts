@@ -215,6 +215,7 @@ export function toAnsi(line: Row, theme: Theme): string {
     open = wanted;
     painted += isSingleWidthText(each.text) ? each.text : reserveCells(each.text);
   }
+
   return open === '' ? painted : `${painted}\x1b[0m`;
 }
 

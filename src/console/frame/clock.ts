@@ -16,6 +16,7 @@ export function nextRedrawDelayMs(state: State): number | null {
   // even that stays the same.
   if (state.moment !== null) return state.replay && state.flash === null ? null : SECOND_MS;
   if (status.nodes.some((node) => electionTimer(node, now) !== null)) return FRAME_MS;
+
   const waits = [
     state.flash !== null && state.flash.until !== Number.POSITIVE_INFINITY
       ? state.flash.until - now
@@ -28,6 +29,7 @@ export function nextRedrawDelayMs(state: State): number | null {
     state.traffic.isRunning ? SAMPLE_MS : null,
     silentIn(state),
   ].filter((wait) => wait !== null);
+
   return waits.length === 0 ? null : Math.max(FRAME_MS, Math.min(...waits) + 1);
 }
 

@@ -188,12 +188,14 @@ export class EffectRunner {
       label === undefined
         ? null
         : this.journeys.follow((journey) => this.#reportJourney({ id: null, label, journey }));
+
     const context = { driver: followed?.driver ?? driver, signal: running.signal, openEditor };
     const run = (): Promise<unknown> => task.run(context);
     const onStage = (stage: CommandStage | null): void => this.#reportStage(null, stage);
     const result = await (followed === null
       ? run()
       : this.#faultOrder.run({ action: null, usesKeys: true, run, onStage }));
+
     followed?.end();
     const message = {
       type: 'task-done',
@@ -202,6 +204,7 @@ export class EffectRunner {
       now: clock.now(),
       wall: clock.wall(),
     } as const;
+
     this.#deps[task.isBackground && isUnderSteadyLoad(state()) ? 'take' : 'dispatch'](message);
   }
 
@@ -311,6 +314,7 @@ export class EffectRunner {
       moment === null
         ? present
         : recordedDriver(status, events.items, clientAt(state, moment, present.kv));
+
     const reason = readOnlyReason({ ...state, moment });
     return {
       driver,
@@ -337,13 +341,16 @@ export class EffectRunner {
     const asked = this.#asked;
     this.#asked = null;
     if (effect.isConfirmed && asked?.id === id) return asked.run();
+
     const batcher = new OutputBatcher((lines) =>
       this.#deps.dispatch({ type: 'output', id, lines }),
     );
+
     const { moment } = this.#deps.state();
     const followed = this.journeys.follow((journey) =>
       this.#reportJourney({ id, label: redactCommand(line, false), journey }),
     );
+
     const late = new LateQuestion();
     const { confirmUnsaved } = late;
     const context = {
@@ -351,6 +358,7 @@ export class EffectRunner {
       emit: batcher.emit,
       confirmUnsaved,
     };
+
     const prepared = parseShellLineToCommand(line, context);
     const finish = (
       result: CommandResult,
@@ -369,6 +377,7 @@ export class EffectRunner {
         },
       );
     if (!prepared.ok) return defer(() => finish(prepared.problem));
+
     const { action, question, spec } = prepared.command;
     const run = async (): Promise<void> => {
       const changes = prepared.command.effect !== 'reads' && spec?.group !== 'views';
@@ -379,6 +388,7 @@ export class EffectRunner {
         usesKeys,
         run: () => runTypedLine(prepared.command, line, context),
       });
+
       batcher.flush();
       followed.onResult(prepared.command, result);
       const hidesValues = this.#deps.driver.dialect?.hidesValues === true && usesKeys;
@@ -390,8 +400,10 @@ export class EffectRunner {
         action,
       );
     };
+
     const consequence = effect.isConfirmed ? null : await question('prompt');
     if (consequence === null) return run();
+
     if (spec?.review !== undefined) this.#asked = { id, run };
     defer(() => this.#deps.dispatch({ type: 'ask', id, line, action, consequence, where }));
   }
@@ -431,6 +443,7 @@ export class EffectRunner {
       runAction(this.#deps.driver, action, {}, options).catch((error: unknown) =>
         commandResultFromError(error, true),
       );
+
     const result = await this.#runInOrder(id, { action, usesKeys: false, run });
     const command = { id, line, action, where };
     this.#deps.dispatch(

@@ -77,6 +77,7 @@ function alarm(
     waiting?.cancel();
     waiting = null;
   };
+
   const by = (due: number): void => {
     if (waiting !== null && waiting.due <= due) return;
     cancel();
@@ -86,6 +87,7 @@ function alarm(
     });
     waiting = { due, cancel: end };
   };
+
   return { by, cancel };
 }
 
@@ -143,12 +145,14 @@ export function startFeed(
       now,
       wall,
     } as const;
+
     if (isDrawn) {
       drawnAt = now;
       store.dispatch(message);
     } else {
       store.take(message);
     }
+
     // New data also set the time that the console shows, so the timer that redraws ages and
     // countdowns starts again.
     clock.rewind();
@@ -232,10 +236,12 @@ function startClock(
       wind();
     });
   };
+
   const end = (): void => {
     cancel?.();
     cancel = null;
   };
+
   const unsubscribe = store.subscribe(wind);
   return {
     rewind: () => {

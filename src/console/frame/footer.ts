@@ -29,6 +29,7 @@ export function renderFooter(state: State, width: number, glyphs: Glyphs): Row {
   if (view.onKey !== undefined) {
     return renderHints(view.hints?.(state, []) ?? [], [], width, glyphs);
   }
+
   const pinned = activeBindings(state).filter(({ isPinned }) => isPinned);
   const chinese = registry.get(state).docks.find((dock) => dock.isChinese?.(state));
   if (chinese !== undefined) {
@@ -37,6 +38,7 @@ export function renderFooter(state: State, width: number, glyphs: Glyphs): Row {
     );
     return renderHints(chinese.hints(state), fixed, width, glyphs);
   }
+
   const usual = withReplayHint(state, defaultHints(state, view));
   return renderHints(
     [...leadingHints(state), ...(view.hints?.(state, usual) ?? usual)],
@@ -53,14 +55,17 @@ function defaultHints(state: State, { isLong }: View): readonly Hint[] {
   const offered = activeBindings(state).filter(
     (each) => !each.isPinned && each.isOffered?.(state) !== false,
   );
+
   const sorted = isLong
     ? offered
     : offered.toSorted((a, b) => Number(a.action === 'filter') - Number(b.action === 'filter'));
+
   const has = (action: string): boolean => offered.some((each) => each.action === action);
   const move =
     has('left') && !isLong
       ? keysFor(state, 'left', 'down', 'up', 'right')
       : keysFor(state, 'down', 'up');
+
   return [...sorted.flatMap(hintOf), ...(has('down') ? [[move, 'move'] as const] : [])];
 }
 
@@ -77,11 +82,13 @@ function withReplayHint(state: State, hints: readonly Hint[]): readonly Hint[] {
   ) {
     return hints;
   }
+
   const led = state.metrics.phases.filter(({ term }) => term > 0);
   const elected = led.find(({ term }) => term === led.at(-1)?.term);
   if (elected === undefined || elected === led[0] || state.wall - elected.at > REPLAY_HINT_MS) {
     return hints;
   }
+
   const key = findPlayKey(state);
   const hint: Hint =
     key === null ? [keysFor(state, 'election-back'), 'last election'] : [key, 'play election'];
@@ -114,6 +121,7 @@ function travelHints(state: State): readonly Hint[] {
   const moves = keysFor(state, 'event-back', 'event-on');
   const elections: Hint = [keysFor(state, 'election-back', 'election-on'), 'election'];
   if (isAtStep) return [...play, [moves, 'step'], ...live, elections];
+
   return [
     [moves, 'event'],
     elections,

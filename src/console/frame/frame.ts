@@ -25,11 +25,13 @@ export function renderParts(live: State, glyphs: Glyphs): Parts<Row> {
     moment === null ? withFreshNodes(live) : { ...live, now: moment.wall, wall: moment.wall };
   const { columns, rows } = state.size;
   if (sizeClass(state.size) === 'tiny') return { ...NO_PARTS, body: renderTooSmall(state, glyphs) };
+
   const docks = renderDocks(state, glyphs);
   const body = renderBody(
     docks.length === 0 ? state : { ...state, size: { columns, rows: rows - docks.length } },
     glyphs,
   );
+
   const status = renderStatusLine(state, columns, glyphs, live.wall);
   const parts = {
     header: [renderHeader(state, columns, glyphs)],
@@ -39,9 +41,11 @@ export function renderParts(live: State, glyphs: Glyphs): Parts<Row> {
     footer: [status, renderFooter(state, columns, glyphs)],
     cursor: null,
   };
+
   const fitted = mapParts(parts, (lines) =>
     lines.map((row) => truncateRow(row, columns, glyphs.ellipsis)),
   );
+
   return { ...fitted, cursor: findTextCursor(PART_NAMES.flatMap((name) => fitted[name])) };
 }
 
@@ -77,9 +81,11 @@ function renderBody(state: State, glyphs: Glyphs): readonly Row[] {
       overlay?.render?.(state, state.overlay, area, glyphs).slice(0, area.height)) ??
     [];
   if (overlay?.isFull) return framed(own, body.height);
+
   const panel = own.length === 0 ? [] : framed(own, own.length + border);
   const rows = view.render(state, view.hasFrames ? body : area, glyphs);
   const height = body.height - panel.length;
+
   // A frame of which only the title would remain is left out.
   const isCut = panel.length > 0 && rows[height - 1]?.some(({ style }) => style === 'title');
   const used = view.history === undefined ? height : measureView(state, rows, height);
@@ -89,6 +95,7 @@ function renderBody(state: State, glyphs: Glyphs): readonly Row[] {
   const above = view.hasFrames
     ? rows.slice(0, isCut ? height - 1 : height)
     : [...framed(rows, used), ...history];
+
   return [...fitRows(above, height), ...panel];
 }
 

@@ -65,17 +65,21 @@ export function interrupt(state: State): State {
   if (state.overlay !== null) {
     return overlayOf(state)?.cancel?.(state, state.overlay) ?? closed(state);
   }
+
   const cleared = viewOf(state).onKey?.(state, { type: 'key', name: 'ctrl-c' }) ?? null;
   if (cleared !== null) return cleared;
+
   const running = state.transcript.filter(canStop).map(({ line }) => line.trim().split(/\s+/)[0]);
   if (running.length > 0) {
     return emit(notify(state, `${running.join(', ')} stopped`, 'warn'), { type: 'cancel' });
   }
   if (state.quitArmedUntil !== null) return emit(state, { type: 'quit', detach: false });
+
   const nodes = formatCountWithNoun(state.status.nodes.length, 'node');
   const stops = state.ownsNodes
     ? ` and stops ${nodes} (${keyFor(state.keymap, 'detach')} leaves them running)`
     : '';
+
   const ends = state.torture === null ? stops : ' and ends the run';
   const drafts = describeDrafts(state);
   const text = `Ctrl-C again quits${state.debug?.isUnsaved ? ' without saving your run' : ends}.${drafts === null ? '' : ` That ${drafts}.`}`;

@@ -30,11 +30,13 @@ export function renderHeader(state: State, width: number, glyphs: Glyphs): Row {
   const { status } = state;
   const name = span(` ${sanitizeUntrustedText(status.name, 20)}`, 'bold');
   if (status.isReplaced) return spread([name], [span('REPLACED ', 'bad')], width, glyphs.ellipsis);
+
   const label = state.debug === null ? renderLiveness(state) : renderDebugLabel(state.debug);
   const faults =
     status.faults.length === 0
       ? []
       : [span(`${formatCountWithNoun(status.faults.length, 'fault')}  `, 'warn')];
+
   const broken = isViolated(state) ? [span(`${glyphs.broken} INVARIANT VIOLATED`, 'bad')] : [];
   const outage = shownOutage(state);
   // In the debugger, an election is the subject and not an alarm.
@@ -61,6 +63,7 @@ export function renderHeader(state: State, width: number, glyphs: Glyphs): Row {
       style: 'band',
     }));
   }
+
   const right = width < 80 ? label : [...faults, ...label];
   const parts = [
     ...broken,
@@ -68,6 +71,7 @@ export function renderHeader(state: State, width: number, glyphs: Glyphs): Row {
     ...readablePart(state),
     ...summaryParts(state, glyphs),
   ];
+
   const missing = rowWidth([name, ...parts, ...right]) + 2 * parts.length + 2 - width;
   // The rate loses its noun if the last part fits then.
   const isTight = missing > 0 && missing <= RATE_NOUN.length;
@@ -77,6 +81,7 @@ export function renderHeader(state: State, width: number, glyphs: Glyphs): Row {
     : parts) {
     if (rowWidth([...line, part, ...right]) + 4 <= width) line = [...line, span('  '), part];
   }
+
   return spread(line, right, width, glyphs.ellipsis);
 }
 

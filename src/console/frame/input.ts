@@ -84,6 +84,7 @@ export function takeClick(before: State, x: number, y: number): State {
     );
   }
   if (target.type !== 'item') return closed(state);
+
   return overlayOf(state)?.list?.(state, state.overlay).select(target.index, false) ?? state;
 }
 

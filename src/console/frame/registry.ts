@@ -19,14 +19,17 @@ export function register({ views, overlays, docks }: Panes): Registry {
     ...all.flatMap((pane) => pane.globalKeys ?? []),
     ...GENERAL_KEYS,
   ];
+
   const bindings = new Map(
     [...tabs.flatMap(({ keys }) => keys), ...globalKeys].map((each) => [each.action, each]),
   );
+
   const keymap = [...bindings.values()].map((binding): KeyBinding => {
     const { action, keys, hint, summary, needs, inVirtualTime } = binding;
     const users = tabs
       .filter((view) => view.keys.some((each) => each.action === action))
       .map(({ id }) => id);
+
     return {
       action,
       keys,
@@ -37,6 +40,7 @@ export function register({ views, overlays, docks }: Panes): Registry {
       ...(inVirtualTime && { inVirtualTime }),
     };
   });
+
   return { views, overlays, docks, all, globalKeys, keymap };
 }
 
@@ -116,6 +120,7 @@ export function createState(panes: Registry, start: StateOptions): State {
     flash: null,
     quitArmedUntil: null,
   };
+
   return registry.set(
     { ...state, view: panes.views.find((view) => view.isStart?.(state))?.id ?? home },
     panes,

@@ -32,12 +32,15 @@ function passKey(state: State, key: LineEditorInputEvent): State | null {
       ? null
       : next;
   }
+
   const typed = viewOf(state).onKey?.(state, key) ?? null;
   if (typed !== null) return typed;
+
   for (const dock of registry.get(state).docks) {
     const taken = name === null ? null : dock.onKey(state, name);
     if (taken !== null) return taken;
   }
+
   const binding = bindingOfKey(state, name);
   return binding === undefined ? null : perform(state, binding.action);
 }
@@ -70,6 +73,7 @@ function onWheel(state: State, direction: 1 | -1): State {
       ) ?? state
     );
   }
+
   return intercepted(
     state,
     'wheel',

@@ -24,12 +24,14 @@ export function classifyStatusChange(before: ClusterStatus | null, after: Cluste
     return 'state';
   }
   if (before.endedFaults !== after.endedFaults) return 'state';
+
   let motion: Motion = 'none';
   for (const [i, node] of after.nodes.entries()) {
     const moved = node === before.nodes[i] ? 'none' : nodeMotion(before.nodes[i], node);
     if (moved === 'state') return moved;
     if (moved === 'counters') motion = moved;
   }
+
   return motion;
 }
 
@@ -49,6 +51,7 @@ function nodeMotion(before: ObservedNode | undefined, after: ObservedNode): Moti
   if (before.status === null || after.status === null) {
     return before.status === after.status ? 'none' : 'state';
   }
+
   return statusMotion(before.status, after.status);
 }
 

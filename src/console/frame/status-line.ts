@@ -56,6 +56,7 @@ function waitingRow(state: State, width: number, glyphs: Glyphs): Row {
   const lines = held.flatMap((effect) =>
     effect.type === 'act' || effect.type === 'run-line' ? effect.line : [],
   );
+
   const notice = `Waiting for a pause in typing${lines.length === 0 ? '.' : `: ${lines.join(', ')}`}`;
   const letters = [span(` ${sanitizeUntrustedText(text, width)} `, 'active')];
   return [
@@ -77,16 +78,19 @@ function noticeRow(state: State, width: number, glyphs: Glyphs, wall: number): R
     health.severity === 'error' && !isStopped
       ? textRow(`  ${sanitizeUntrustedText(health.texts.at(-1) ?? '', width)}`, 'bad')
       : [];
+
   const withAlarm = (text: string, style: Style): Row => {
     const row = [span(' '), span(sanitizeUntrustedText(text, width), style)];
     return rowWidth([...row, ...alarm]) <= width ? [...row, ...alarm] : row;
   };
+
   const shown = viewOf(state).shows?.(state);
   if (flash !== null) return withAlarm(flash.text, NOTICE_STYLES[flash.severity]);
   if (moment !== null) return textRow(` ${momentText(state, moment, wall)}`, 'warn');
   if (torture !== null && shown !== 'torture') {
     return [span(' '), ...renderTortureLine(torture, width, glyphs, keyFor(state.keymap, 'quit'))];
   }
+
   // In an exercise and in a lesson on logs the faults are intended, so the row explains the logs
   // instead.
   if (state.debug?.goal != null || (state.lesson !== null && shown === 'logs')) {
@@ -96,6 +100,7 @@ function noticeRow(state: State, width: number, glyphs: Glyphs, wall: number): R
       dim(`  [not yet, as far as the node knows]  [${glyphs.broken} will be replaced]`),
     ];
   }
+
   return healthRow(state, health, width, glyphs);
 }
 
@@ -119,10 +124,12 @@ function healthRow(state: State, health: HealthSummary, width: number, glyphs: G
   const summary =
     health.texts.find((text) => measureTextWidth(text) < width) ?? health.texts.at(-1) ?? '';
   const row = [span(` ${sanitizeUntrustedText(summary, width)}`, NOTICE_STYLES[health.severity])];
+
   // Beside a line that says that all is well, a bare count would be a riddle.
   const kinds = new Set(
     problems.flatMap(({ kind }) => (kind === 'faults' ? [] : kind.replaceAll('-', ' '))),
   );
+
   const offered = findOfferedKey(state, 'findings');
   const key = span(offered === null ? '' : `${offered} `, 'key');
   const names = health.severity === 'info' ? [[...kinds].join(', '), [...kinds][0] ?? counted] : [];

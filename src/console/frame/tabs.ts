@@ -21,6 +21,7 @@ import type { State } from '../state/state.ts';
 export function renderTabs(state: State, width: number, glyphs: Glyphs): Row {
   const views = tabsOf(state);
   const active = tabOf(state);
+
   // A view that takes keys as text must be left before the keys of other views work.
   const takesText = viewOf(state).onKey !== undefined;
   const styleOf = (action: string): Style =>
@@ -33,16 +34,20 @@ export function renderTabs(state: State, width: number, glyphs: Glyphs): Row {
       view: view.id,
     });
   };
+
   const leave = [span(' Esc', 'key'), dim(' leaves')];
   const more = takesText
     ? leave
     : [span(` ${keyFor(state.keymap, 'views')}`, styleOf('views')), dim(' all views')];
+
   const withMore = (shown: readonly View[]): Row => [...shown.flatMap(drawTab), ...more];
   const main = views.filter((view) => view.isMain || view === active);
+
   // The last main views give way first.
   const fewer = main.map((_, dropped) =>
     main.filter((view, i) => view === active || i < main.length - dropped),
   );
+
   const rows = [[...views.flatMap(drawTab), ...(takesText ? leave : [])], ...fewer.map(withMore)];
   return truncateRow(
     rows.find((row) => rowWidth(row) <= width) ?? withMore([active]),

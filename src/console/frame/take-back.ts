@@ -94,11 +94,13 @@ export function takeBackWord(state: State): State {
   next = abandoned.set(next, {
     effects: [...abandoned.get(state).effects, ...started].slice(-MAX_ABANDONED),
   });
+
   if (started.some(({ type }) => type === 'travel')) {
     next = emit(returnToLive(next), { type: 'present' });
   } else if (moment !== null && next.moment === null) {
     next = showMoment(next, { type: 'moment', move: 'here', moment });
   }
+
   // The notice of a running action would never end if its result has arrived meanwhile.
   return {
     ...next,
@@ -113,6 +115,7 @@ function takeBackPress(state: State, { before, after }: Press): State {
   for (const name of SCREEN_FIELDS) {
     if (before[name] !== after[name]) next = { ...next, [name]: before[name] };
   }
+
   if (state.lesson === after.lesson) next = { ...next, lesson: before.lesson };
   for (const own of after.slots.keys() as Iterable<Slot<Readonly<Record<string, unknown>>>>) {
     const old = own.get(before);
@@ -128,5 +131,6 @@ function takeBackPress(state: State, { before, after }: Press): State {
       );
     }
   }
+
   return next;
 }

@@ -33,10 +33,12 @@ export function update(before: State, message: Message): Step {
   for (const pane of registry.get(state).all) {
     state = pane.update?.(state, message, before) ?? state;
   }
+
   const isNew =
     DATA_MESSAGES.includes(message.type) ||
     state.view !== before.view ||
     state.moment !== before.moment;
+
   state = viewOf(state).load?.(state, isNew) ?? state;
   if (state.overlay !== null) state = overlayOf(state)?.load?.(state, state.overlay) ?? state;
   return takeEffects(state);
@@ -119,6 +121,7 @@ function takeData(before: State, message: Message & { type: 'data' }): State {
   if (live !== null) {
     return { ...state, live: { status, events: present, checks: checks ?? live.checks } };
   }
+
   const isMember = (id: string): boolean => status.nodes.some((node) => node.id === id);
   const settles = now - state.settledAt >= RTT_REFRESH_MS;
   const next = {
@@ -129,5 +132,6 @@ function takeData(before: State, message: Message & { type: 'data' }): State {
     settledAt: settles ? now : state.settledAt,
     marked: state.marked.every(isMember) ? state.marked : state.marked.filter(isMember),
   };
+
   return updateRate(onVisibleNode(next));
 }

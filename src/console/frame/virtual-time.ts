@@ -24,12 +24,14 @@ export function applyDebugStatus(
     events: { ...before.events, items },
   };
   if (!isRewound(state, before)) return state;
+
   const cleared: State = {
     ...state,
     metrics: NO_METRICS,
     predictions: NO_PREDICTIONS,
     rate: { perSecond: 0, samples: [] },
   };
+
   return forgetLogs(leaseData.reset(keyDetail.reset(cleared)));
 }
 

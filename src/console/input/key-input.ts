@@ -39,12 +39,15 @@ export function parseKeyPresses(input: string, key: KeyFlags): readonly LineEdit
   }
   if (key.return) return [namedKey('enter')];
   if (key.tab) return [namedKey(key.shift ? 'shift-tab' : 'tab')];
+
   for (const [flag, name] of FLAGS) {
     if (key[flag] === true) return [namedKey(withModifiers(name, key))];
   }
+
   if (input === '') return [];
   if (key.ctrl) return [namedKey(input === ' ' ? 'ctrl-space' : `ctrl-${input.toLowerCase()}`)];
   if (key.meta) return [namedKey(`alt-${input}`)];
+
   return splitText(input);
 }
 

@@ -19,6 +19,7 @@ export async function runAttachCommand(
       target,
     );
   }
+
   // Loads the console's modules while the cluster answers: both take about the same time.
   void preloadConsole(invocation);
   const driver = await io.open(target, { watch: true, isReadOnly: !flags.write });
@@ -26,6 +27,7 @@ export async function runAttachCommand(
     invocation,
     'To see the state once and return, use status instead of attach.',
   );
+
   await waitForInitialClusterStatus(driver);
   return showClusterUntilExit(invocation, driver, { writable: flags.write });
 }

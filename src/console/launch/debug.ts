@@ -22,6 +22,7 @@ export async function runDebugCommand(
       next: 'raftkv-tui scenario FILE plays a saved run',
     });
   }
+
   void preloadConsole(invocation);
   const session = new DebugSession(await open());
   const driver = new DebugDriver(session);

@@ -23,6 +23,7 @@ export async function runLessonInConsole(
     );
     say(error === null ? endText[language] : error.message);
   };
+
   const controller = new ConsoleLessonController(invocation, driver, { onOver, onExercise });
   try {
     await controller.open(lesson.name);

@@ -34,10 +34,13 @@ export async function runLessonCommand(invocation: CliCommandInvocation<'learn'>
       `${escapeForTerminal(progress.problem)}\nYour place in the lessons is not saved until this is corrected.\n`,
     );
   }
+
   if (args[0] === 'ls') return list(invocation, progress, language);
   if (args[0] === undefined && invocation.globals.json) return list(invocation, progress, language);
+
   const word = args[0] ?? (await choose(invocation, progress, language));
   if (word === null) return 0;
+
   let exercise: string | undefined = findExercise(word);
   if (exercise === undefined) {
     const exit = await runLesson(
@@ -51,6 +54,7 @@ export async function runLessonCommand(invocation: CliCommandInvocation<'learn'>
     );
     if (exercise === undefined || exit !== 0) return exit;
   }
+
   return (await import('./debug.ts')).runDebugCommand(invocation, exercise);
 }
 
@@ -102,6 +106,7 @@ async function runLesson(
       next: `as text: raftkv-tui learn ${lesson.name} --plain; without questions: --json --answers LIST`,
     });
   }
+
   const interrupt = installInterruptHandler();
   try {
     io.err.write(

@@ -139,6 +139,7 @@ export class ConsoleLessonController implements LessonController {
         .formatLessonList(progress, language)
         .join('\n');
     }
+
     const lesson = findLesson(name);
     await this.leave();
     await this.#scenarios?.stop();
@@ -173,6 +174,7 @@ export class ConsoleLessonController implements LessonController {
         }),
       onProgress: (updated) => progress.save(lesson.name, updated),
     });
+
     const voters = listVoters(this.#driver.status()).length;
     this.#class = { run, leaving, voters, over: this.#runLesson(lesson, run, leaving.signal) };
   }

@@ -92,13 +92,16 @@ export async function waitForInitialClusterStatus(driver: ClusterDriver): Promis
       stop?.();
       resolve();
     };
+
     const timer = setTimeout(
       settle,
       driver.status().dir === null ? FIRST_STATUS_MS : FIRST_LOCAL_STATUS_MS,
     );
+
     const stop = driver.onStatus?.(() => {
       if (hasStatus(driver)) settle();
     });
+
     if (hasStatus(driver)) settle();
   });
 }
@@ -126,11 +129,13 @@ export async function showClusterUntilExit(
 ): Promise<number> {
   const { io, globals, flags } = invocation;
   const hasScreen = hasInteractiveTerminal(invocation) && !globals.json;
+
   // The full-screen console runs its own traffic.
   const traffic =
     more.startsTraffic && (!hasScreen || isSpoken(invocation))
       ? new TrafficGenerator(driver.kv)
       : null;
+
   let exitCode: number | null = null;
   try {
     traffic?.start();
@@ -214,6 +219,7 @@ async function showWithLessons(
   if (more.replay !== undefined) return runFullScreenConsole(invocation, driver, more);
   const scenarios = new ConsoleScenarioPlayer(driver);
   const lessons = new ConsoleLessonController(invocation, driver, { scenarios });
+
   // Adds the scenario's texts to the cluster's events, so that the console lists both.
   const shown = { ...driver, onEvent: scenarios.narrator.eventsOf(driver) };
   try {

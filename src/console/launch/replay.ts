@@ -32,6 +32,7 @@ export async function runReplayRecordingCommand(
     metrics = addMetricsSample(metrics, status, time, seen);
     predictions = updatePredictions(predictions, status, time);
   });
+
   const events = recording.events().map(({ event }) => event);
   if (!hasInteractiveTerminal(invocation) || globals.json) {
     for (const event of events) {
@@ -39,6 +40,7 @@ export async function runReplayRecordingCommand(
     }
     return 0;
   }
+
   const end = recording.span?.to ?? 0;
   const driver = recordedDriver(recording.statusAt(recording.frameAt(end)), events);
   return runFullScreenConsole(invocation, driver, { replay: { recording, metrics, predictions } });

@@ -46,6 +46,7 @@ export class ConsoleScenarioPlayer {
       );
       return fitting.map(({ file, title }) => `${scenarioNameFromPath(file)}  ${title}`).join('\n');
     }
+
     const { script } = readScenarioScript(name, null);
     this.#check(name, script);
     await this.stop();
@@ -105,6 +106,7 @@ export class ConsoleScenarioPlayer {
       audience: this.narrator.audience,
       keepsEnv: true,
     });
+
     const over = run
       .then(
         ({ failure }) => failure,
@@ -118,6 +120,7 @@ export class ConsoleScenarioPlayer {
       // Errors while healing a scenario's faults are ignored: a cluster that no longer exists has
       // no faults to heal.
       .catch(() => {});
+
     this.#running = { leaving, over };
   }
 }

@@ -51,6 +51,7 @@ export async function runScenarioCommand(
 ): Promise<number> {
   const { io, args, flags } = invocation;
   if (args.length === 1 && args[0] === 'ls') return list(invocation);
+
   const stepping = flags.step ? createEnterPacer(io) : null;
   const interrupt = installInterruptHandler();
   try {
@@ -91,6 +92,7 @@ async function playAll(
       next: `run raftkv-tui unpack, and name its copy ${builtIn.script.file}`,
     });
   }
+
   const runs: ScenarioRun[] = [];
   for (const { script, text } of read) {
     const startedAt = performance.now();
@@ -106,6 +108,7 @@ async function playAll(
     }
     if (!globals.json) await printLinesOrJson(io, globals, summaryLines(one), null);
   }
+
   if (globals.json) await printLinesOrJson(io, globals, [], { scenarios: runs.map(runJson) });
   return exitCodeOf(runs);
 }
@@ -173,6 +176,7 @@ async function list({ io, globals }: CliCommandInvocation<'scenario'>): Promise<
   const lines = scripts.map(
     ({ file, title }) => `${scenarioNameFromPath(file).padEnd(width)}  ${title}`,
   );
+
   await printLinesOrJson(io, globals, lines, {
     scenarios: scripts.map(({ file, title, shape: { nodes } }) => ({
       name: scenarioNameFromPath(file),
@@ -181,6 +185,7 @@ async function list({ io, globals }: CliCommandInvocation<'scenario'>): Promise<
       file,
     })),
   });
+
   return 0;
 }
 
@@ -199,6 +204,7 @@ function runJson({ script, result: { failure }, tookMs }: ScenarioRun): object {
           problem: failure.problem,
           seen: 'seen' in failure ? failure.seen : [],
         };
+
   return {
     name: scenarioNameFromPath(file),
     file,

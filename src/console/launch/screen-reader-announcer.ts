@@ -35,6 +35,7 @@ export async function runScreenReaderConsole(
     if (/^(p|play)$/i.test(line)) return describeLastElection(driver);
     return /^(j|journey)$/i.test(line) ? journey.answer() : null;
   };
+
   const session: ShellSession = new ShellSession(
     io,
     { ...globals, color: false },
@@ -47,12 +48,14 @@ export async function runScreenReaderConsole(
       observeCommand: () => journey.observeCommand(),
     },
   );
+
   const speaker = new ScreenReaderAnnouncer(
     driver,
     (text) => session.announce(text),
     Date.now,
     globals.clusterFlags,
   );
+
   speaker.start();
   try {
     return await session.run();
@@ -106,6 +109,7 @@ export class ScreenReaderAnnouncer {
       () => this.#predictions.stop(),
       announceStaleKeys(this.#driver, this.#say),
     );
+
     past = false;
     this.#predictions.status(this.#driver.status());
   }
@@ -137,14 +141,17 @@ export class ScreenReaderAnnouncer {
     const unexpected = this.#pending.filter(({ time }) => !this.#predictions.explains(time));
     this.#pending = [];
     for (const event of unexpected) this.#say(describeEvent(event));
+
     // While the outcome of a fault is pending, the screen reader announces the cluster state only
     // after it.
     if (this.#predictions.isMeasuring()) {
       this.#settle();
       return;
     }
+
     this.#sayState();
     if (this.#offer !== 'due' || !doesClusterReportLogEntries(this.#driver.status())) return;
+
     this.#offer = 'made';
     this.#say(ELECTION_OFFER);
   }
@@ -157,6 +164,7 @@ export class ScreenReaderAnnouncer {
       now: performance.now(),
       clusterFlags: this.#clusterFlags,
     };
+
     const findings = listLiveFindings(context);
     const { severity, texts } = healthOf(context, findings);
     const [first] = findings;
@@ -166,6 +174,7 @@ export class ScreenReaderAnnouncer {
     if (!isOutage(first)) {
       return leader === null ? texts[0] : `${leader} leads term ${term}. ${texts[0]}`;
     }
+
     const causes = listCauses(first, findings).map(({ text }) => text);
     return [describeFinding(first), ...causes, nextStepOf(context, first)].join(' ');
   }

@@ -15,6 +15,7 @@ export const ELECTION_OFFER = 'To hear the election step by step, type P and pre
 export function describeLastElection(driver: ClusterDriver): readonly string[] {
   const status = driver.status();
   if (!doesClusterReportLogEntries(status)) return [NO_VOTES];
+
   const events: ClusterEvent[] = [];
   driver.onEvent((event) => events.push(event))();
   const steps = listLastElectionSteps(
@@ -23,6 +24,7 @@ export function describeLastElection(driver: ClusterDriver): readonly string[] {
     findCommittedTerm(status),
   );
   if (steps.length === 0) return ['No election is recorded.'];
+
   return [
     'The last election:',
     ...steps.map(({ text }, i) => `Step ${i + 1} of ${steps.length}. ${text}`),

@@ -52,11 +52,13 @@ export function announceStaleKeys(driver: ClusterDriver, say: (text: string) => 
     ) {
       return 0;
     }
+
     const comparison = await compareKeys(
       driver.kv,
       { ...source, isPast: false, known: null },
       copies,
     );
+
     read = isIncomplete(comparison) ? null : source;
     copies = comparison.copies;
     for (const [key, sentence] of describeDifferences(comparison, source.node)) {
@@ -64,6 +66,7 @@ export function announceStaleKeys(driver: ClusterDriver, say: (text: string) => 
       announced.add(key);
       say(sentence);
     }
+
     return comparison.pauseMs;
   };
   const repeat = async (): Promise<void> => {

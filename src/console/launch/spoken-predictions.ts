@@ -73,6 +73,7 @@ export function createPredictionAnnouncer(
       predictions = markReported(predictions, prediction, verdict);
       say(`Outcome ${formatOutcome(prediction, outcome)}.`);
     }
+
     closePeriods();
     if (
       timer !== null ||
@@ -82,10 +83,12 @@ export function createPredictionAnnouncer(
     ) {
       return;
     }
+
     timer = setTimeout(() => {
       timer = null;
       observe();
     }, POLL_MS);
+
     timer.unref();
   };
 
@@ -95,6 +98,7 @@ export function createPredictionAnnouncer(
         events,
         previousAt: predictions.statuses.at(-1)?.at ?? wall(),
       });
+
       const before = predictions.list;
       predictions = updatePredictions(predictions, status, wall());
       for (const { fault, forecast } of predictions.list) {
@@ -102,6 +106,7 @@ export function createPredictionAnnouncer(
         periods.set(fault.id, { from: fault.since - CLOCK_TOLERANCE_MS, to: null });
         say(`Expected of ${fault.label}: ${formatFaultForecast(forecast)}.`);
       }
+
       observe();
     },
     event: (event) => {

@@ -48,6 +48,7 @@ export async function runStartClusterCommand(
       next: 'for load without a console: raftkv-tui bench',
     });
   }
+
   if (flags.traffic) assertClusterNotReadOnly(io.env, globals.cluster);
   const wanted = { ...startOptions(invocation), ...(await engineOption(invocation)) };
   const line = new StatusLine(io.err, globals.quiet);
@@ -77,18 +78,22 @@ export async function runStartClusterCommand(
     line.end();
     interrupt.done();
   }
+
   warnOfExposedTokens(started.dir, io.err);
   const warning = warnOfStartSettings(invocation, wanted, started);
   if (started.warning !== undefined) io.err.write(`${escapeForTerminal(started.warning)}\n`);
   if (started.wasEmptied) io.err.write(`warning: ${EMPTIED} ${EMPTIED_ADVICE}\n`);
   const isOlderThanSaved = await warnIfOlderThanSaved(invocation, started);
   if (detach) return printSummary(invocation, started);
+
   for (const problem of started.problems) {
     io.err.write(`${escapeForTerminal(`${problem.node} ${problem.reason}`)}\n`);
   }
+
   if (started.hold?.ownsNodes !== true) {
     io.err.write('The nodes were already running and will keep running.\n');
   }
+
   // On a busy machine this takes seconds.
   if (line.isLive) line.show(`${started.leader} leads term ${started.term}; opening the console`);
   const driver = await prepareConsole(invocation, started).finally(() => line.end());
@@ -154,15 +159,18 @@ async function engineOption({
       ? null
       : await readClusterConfig(resolveClusterDir(clusterSelectionFromOptions(globals)));
   if (wanted !== 'etcd' && found?.engine !== 'etcd') return {};
+
   const foreign = NON_ETCD_OPTIONS.find((name) => flags[name] !== null && flags[name] !== false);
   if (foreign !== undefined) {
     throw new UsageError(`etcd has no such option: ${foreign}`, {
       next: 'start --engine etcd --help',
     });
   }
+
   const { assertEtcdInstalled, LOCAL_ETCD_CLUSTER_ENGINE } = await import(
     '../../ops/etcd/local-etcd.ts'
   );
+
   assertEtcdInstalled();
   return { engine: LOCAL_ETCD_CLUSTER_ENGINE };
 }
@@ -232,6 +240,7 @@ async function printSummary(
     problems.length === 0
       ? formatCountWithNoun(count, 'node')
       : `${count - problems.length} of ${count} nodes serve`;
+
   const reasonOf = (id: string): string => problems.find(({ node }) => node === id)?.reason ?? '';
   const lines = [
     `${file.name} ${what}: ${nodes}, ${leader} leads term ${term}, ready in ${formatPreciseTime(tookMs)}`,
@@ -248,6 +257,7 @@ async function printSummary(
     if (!globals.quiet) io.err.write(explainProgramName(io.env));
     return 0;
   }
+
   const driver = await io.open(globals, { watch: false });
   try {
     await refreshAll(driver);
@@ -255,6 +265,7 @@ async function printSummary(
   } finally {
     await driver.close();
   }
+
   return 0;
 }
 

@@ -44,6 +44,7 @@ export async function runTortureInConsole(
     (progress) => reporter.progress(progress),
     AbortSignal.any([interrupt, leaving.signal]),
   );
+
   let isOver = false;
   running.then(
     (done) => {
@@ -52,6 +53,7 @@ export async function runTortureInConsole(
     },
     (error: unknown) => reporter.end(failureOf(error)),
   );
+
   let left = 0;
   try {
     // The console's commands are disabled: only the torture run may change the cluster.
@@ -70,6 +72,7 @@ export async function runTortureInConsole(
     leaving.abort();
     await running.catch(() => null);
   }
+
   const done = await running;
   // If the user ended the torture run by leaving and the console itself failed, the console's exit
   // code is used.

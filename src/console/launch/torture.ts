@@ -75,6 +75,7 @@ export async function runTortureTestCommand(
       next: 'add --operator',
     });
   }
+
   const settings = parseSettings(flags);
   const inConsole = flags.console;
   if (inConsole && !hasInteractiveTerminal(invocation)) {
@@ -82,6 +83,7 @@ export async function runTortureTestCommand(
       next: 'run it without --console: progress is printed in lines',
     });
   }
+
   const interrupt = installInterruptHandler();
   const line = new StatusLine(io.err, globals.quiet);
   try {
@@ -139,6 +141,7 @@ async function runRecorded(
     onOperation,
     ...observer,
   }).run();
+
   const report = createTortureReport(result);
   const lines = reportLines(report, result, settings, folder);
   await records.finish(result, report, lines);
@@ -209,6 +212,7 @@ function progressLine(progress: TortureProgress): string {
     judged,
     violations,
   } = progress;
+
   const parts = [
     `epoch ${epoch} ${phase}`,
     faults.length > 0 ? faults.join(' + ') : '',
@@ -219,6 +223,7 @@ function progressLine(progress: TortureProgress): string {
     violations.length > 0 ? `VIOLATED: ${violations[0]}` : '',
     `${formatPreciseTime(Math.round(leftMs / 1_000) * 1_000)} left`,
   ];
+
   return parts.filter((part) => part !== '').join('  ');
 }
 

@@ -65,6 +65,7 @@ export function describeWayOut(state: State): HealthSummary | null {
   ) {
     return null;
   }
+
   const next = nextStepOf(state, outage);
   const causes = listCauses(outage, problemsOf(state));
   const lines = [
@@ -72,6 +73,7 @@ export function describeWayOut(state: State): HealthSummary | null {
     causes.map(({ text }) => text),
     causes.slice(0, 1).map(({ text }) => text),
   ];
+
   const [first = next, ...rest] = lines.map((parts) => [...parts, next].join(' '));
   return { severity: 'error', texts: [first, ...rest, next] };
 }

@@ -65,6 +65,7 @@ function foldElections(events: readonly ClusterEvent[]): readonly EventRow[] {
     // wins.
     replaced.set(last, { ...last, seq: first.seq, text, steps });
   }
+
   return replaced.size === 0
     ? events
     : events.flatMap((event) => (replaced.has(event) ? (replaced.get(event) ?? []) : event));
@@ -99,6 +100,7 @@ function collapse(events: readonly ClusterEvent[]): readonly ClusterEvent[] {
     for (const position of run.places) hidden.add(position);
     summaries.set(run.at, summarizeRun(run));
   };
+
   events.forEach((event, position) => {
     const ballot = ballotOf(event);
     if (ballot === null) {
@@ -120,6 +122,7 @@ function collapse(events: readonly ClusterEvent[]): readonly ClusterEvent[] {
       open.clear();
       return;
     }
+
     const run = open.get(ballot.node);
     if (run !== undefined && run.term !== ballot.term) close(run);
     open.set(
@@ -127,8 +130,10 @@ function collapse(events: readonly ClusterEvent[]): readonly ClusterEvent[] {
       addBallot(run?.term === ballot.term ? run : null, ballot, event, position),
     );
   });
+
   for (const run of open.values()) close(run);
   if (hidden.size === 0) return events;
+
   return events.flatMap(
     (event, position) => summaries.get(position) ?? (hidden.has(position) ? [] : event),
   );
@@ -156,6 +161,7 @@ function ballotOf({ node, raft }: ClusterEvent): Ballot | null {
       refusedBy: raft.granted ? null : raft.from,
     };
   }
+
   return null;
 }
 

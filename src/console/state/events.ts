@@ -63,6 +63,7 @@ export function addOwnEvent(state: State, fields: Omit<ClusterEvent, 'seq' | 'no
   if (state.live !== null) {
     return { ...next, live: { ...state.live, events: [...state.live.events, event] } };
   }
+
   return {
     ...next,
     events: {

@@ -50,6 +50,7 @@ export class JourneyRecorder {
     if (tapMessages === undefined) {
       return { driver: this.#driver, onResult: () => {}, end: () => {} };
     }
+
     const trace = new WriteTrace(this.#driver, this.#timers, report);
     const command: FollowedCommand = { trace, report, writeCount: 0, acknowledged: null };
     return {
@@ -77,18 +78,22 @@ export class JourneyRecorder {
           request: null,
           key: (params as { readonly key?: string }).key ?? null,
         };
+
         const onNumbered = (request: Write['request']): void => {
           write.request = request;
         };
+
         const result = await this.#send(command, write, async () => {
           // The client holds the puts and deletes of a session until the end of the tick anyway, to
           // batch them.
           if (method !== 'kv.put' && method !== 'kv.delete') await endOfTick();
           return call(method, params, { ...options, onNumbered });
         });
+
         if (method === 'kv.put') write.entry = result as EntryId;
         return result;
       };
+
     const retryUnknown: KvClient['retryUnknown'] = (options) => {
       const write = this.#unanswered;
       this.#unanswered = null;
@@ -96,6 +101,7 @@ export class JourneyRecorder {
         ? kv.retryUnknown(options)
         : this.#send(command, write, () => kv.retryUnknown(options));
     };
+
     return kv.wrap(observeCalls, { retryUnknown });
   }
 

@@ -58,14 +58,17 @@ export function findKeySource(state: ClusterMoment): KeySource | null {
   const [newest] = side
     .filter((node) => node.status !== null && (node.state === 'up' || moment !== null))
     .sort((a, b) => (b.status?.revision ?? 0) - (a.status?.revision ?? 0));
+
   const node = leader?.status == null || !side.includes(leader) ? newest : leader;
   if (node?.status == null) return null;
+
   const { revision, appliedIndex, keys } = node.status;
   const source = {
     node: node.id,
     keys: lacksMetrics(node) ? null : keys,
     stale: findStaleNodes(state, node),
   };
+
   return status.polling === undefined || moment !== null
     ? { ...source, revision, progress: revision }
     : { ...source, revision: null, progress: appliedIndex };
@@ -90,12 +93,15 @@ export async function compareKeys(
   const missed = await Promise.all(
     request.stale.map((node) => findMissedKeys(kv, request, node, known)),
   );
+
   const pinned = [...(request.pinned ?? []), ...missed.flatMap((keys) => keys ?? [])];
   const page = { ...(await loadRecentKeys(kv, { ...request, pinned })), copies: [] };
   if (page.problem !== null || request.stale.length === 0) return page;
+
   const unread = request.stale.map(
     (node): NodeKeys => ({ node, values: new Map(), isComplete: false, problem: null }),
   );
+
   const listed = listKeys({ ...page, copies: unread }, pinned).slice(0, MAX_COMPARED_KEYS);
   const keys = [...listed.map(({ key }) => key), ...page.deleted];
   const copies = await Promise.all(
@@ -104,10 +110,12 @@ export async function compareKeys(
       missed: missed[i],
     })),
   );
+
   const cached = new Set(known.flatMap(({ values }) => [...values.values()]));
   const read = copies
     .flatMap(({ values }) => [...values.values()])
     .filter((value) => !cached.has(value));
+
   const retryMs = isIncomplete({ ...page, copies }) ? RETRY_MS : 0;
   return {
     ...page,
@@ -162,6 +170,7 @@ export function listKeys(
   const gone = [...new Set(held.map(({ key }) => key))]
     .filter(isDeleted)
     .map((key) => ({ key, kv: null }));
+
   // A deletion has no revision to sort by, but it is newer than all that the stale nodes have.
   const newestHeld = Math.max(0, ...held.map(({ modRevision }) => modRevision));
   const newer = rows.filter(({ modRevision }) => modRevision > newestHeld).length;
@@ -174,6 +183,7 @@ export function listKeys(
     if (pinned.includes(key)) return 'first';
     return isTrafficKey(key) ? 'traffic' : 'own';
   });
+
   const listed = [...first, ...own, ...traffic.sort((a, b) => (a.key < b.key ? -1 : 1))];
   return copies.length === 0
     ? listed

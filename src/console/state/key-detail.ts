@@ -96,18 +96,22 @@ export async function readDetail(
   const answers = nodes.map(
     async (node) => [node.id, await readReplica(driver, node, key)] as const,
   );
+
   const read = await readOrStale(driver.kv, at?.revision ?? null, (kv, options) =>
     kv.history(key, { limit: MAX_VERSIONS }, options),
   );
+
   const history =
     'problem' in read
       ? { history: null, problem: read.problem }
       : { history: read.result, problem: null };
+
   // Only the leader is asked for the names.
   const origins =
     driver.status().leader === null
       ? []
       : (history.history?.versions.map(({ origin }) => origin) ?? []);
+
   return {
     ...history,
     writers: await readWriterNames(driver, key, origins),
@@ -122,6 +126,7 @@ export async function readReplica(
 ): Promise<ReplicaAnswer> {
   if (state !== 'up') return { problem: state };
   if (past === null) return { problem: 'not known' };
+
   const asOf = past === undefined ? {} : { revision: past };
   try {
     const answer = await kv.get(key, {
@@ -162,6 +167,7 @@ export function compareReplicas({ history, answers }: KeyDetail): readonly Repli
         other: kv,
       };
     }
+
     const ahead = revision > newest.seenAt;
     return { node, verdict: ahead ? 'ahead' : 'differs', text: has, other: kv };
   });
@@ -186,6 +192,7 @@ function newestOf(
       seenAt: history.revision,
     };
   }
+
   let newest: Newest = { kv: null, changedAt: 0, seenAt: 0 };
   for (const answer of answers.values()) {
     if ('problem' in answer || answer.revision < newest.seenAt) continue;
@@ -195,6 +202,7 @@ function newestOf(
       seenAt: answer.revision,
     };
   }
+
   return newest;
 }
 

@@ -68,6 +68,7 @@ export function clientAt(
       `A recording has no keys and values. At ${time} nothing had been written yet.`,
     );
   }
+
   return pastClient(
     `A recording has no keys and values. At ${time} the newest revision was ${known.revision}. A running cluster may still have it: raftkv-tui get KEY --rev ${known.revision}`,
   );
@@ -91,8 +92,10 @@ export function markAsPast(
   ) {
     return result;
   }
+
   const known = revisionsAt(moment);
   if (known === null) return result;
+
   const at = `at ${formatPastTime(moment.wall, wall, false)}, revision ${known.revision}`;
   return { ...result, trailer: result.trailer === undefined ? at : `${at}  ${result.trailer}` };
 }

@@ -85,6 +85,7 @@ export const linksOf = memoize(
         });
       }
     }
+
     return links;
   },
 );

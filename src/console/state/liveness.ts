@@ -44,13 +44,16 @@ export function electionTimer(
   if (state !== 'up' || status?.election == null || status.role === 'learner' || seenAt === null) {
     return null;
   }
+
   const age = Math.max(0, now - seenAt);
   if (age > FRESH_MS) return null;
+
   const { elapsedMs, timeoutMs } = status.election;
   const standing = status.role === 'candidate' || status.role === 'pre-candidate';
   const heartbeatMs = status.settings?.heartbeatMs ?? LIMITS.heartbeatMs;
   if (!standing && status.leader !== null && elapsedMs < MISSED_HEARTBEATS * heartbeatMs) {
     return null;
   }
+
   return { part: clamp((elapsedMs + age) / Math.max(1, timeoutMs), 0, 1) };
 }

@@ -68,9 +68,11 @@ export function logsOf(state: State): ClusterStatusWithLogEntries {
   const past = history.get(state);
   const known = CURRENT.get(status);
   if (known?.[0] === entries && known[1] === past) return known[2];
+
   const loaded = new Map(
     [...entries.loaded].filter(([id]) => entries.lastTerms.get(id) === lastTermOf(status, id)),
   );
+
   const remembered = state.moment === null ? [] : uncommitted.get(state).rows;
   const logs = { status, loaded, history: past.entries, remembered };
   CURRENT.set(status, [entries, past, logs]);
@@ -96,6 +98,7 @@ export function rangesOf(
     node !== leader &&
     node.status?.lastTerm === leader.status?.term &&
     (node.status?.compactedIndex ?? 0) >= Math.min(last, leader.status?.compactedIndex ?? 0);
+
   return status.nodes
     .filter(
       (node) =>
@@ -122,19 +125,23 @@ export function loadLogs(
 ): State {
   const isPast = before.moment !== null;
   if ((isPast && before.replay) || !doesClusterReportLogEntries(before.status)) return before;
+
   const state = isPast ? before : loadHistory(before);
   const { status } = state;
   if (logEntries.get(state).loading !== null) return state;
+
   const all = isPast ? wanted : [...wanted, ...conflictRanges(status)];
   // Uncommitted entries are replaced when a node turns to a new leader.
   const ranges = all
     .map(({ node, first, count }) => `${node} ${first} ${count} ${lastTermOf(status, node)}`)
     .join();
   if (logEntries.get(state).ranges === ranges) return state;
+
   const lastTerms = new Map(status.nodes.map(({ id }) => [id, lastTermOf(status, id)]));
   const retained = [...logsOf(state).loaded].filter(([id]) =>
     status.nodes.some((node) => node.id === id && node.state !== 'up'),
   );
+
   return load(state, logEntries, {
     name: 'logs',
     isBackground,
@@ -207,6 +214,7 @@ function loadHistory(state: State): State {
     return state;
   }
   if (led.tail.first <= led.compactedIndex + 1) return state;
+
   return load(state, history, {
     name: 'terms',
     run: ({ driver }) => {
@@ -229,6 +237,7 @@ function conflictRanges(cluster: ClusterStatus): readonly LogRange[] {
   const leader = findLeaderNode(cluster);
   const led = leader?.status;
   if (leader === null || led == null) return [];
+
   return cluster.nodes.flatMap((node) => {
     const { status } = node;
     if (
@@ -239,6 +248,7 @@ function conflictRanges(cluster: ClusterStatus): readonly LogRange[] {
     ) {
       return [];
     }
+
     const range = { first: Math.max(1, status.commitIndex - PROBE.before), count: PROBE.count };
     const lacks = ({ tail }: MemberStatus): boolean => tail.first > status.commitIndex + 1;
     return [
@@ -274,6 +284,7 @@ async function readRanges(
       return { node, rows };
     }),
   );
+
   const loaded = new Map<NodeId, readonly LogRow[]>();
   for (const [node, own] of Map.groupBy(pages, (page) => page.node)) {
     const rows = [
@@ -282,5 +293,6 @@ async function readRanges(
     rows.sort((a, b) => a.index - b.index);
     if (rows.length > 0) loaded.set(node, rows);
   }
+
   return loaded;
 }

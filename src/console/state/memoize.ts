@@ -13,6 +13,7 @@ export function memoize<Name extends keyof State, More extends readonly unknown[
     readonly more: More;
     readonly drawn: Drawn;
   } | null = null;
+
   return (state, ...more) => {
     const old = known;
     if (

@@ -114,6 +114,7 @@ export function addMetricsSample(
     events,
     previousAt: before.updatedAt ?? wall,
   });
+
   const revision = Math.max(0, ...cluster.nodes.map(({ status }) => status?.revision ?? 0));
   const missed = trackMissedTime(before, cluster, wall);
   const known = wall < missed.missedUntil ? undefined : before.polled;
@@ -121,6 +122,7 @@ export function addMetricsSample(
     commit: addCounterChange(known?.commit ?? [], commit, wall),
     revision: addCounterChange(known?.revision ?? [], revision, wall),
   };
+
   const metrics = { ...before, ...missed, updatedAt: wall, ...(polled && { polled }) };
   const next = {
     second,
@@ -139,12 +141,14 @@ export function addMetricsSample(
       open: { ...open, waiting: open.waiting + waiting, looks: open.looks + 1 },
     };
   }
+
   const seconds = second - open.second;
   // A node that has restarted counts from 0 again.
   const calls = [...etcdCalls].reduce(
     (sum, [id, count]) => sum + Math.max(0, count - (open.etcdCalls?.get(id) ?? count)),
     0,
   );
+
   const sample = {
     ...sampleOf(cluster, open, commit, seconds, before.samples),
     nodes: readNodes(cluster, now),
@@ -156,12 +160,14 @@ export function addMetricsSample(
     ...(etcdCalls.size > 0 && { etcdCallsPerSecond: calls / seconds }),
     ...(open.second * SECOND_MS < missed.missedUntil && UNKNOWN_RATES),
   };
+
   // An idle or busy console skips seconds. The sample is their average, and a hole would read as a
   // time without writes.
   const covered = Array.from({ length: seconds > MAX_SKIPPED_SECONDS ? 1 : seconds }, (_, i) => ({
     ...sample,
     second: open.second + i,
   }));
+
   return {
     ...metrics,
     samples: [...metrics.samples, ...covered].slice(-MAX_SAMPLES),

@@ -51,6 +51,7 @@ function findGroups(status: ClusterStatus): readonly NodeGroup[] {
       [id, ...groups.filter((group) => touches(group, id)).flat()],
     ];
   }
+
   groups.sort((a, b) => b.length - a.length);
   // A node that does not run reports no cuts, and those of a starting one do not count, so they
   // must not join two groups.
@@ -59,6 +60,7 @@ function findGroups(status: ClusterStatus): readonly NodeGroup[] {
     if (home === undefined) groups.push([id]);
     else home.push(id);
   }
+
   return [
     ...Map.groupBy(status.nodes, ({ id }) => groups.find((group) => group.includes(id))).values(),
   ].map((nodes) => ({

@@ -47,6 +47,7 @@ export function readNodes(cluster: ClusterStatus, now: number): ReadonlyMap<stri
     memoryMiB:
       node.status.memoryBytes === 0 ? NOT_REPORTED : { value: node.status.memoryBytes / MIB },
   });
+
   return new Map(
     cluster.nodes.flatMap((node) => (isCurrent(node, cluster, now) ? [[node.id, read(node)]] : [])),
   );

@@ -60,6 +60,7 @@ export function reportOutages(state: State): State {
   const outage = listOutages(state.metrics.phases).at(-1);
   const known = reported.get(state);
   if (outage?.from == null || outage.to === known.to) return state;
+
   const { from, to, reason } = outage;
   const note = { kind: 'note', fault: null } as const;
   if (to !== null) {
@@ -72,6 +73,7 @@ export function reportOutages(state: State): State {
     });
   }
   if (from <= known.from || state.wall - from < LASTING_MS) return state;
+
   return addOwnEvent(reported.set(state, { from }), {
     ...note,
     time: state.wall,

@@ -65,11 +65,13 @@ function findCause({
   const begun = faults.filter(({ since }) => since >= before.at && since <= seenAt);
   const stopsLeader = ({ kind, nodes }: ActiveFault): boolean =>
     STOPPING_FAULTS.includes(kind) && nodes.some((id) => id === before.leader);
+
   // Writes continue for a while on a single bad disk or clock, and a fault of clients never stops
   // them.
   const stopsAtOnce = (fault: ActiveFault): boolean =>
     [...STOPPING_FAULTS, 'partition', 'link'].includes(fault.kind) ||
     (hangsDisk(fault) && findHungMajority(cluster) !== null);
+
   return (
     begun.findLast(stopsLeader) ??
     begun.findLast((fault) => fault.since >= previousAt - FAULT_SEEN_MS && stopsAtOnce(fault))
@@ -82,12 +84,15 @@ function findReportedStart(evidence: OutageEvidence): Omit<OutageStart, 'cause'>
     before.at,
     previousAt - Math.max(NOTICED.ms, NOTICED.timeouts * electionMsOf(cluster)),
   );
+
   const events = evidence.events.filter(({ time }) => time >= since);
   const stop = findProcessStop(evidence, events);
   if (stop !== undefined) return { at: stop.time, isExact: true };
+
   const leader = findLeaderNode(cluster)?.status;
   const waitMs = leader?.term === before.term ? (leader.commitWaitMs ?? 0) : 0;
   if (waitMs >= MAX_WAIT_MS) return { at: wall - waitMs, isExact: true };
+
   const stepDown = events.find(
     ({ node, raft }) =>
       node === before.leader &&
@@ -100,6 +105,7 @@ function findReportedStart(evidence: OutageEvidence): Omit<OutageStart, 'cause'>
     const silenceMs = findLeaderLoss(stepDown)?.silenceMs ?? 0;
     return { at: stepDown.time - silenceMs, isExact: silenceMs === 0 };
   }
+
   const heardAt = findLastHeartbeat(evidence, events);
   return heardAt === null ? { at: seenAt, isExact: false } : { at: heardAt, isExact: true };
 }

@@ -39,6 +39,7 @@ export function awaitsFirstCommit(cluster: ClusterStatus): boolean {
 function findReason(cluster: ClusterStatus): string | null {
   const { nodes } = cluster;
   const outage = findOutage(cluster, []);
+
   // The leader may be a node that cannot be asked, or one that its followers name and that has not
   // answered yet.
   const named = nodes.filter(isReporting).map(({ status }) => status.leader);
@@ -48,6 +49,7 @@ function findReason(cluster: ClusterStatus): string | null {
       ({ id, state, status, unknown }) =>
         unknown !== undefined || (state === 'up' && status === null && named.includes(id)),
     );
+
   const hung = outage?.kind === 'quorum' ? null : findHungMajority(cluster);
   if (hung !== null) return hung.clause;
   if (
@@ -57,8 +59,10 @@ function findReason(cluster: ClusterStatus): string | null {
   ) {
     return outage.clause ?? null;
   }
+
   const leader = findLeaderNode(cluster);
   if (leader?.status == null) return null;
+
   // The nodes notice a cut only after some seconds.
   if (cluster.faults.length > 0 && !isUnsure && isCutOff(cluster, leader.id)) {
     return `${leader.id} leads, but is cut off from the majority`;
@@ -66,10 +70,12 @@ function findReason(cluster: ClusterStatus): string | null {
   if (leader.status.fullDisk !== undefined) return `the disk of the leader ${leader.id} is full`;
   if (leader.status.shortage?.refusesWrites) return 'the store is full, and accepts only deletes';
   if (awaitsFirstCommit(cluster)) return `the new leader ${leader.id} has not committed yet`;
+
   const [alarm] = [
     ...nodes.flatMap(({ alarms = [] }) => alarms),
     ...(cluster.databases?.formerAlarms ?? []).map((each) => each.alarm),
   ];
+
   return alarm === undefined ? null : `a database is ${alarm === 'no-space' ? 'full' : 'corrupt'}`;
 }
 

@@ -121,12 +121,14 @@ function observe(
       Number.POSITIVE_INFINITY,
     findOtherLoss(after, prediction),
   );
+
   const end = Math.min(
     wall,
     since + FAULT_OBSERVATION_MS,
     prediction.over?.at ?? Number.POSITIVE_INFINITY,
     interferedAt,
   );
+
   const elected = after.flatMap((event) =>
     isRaftEventOfType(event, 'role') &&
     event.raft.role === 'leader' &&
@@ -135,14 +137,17 @@ function observe(
       ? [{ node: event.node, at: event.time, term: event.raft.term }]
       : [],
   );
+
   const samples = prediction.samples.filter(({ at }) => at <= end);
   const grown = growthTimes(samples, 'commit');
   const written = growthTimes(samples, 'revision');
   const steady = grown.filter((at) => at <= since && at > since - GRACE_MS).length >= 3;
+
   // An outage that begins at the end of the observation belongs to the next fault.
   const isDuring = ({ cause, from, to }: Outage): boolean =>
     cause?.id === prediction.fault.id ||
     ((to === null || to > since) && (from === null || from < end || end === wall));
+
   const outages = listOutages(phases).filter(isDuring);
   const endsStopped = outages.some(({ to }) => to === null || to > end);
   return {
@@ -199,6 +204,7 @@ function findOtherLoss(events: readonly ClusterEvent[], { fault, forecast }: Pre
     }
     return Math.max(fault.since, event.time - loss.silenceMs);
   }
+
   return Number.POSITIVE_INFINITY;
 }
 
@@ -224,6 +230,7 @@ function contradictions(seen: Observation): readonly Deviation[] {
   if (forecast.election === false && first !== undefined) {
     deviations.push({ text: `${first.node} was elected` });
   }
+
   if (forecast.election === true) {
     if (first === undefined && lasted > forecast.withinMs + GRACE_MS) {
       deviations.push({ text: 'no leader within the predicted time', isLate: true });
@@ -232,6 +239,7 @@ function contradictions(seen: Observation): readonly Deviation[] {
       deviations.push({ text: 'the election took longer', isLate: true });
     }
   }
+
   if (
     forecast.writes === 'pause' &&
     first !== undefined &&
@@ -239,10 +247,12 @@ function contradictions(seen: Observation): readonly Deviation[] {
   ) {
     deviations.push({ text: `${first.node} was not expected to win` });
   }
+
   const stops = forecast.writes === 'stop' || forecast.writes === 'stay stopped';
   if (stops && !seen.endsStopped && seen.grown.some((at) => at > fault.since + GRACE_MS)) {
     deviations.push({ text: 'writes continued' });
   }
+
   if (!stops && isLongOutage(seen)) deviations.push({ text: 'writes stopped' });
   return deviations;
 }
@@ -265,6 +275,7 @@ function verdictOf(
   const { prediction, end, elected, grown, steady, waits } = seen;
   const { fault, forecast } = prediction;
   const [first] = elected;
+
   // Under steady writes, the gap ends only with the first commit of the new leader.
   const goesOn = first !== undefined && (!(waits || steady) || grown.some((at) => at > first.at));
   const stops = forecast.writes === 'stop' || forecast.writes === 'stay stopped';
@@ -272,6 +283,7 @@ function verdictOf(
     (stops || !isInGap(seen)) &&
     (forecast.election === true ? goesOn : end - fault.since >= SETTLED_MS);
   if (settled) return 'kept';
+
   return end < wall ? 'cut short' : 'open';
 }
 
@@ -317,6 +329,7 @@ function commitsText(seen: Observation): string {
     return steady ? 'no more commits' : 'no writes meanwhile';
   }
   if (!steady) return written.some((at) => at > since) ? 'writes continued' : 'no writes meanwhile';
+
   const gap = longestGap(grown, since);
   return gap < STEADY_GAP_MS
     ? 'no gap in commits'

@@ -38,6 +38,7 @@ function keysOfRow(row: TraceRow): {
     const isLed = role === 'leader' || namesNewLeader(parseElectionReason(reason).kind);
     return { begun: [isLed ? `led ${term} ${node}` : `role ${term} ${node} ${reason}`], ended: [] };
   }
+
   const { kind, from, to, fields } = row.message;
   const { term } = fields;
   if (kind.endsWith('vote')) {
@@ -49,6 +50,7 @@ function keysOfRow(row: TraceRow): {
       ended: [],
     };
   }
+
   return { begun: [`led ${term} ${from}`], ended: [`led ${term} ${to}`] };
 }
 
@@ -63,6 +65,7 @@ export function listRowsAt(
   return rows.flatMap((row): readonly TraceRow[] => {
     const { begun, ended } = keysOfRow(row);
     if (begun.some(isLater)) return [];
+
     // The replies to the first append show its commit.
     if (
       row.type === 'message' &&
@@ -71,11 +74,13 @@ export function listRowsAt(
     ) {
       return [];
     }
+
     // Pre-votes and appends repeat within a term, so only their time tells them apart.
     const isUnique =
       row.type === 'message'
         ? row.message.kind.startsWith('vote')
         : row.type === 'role' && /^(leader|candidate)$/.test(row.role);
+
     const [shown] =
       isUnique &&
       past.has(begun[0] ?? '') &&
@@ -85,6 +90,7 @@ export function listRowsAt(
     if (shown?.type !== 'message' || !ended.some(isLater)) {
       return shown === undefined ? [] : [shown];
     }
+
     return shown.sent === null ? [] : [{ ...shown, end: null }];
   });
 }

@@ -65,8 +65,10 @@ export function addPhase(
     ({ since, until }) =>
       since <= at && Math.max(until, since + FAULT_SEEN_MS) > evidence.previousAt,
   );
+
   const faults = brief.length === 0 ? cluster.faults : [...cluster.faults, ...brief];
   const last = phases.at(-1);
+
   // A leader that this console cannot reach has no status, but its followers know its term.
   const term = leader === null ? 0 : (findLeaderNode(cluster)?.status?.term ?? cluster.term);
   // One status cannot tell nodes that start from nodes that this console has not asked yet, but an
@@ -81,6 +83,7 @@ export function addPhase(
   };
   if (last === undefined) return [phase];
   if (keyOf(last) === keyOf(phase)) return phases;
+
   const added =
     phase.term > last.term ? addElection(last, phase, cluster, evidence) : [dateFault(last, phase)];
   return dateOutage([...phases, ...added].slice(-MAX_PHASES), {
@@ -114,15 +117,18 @@ function addElection(
   const win = events.findLast(
     ({ raft }) => raft?.type === 'role' && raft.role === 'leader' && raft.term === phase.term,
   );
+
   // The clock of another machine may differ from the console's.
   const elected = {
     ...phase,
     at: clamp(win?.time ?? phase.at, Math.min(phase.at, Math.max(last.at, previousAt)), phase.at),
   };
+
   const former = cluster.nodes.find(({ id }) => id === last.leader);
   // A leader that this console has never reached may have handed over without an outage.
   const isOutOfReach = former?.unknown !== undefined && former.status === null;
   if (last.reason !== null || former === undefined || isOutOfReach) return [elected];
+
   const campaign = events.findLast(
     ({ node, raft, time }) =>
       time >= last.at &&
@@ -131,8 +137,10 @@ function addElection(
       raft.preVote &&
       raft.term === phase.term,
   );
+
   const wasSilent = campaign !== undefined && (findLeaderLoss(campaign)?.silenceMs ?? 0) > 0;
   if (isReporting(former) && !isCutOff(cluster, former.id) && !wasSilent) return [elected];
+
   return [
     { ...elected, leader: null, term: 0, reason: `the leader ${former.id} is lost` },
     elected,
@@ -150,10 +158,12 @@ function dateOutage(
   const index = phases.findLastIndex(
     ({ reason }, i) => reason !== null && phases[i - 1]?.reason === null,
   );
+
   const before = phases[index - 1];
   const first = phases[index];
   const isOver = phases.slice(index, -1).some(({ reason }) => reason === null);
   if (before === undefined || first === undefined || isOver || first.start?.cause) return phases;
+
   const { seenAt = first.at, previousAt = Math.min(first.at, evidence.previousAt) } =
     first.start ?? {};
   const start = findOutageStart({ ...evidence, before, seenAt, previousAt });
@@ -181,6 +191,7 @@ export function listOutages(phases: readonly Phase[]): readonly Outage[] {
       });
     }
   }
+
   return outages;
 }
 

@@ -41,6 +41,7 @@ export function unreportedOutcomes(
       ) {
         return [];
       }
+
       // During the outage of a later fault, a report that writes continued would read as news.
       if (!outcome.isStopped && findOpenOutage(history.phases) !== null) return [];
       return [{ prediction, outcome, verdict }];
@@ -71,6 +72,7 @@ export function reportOutcomes(state: State): State {
     { events: state.live?.events ?? state.events.items, phases: state.metrics.phases },
     state.wall,
   );
+
   let next = state;
   for (const { prediction, outcome, verdict } of outcomes) {
     // On a busy machine an election is often a little late. The Faults view says so, but it is no
@@ -86,6 +88,7 @@ export function reportOutcomes(state: State): State {
       fault: prediction.fault.id,
     });
   }
+
   return next;
 }
 /** The outcome of a fault as far as it is known at the shown moment; null without a forecast. */

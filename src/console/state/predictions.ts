@@ -71,6 +71,7 @@ export function updatePredictions(
     last === null || last.faults === status.faults
       ? []
       : begin({ ...predictions, samples }, last, status);
+
   const changed =
     begun.length > 0 || open.some((prediction, i) => prediction !== predictions.list[i]);
   return {
@@ -145,11 +146,14 @@ function begin(
       !last.faults.some((each) => each.id === id) &&
       !list.some((prediction) => prediction.fault.id === id),
   );
+
   return fresh.flatMap((fault): readonly Prediction[] => {
     const before = statuses.findLast(({ at }) => at <= fault.since)?.status;
     if (before === undefined || before.faults.some(({ id }) => id === fault.id)) return [];
+
     const others = status.faults.filter(({ id }) => id < fault.id);
     if (!canForecastWith([...others, fault])) return [];
+
     const forecast = forecastFault({ ...before, faults: others }, fault);
     return [
       {

@@ -30,20 +30,24 @@ export function updateRate(state: State): State {
   const { samples } = state.rate;
   const newest = samples.at(-1);
   if (newest !== undefined && newest.commit === commit && samples.length === 1) return state;
+
   const windowMs = state.status.polling === undefined ? WINDOW_MS.subscribed : WINDOW_MS.polled;
   // A console that has just woken up cannot tell when the entries were committed.
   const known = state.wall < (state.metrics.missedUntil ?? 0) ? [] : samples;
+
   // 0 means that no node had reported: the step from there is the whole log.
   const recent = known.filter((sample) => sample.commit > 0 && state.now - sample.at <= windowMs);
   const all =
     newest !== undefined && state.now - newest.at < 50
       ? recent
       : [...recent, { at: state.now, commit }];
+
   const first = all[0];
   const last = all.at(-1);
   if (first === undefined || last === undefined || last.commit <= first.commit) {
     return { ...state, rate: { perSecond: 0, samples: [{ at: state.now, commit }] } };
   }
+
   const perSecond = ((last.commit - first.commit) * 1_000) / Math.max(500, last.at - first.at);
   return { ...state, rate: { perSecond, samples: all } };
 }

@@ -88,6 +88,7 @@ export async function loadRecentKeys(
     deadlineMs: READ_DEADLINE_MS,
     ...(!isPast && { consistency: 'stale' as const, node }),
   };
+
   let { revision } = request;
   const reader = isPast ? atRevision(kv, revision ?? 0) : kv;
   let count: number | null = null;
@@ -100,15 +101,18 @@ export async function loadRecentKeys(
     problem: null,
     pauseMs,
   });
+
   const weigh = (kv: KeyValue | null): void => {
     pauseMs += pauseMsFor(kv);
   };
+
   const readFirstKeys = async () => {
     const found = await reader.range({ limit: SMALL_STORE_KEYS }, options);
     found.kvs.forEach(weigh);
     ({ count } = found);
     return found;
   };
+
   try {
     if (revision === 0) return page(new Map());
     const first = (keys ?? 0) <= SMALL_STORE_KEYS ? await readFirstKeys() : null;
@@ -167,6 +171,7 @@ async function replayChanges(
   const nothing: Replay = { values: new Map(), sampleBelow: revision };
   const { replay, fromRevision, isCurrent } = beginReplay(known, oldest, revision);
   if (isCurrent) return replay;
+
   const done = new AbortController();
   const signal = AbortSignal.any([done.signal, AbortSignal.timeout(READ_DEADLINE_MS)]);
   const query = { prefix: '', fromRevision };
@@ -192,6 +197,7 @@ async function replayChanges(
       ? nothing
       : replayChanges(kv, { node, revision, known: null }, onChange, next);
   }
+
   // A watch that has reported nothing in time leaves the earlier rows outdated.
   return seen === 0 ? nothing : replay;
 }
@@ -209,6 +215,7 @@ function beginReplay(known: KnownKeys | null, oldest: number, newest: number): R
       isCurrent: false,
     };
   }
+
   const { rows, revision, deleted = [], sampleBelow = 0 } = known;
   const values = byKey(rows);
   for (const key of deleted) values.set(key, null);

@@ -79,11 +79,13 @@ function readDueInMs(state: State): number | null {
   const recent = recentKeys.get(state);
   const source = !state.replay && canReadKeys(state) ? findKeySource(state) : null;
   if (source === null) return null;
+
   // A new leader is asked immediately: the request to the old one may wait until its deadline.
   if (source.node !== recent.source?.node) return 0;
   const isSame = isSameSource(source, recent.source);
   if (recent.loading !== null || (isSame && !isIncomplete(recent))) return null;
   if ((state.moment !== null || state.debug !== null) && !isSame) return 0;
+
   const pushedMs = isUnderSteadyLoad(state) ? STEADY_RELOAD_MS : RELOAD_MS;
   const watchedMs = status.polling === undefined ? pushedMs : POLLED_RELOAD_MS;
   const isAwaited = traffic.isRunning || status.faults.length > 0 || markedKeys(state).length > 0;
@@ -98,6 +100,7 @@ function readDueInMs(state: State): number | null {
 export function requestRecentKeys(state: State): State {
   const source = readDueInMs(state) === 0 ? findKeySource(state) : null;
   if (source === null) return state;
+
   const {
     revision,
     rows,
@@ -108,12 +111,14 @@ export function requestRecentKeys(state: State): State {
     sampleBelow,
     isPast: wasPast,
   } = recentKeys.get(state);
+
   const isPast = state.moment !== null;
   // Keys that were read singly in the present may be newer than their list.
   const known =
     problem === null && revision !== null && !isSample && isPast === wasPast
       ? { revision, rows, deleted, sampleBelow }
       : null;
+
   return load(recentKeys.set(state, { source }), recentKeys, {
     name: 'recent-keys',
     isBackground: true,

@@ -84,20 +84,24 @@ export class RecordedPast {
   findFrame(point: Point): number {
     const count = this.countUntil(point);
     const own = this.find(point.event);
+
     // An event that changes no node, such as a command, is shown with the status that was recorded
     // with it.
     let frame =
       own !== undefined && changesNodes(own)
         ? this.#frameBefore(own)
         : (own?.frame ?? this.#frameAt(point.time));
+
     const later = this.events.slice(count, count + NEAR_EVENTS).filter(changesNodes);
     for (const each of later) {
       if (each.frame <= frame + NEAR_FRAMES) frame = Math.min(frame, this.#frameBefore(each));
     }
+
     const near = [own ?? [], later].flat().filter((each) => each.frame <= frame + NEAR_FRAMES);
     const isAhead = (at: number): boolean =>
       this.#recording.timeOf(at) !== null &&
       near.some(({ event }) => showsEvent(this.recordedAt(at), event));
+
     for (const least = frame - NEAR_FRAMES; frame > least && isAhead(frame); ) frame -= 1;
     return frame;
   }
@@ -110,15 +114,18 @@ export class RecordedPast {
       this.#recording.timeOf(frame) === null &&
       first !== undefined &&
       isFirstElection(first, this.start);
+
     let status = isBlank
       ? beforeFirstElection(this.recordedAt(frame), point.time)
       : this.recordedAt(frame);
+
     // The events of processes and faults are only text, so their effect is read from their own
     // frame.
     for (const { event, frame: own } of isBlank ? [] : past.filter((each) => each.frame > frame)) {
       if (event.kind === 'process') status = withProcess(status, this.recordedAt(own), event);
       else if (event.kind === 'fault') status = withFault(status, this.recordedAt(own), event);
     }
+
     const advanced = applyRaftEvents(
       { ...status, nodes: status.nodes.map((node) => this.#withStatus(node, frame, past)) },
       past.map(({ event }) => event),
@@ -127,6 +134,7 @@ export class RecordedPast {
         (this.find(event)?.frame ?? 0) > frame ||
         event.time >= (wallTime ?? Number.POSITIVE_INFINITY),
     );
+
     return this.#withFirstEntry(
       advanced,
       past.findLast(({ event }) => isVictory(event)),
@@ -148,6 +156,7 @@ export class RecordedPast {
       ({ event }) => event.node === node.id || voterOf(event) === node.id,
     );
     if (newest?.event.raft === undefined || newest.frame <= frame) return node;
+
     for (
       let at = frame;
       at > frame - START_FRAMES && this.#recording.timeOf(at) !== null;
@@ -156,6 +165,7 @@ export class RecordedPast {
       const last = this.recordedAt(at).nodes.find(({ id }) => id === node.id)?.status;
       if (last != null) return { ...node, status: afterRestart(last), seenAt: newest.time };
     }
+
     return node;
   }
 
@@ -168,6 +178,7 @@ export class RecordedPast {
     ) {
       return cluster;
     }
+
     for (let frame = victory.frame; frame < victory.frame + NEAR_FRAMES; frame += 1) {
       const later = this.recordedAt(frame).nodes.find(({ id }) => id === leader.id)?.status;
       if (later?.lastTerm !== leader.status.term) continue;
@@ -177,6 +188,7 @@ export class RecordedPast {
         nodes: cluster.nodes.map((node) => (node === leader ? { ...node, status } : node)),
       };
     }
+
     return cluster;
   }
 

@@ -193,6 +193,7 @@ export class RecordingNavigator {
         return stops.length === 0 ? last : stopAt(this.#withCommit(stops, steps), 0);
       }
     }
+
     return null;
   }
 
@@ -205,6 +206,7 @@ export class RecordingNavigator {
     const step = steps.at(-1);
     const victory = past.find(steps.find(({ type }) => type === 'victory')?.event ?? null);
     if (victory?.event.raft?.type !== 'role' || step === undefined) return stops;
+
     const lastFrame = past.findFrame(victory);
     for (let frame = victory.frame; frame < victory.frame + COMMIT_FRAMES; frame += 1) {
       const recordedAt = this.#recording.timeOf(frame);
@@ -218,6 +220,7 @@ export class RecordingNavigator {
         return [...stops.map((stop) => ({ ...stop, lastFrame })), { ...point, step }];
       }
     }
+
     return stops;
   }
 
@@ -230,6 +233,7 @@ export class RecordingNavigator {
       past.findFrame(at),
       tour?.stops[tour.index]?.lastFrame ?? Number.POSITIVE_INFINITY,
     );
+
     return {
       wall: at.time,
       status: past.statusAt(at, frame),

@@ -27,5 +27,6 @@ export function steadyRoundTrips(
       changed ||= !keeps;
     }
   }
+
   return changed || next.size !== shown.size ? next : shown;
 }

@@ -55,6 +55,7 @@ export function findStaleNodes(state: ClusterMoment, source: ObservedNode): read
   const isStale = (node: ObservedNode): boolean =>
     !side.includes(node) ||
     (isReporting(node) && (missesLeader(node) || isFarBehind(state, node, source)));
+
   // The revision in a polled status may be older than the status.
   const pastRevision = ({ status }: ObservedNode): number | null =>
     cluster.polling === undefined ? (status?.revision ?? null) : null;
@@ -103,12 +104,15 @@ export async function readNodeKeys(
 ): Promise<NodeKeys> {
   const empty: NodeKeys = { node, values: new Map(), isComplete: false, problem: null };
   if (node.isSilent) return { ...empty, problem: 'no answer' };
+
   const earlier = known.find((each) => each.problem === null && isSameNode(node, each.node));
   if (earlier?.isComplete) return earlier;
+
   const all = earlier === undefined ? await readSmallStore(kv, node) : null;
   if (all !== null) {
     return { ...empty, values: new Map(all.map((each) => [each.key, each])), isComplete: true };
   }
+
   const answers = keys.map(async (key) => {
     const value = earlier?.values.get(key);
     return [
@@ -116,11 +120,13 @@ export async function readNodeKeys(
       value === undefined ? await readReplica({ kv }, node, key) : { kv: value },
     ] as const;
   });
+
   const values = new Map<string, KeyValue | null>();
   for (const [key, answer] of await Promise.all(answers)) {
     if ('problem' in answer) return { ...empty, problem: answer.problem };
     values.set(key, answer.kv);
   }
+
   return { ...empty, values };
 }
 

@@ -30,6 +30,7 @@ export async function findTermStarts(
       .sort((a, b) => a.index - b.index)
       .filter(({ term }, i, all) => all[i - 1]?.term !== term || all[i + 1]?.term !== term);
   }
+
   return entries.slice(-2 * MAX_TERMS);
 }
 

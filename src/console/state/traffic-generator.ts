@@ -106,6 +106,7 @@ export class TrafficGenerator {
   #tick(run: Run): void {
     run.tick(this.#report.rate);
     if (run.ticks % TICKS_PER_SAMPLE !== 0) return;
+
     const before = this.#report.totals;
     const totals = { ...run.totals };
     const sample: TrafficSample = {
@@ -116,6 +117,7 @@ export class TrafficGenerator {
       refused: totals.refused - before.refused,
       unknown: totals.unknown - before.unknown,
     };
+
     this.#update({ totals, samples: [...this.#report.samples.slice(1 - MAX_SAMPLES), sample] });
   }
 
@@ -158,6 +160,7 @@ class Run {
         this.#track(this.#kv.get(this.#key(randomInt(KEY_COUNT)), { deadlineMs: DEADLINE_MS }));
       }
     }
+
     if (this.ticks % TICKS_PER_RENEWAL === 0) this.#track(this.#renew());
   }
 
@@ -217,6 +220,7 @@ class Run {
         throw error;
       }
     };
+
     this.#lease = grant();
     return this.#lease;
   }

@@ -49,6 +49,7 @@ export class WriteTrace {
     const { leader, nodes } = this.#driver.status();
     this.#leader = nodes.find(({ id }) => id === leader)?.status ?? null;
     if (this.#leader === null) return;
+
     const stopTap = this.#driver.tapMessages?.(this.#leader.id, {
       onRecords: (records) => {
         this.#records.push(...records);
@@ -60,6 +61,7 @@ export class WriteTrace {
         this.#end();
       },
     });
+
     this.#stops = [() => stopTap?.(), this.#timers.after(MAX_TRACE_MS, () => this.#end())];
     if (this.#failure !== null) this.#stopTracing();
   }
@@ -107,6 +109,7 @@ export class WriteTrace {
       const isReached = entry !== null && entry.index <= leader.lastIndex + rows.length;
       if (page.length === 0 || (isReached && page.length < PAGE_ROWS)) return entry;
     }
+
     return null;
   }
 
@@ -119,9 +122,11 @@ export class WriteTrace {
       }
       return;
     }
+
     const isWhole = found.legs.every(
       ({ answeredMs, notifiedMs }) => answeredMs !== null && notifiedMs !== null,
     );
+
     if (isWhole || found.isCut) this.#stopTracing();
     this.#report(found);
   }

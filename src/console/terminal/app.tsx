@@ -35,6 +35,7 @@ export function ConsoleApp({ store, onKeys, onSize, onMounted }: ConsoleAppProps
     () => onMounted({ suspend: (during) => suspendTerminal(during) }),
     [onMounted, suspendTerminal],
   );
+
   useInput((input: string, key: Key) => onKeys(parseKeyPresses(input, key)));
   usePaste((text: string) => onKeys([{ type: 'paste', text }]));
   setCursorPosition(screen.cursor ?? undefined);

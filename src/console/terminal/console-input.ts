@@ -140,6 +140,7 @@ export class ConsoleInput extends PassThrough {
       this.#isLate = true;
       this.#held = '\x1b';
     }
+
     this.#escapeAt = Number.NEGATIVE_INFINITY;
     const input = this.#held + text;
     this.#held = '';
@@ -232,6 +233,7 @@ export async function discardInput(terminal: TerminalInputStream): Promise<void>
   const drop = (): void => {
     hasRead = true;
   };
+
   // An unfinished line can be read only in raw mode.
   terminal.setRawMode(true);
   terminal.on('data', drop).resume();
@@ -241,5 +243,6 @@ export async function discardInput(terminal: TerminalInputStream): Promise<void>
     // On a busy machine the timer fires before the input is read.
     await nextTurn();
   }
+
   terminal.off('data', drop).pause();
 }

@@ -99,6 +99,7 @@ export function placeUncertainText(output: string): string {
         column += stringWidth(piece);
         return placed;
       }
+
       return piece;
     },
   );

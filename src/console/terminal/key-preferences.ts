@@ -123,6 +123,7 @@ function rebind(keymap: Keymap, action: string, keys: readonly string[]): Keymap
       'config keys lists those that can change',
     );
   }
+
   for (const key of keys) {
     const other = keymap.find(
       (binding) => binding !== wanted && binding.keys.includes(key) && overlaps(binding, wanted),
@@ -135,6 +136,7 @@ function rebind(keymap: Keymap, action: string, keys: readonly string[]): Keymap
       );
     }
   }
+
   return keymap.map((binding) => (binding === wanted ? { ...binding, keys } : binding));
 }
 
@@ -178,12 +180,14 @@ export function buildKeymap(choices: KeyBindingPreferences): {
       problems.push(`keys.${action} is ignored: ${error.message}.`);
     }
   }
+
   const keymap = DEFAULT_KEYMAP.map((usual, i): KeyBinding => {
     const isFree = (key: string): boolean =>
       !selected.some((other) => other.keys.includes(key) && overlaps(other, usual));
     if (applied.has(usual.action)) return { ...usual, keys: selected[i]?.keys ?? [], isOwn: true };
     return { ...usual, keys: usual.keys.filter(isFree) };
   });
+
   return { keymap, problems };
 }
 
@@ -203,6 +207,7 @@ export function checkChoice(
     action,
     parseKeys(text),
   );
+
   return buildKeymap(new Map([...others, [action, text]]))
     .keymap.filter(
       (each, i) => each.action !== action && each.keys.length === 0 && before[i]?.keys.length !== 0,

@@ -63,6 +63,7 @@ export async function runConsole(
         'The console needs a terminal for input and output. Without one, use status, get, put or sh.',
     };
   }
+
   return new Promise((resolve) => {
     const session = new Session(driver, options, stdin, stdout, resolve);
     session.open(options);
@@ -131,6 +132,7 @@ class Session {
       this.#drawCostMs += (performance.now() - from - this.#drawCostMs) / 8;
       return screen;
     };
+
     const start = createState(PANES, {
       size: { columns: stdout.columns, rows: stdout.rows - UNUSED_TERMINAL_ROWS },
       status: driver.status(),
@@ -151,6 +153,7 @@ class Session {
       now: this.#timers.now(),
       wall: this.#timers.wall(),
     });
+
     this.#store = new Store(start, draw, (effect) => this.#effects.carryOut(effect));
     this.#showWarning(options.warning ?? options.keys?.problems[0]);
   }
@@ -201,18 +204,22 @@ class Session {
         this.#cleanups.push(feed(this.#driver, this.#store, this.#timers, this.#recording));
       }
     }
+
     const stdin = new ConsoleInput(this.#stdin, {
       onClick: this.#takeClick,
       onWheel: (direction) => this.#takeKeys([{ type: 'key', name: `wheel-${direction}` }]),
       onHelp: () => this.#takeKeys([{ type: 'key', name: 'f1' }]),
       onReply: (reply) => this.#takeBackground(parseBackgroundReply(reply)),
     });
+
     const stdout = new ConsoleOutput(this.#stdout, capturesMouse);
     this.#cleanups.push(() => stdout.release());
+
     // Turns the terminal's echo off before the first frame. Ink enables raw mode only after that
     // frame, and a key pressed before would be printed into it.
     stdin.setRawMode(true);
     this.#cleanups.push(() => stdin.setRawMode(false));
+
     // Asks the terminal for its background colour, except the text console of Linux, which would
     // print the query instead of answering it.
     if (process.env['TERM'] !== 'linux') this.#stdout.write(BACKGROUND_QUERY);
@@ -226,6 +233,7 @@ class Session {
         }}
       />
     );
+
     const ink = render(app, {
       stdin,
       stdout,
@@ -245,11 +253,13 @@ class Session {
       // none, but the console has already checked.
       interactive: true,
     });
+
     this.#cleanups.push(() => ink.unmount());
     this.#exited = ink.waitUntilExit().then(
       () => this.#end({ exitCode: 0, reason: '' }),
       (error: unknown) => this.#crash(error),
     );
+
     if (this.#replay) this.#reportRecordingStart();
     if (this.#replay) this.#store.take({ type: 'trace', trace: this.#recording.messages });
     if (this.#replay) {
@@ -272,6 +282,7 @@ class Session {
       this.#recording.append(...frame);
       if (this.#navigator.begins !== begins) this.#reportRecordingStart();
     };
+
     this.#cleanups.push(
       startFeed(
         this.#driver,
@@ -281,6 +292,7 @@ class Session {
         record,
       ),
     );
+
     const ends = [
       this.#narration?.((text) =>
         this.#guarded(() => this.#store.dispatch({ type: 'narration', text })),
@@ -290,6 +302,7 @@ class Session {
       ),
       this.#torture?.((run) => this.#guarded(() => this.#store.dispatch({ type: 'torture', run }))),
     ];
+
     this.#cleanups.push(...ends.filter((end) => end !== undefined));
   }
 
@@ -341,6 +354,7 @@ class Session {
     this.#cancelTypingPause?.();
     const dueAt = typingDueAt(this.#store.state);
     if (dueAt === null || this.#ended) return;
+
     this.#cancelTypingPause = this.#timers.after(Math.max(0, dueAt - this.#timers.now()), () => {
       this.#guarded(() =>
         this.#store.dispatch({
@@ -394,6 +408,7 @@ class Session {
       process.off('uncaughtException', crash);
       process.off('unhandledRejection', crash);
     });
+
     for (const [signal, exitCode] of Object.entries(SIGNALS)) {
       const onSignal = (): void => this.#end({ exitCode, reason: `Ended by ${signal}.` });
       process.on(signal, onSignal);
@@ -409,11 +424,13 @@ class Session {
     const own = status.faults.filter(({ id }) =>
       events.some(({ seq, kind, fault }) => seq < 0 && kind === 'command' && fault === id),
     );
+
     const running = [
       `Cluster "${status.name}" is still running.`,
       `  open: ${formatLine('argv', 'attach', [], flags)}`,
       `  stop: ${formatLine('argv', 'stop', [], flags)}`,
     ];
+
     const ends = own.length > 0 && (detach || !owned) && !state.replay && state.debug === null;
     const ended = `The faults of this console end with it: ${own.map(({ label }) => escapeForTerminal(label)).join('; ')}.`;
     if (detach) this.#driver.detach?.();
@@ -430,6 +447,7 @@ class Session {
     await this.#leaveScreen(async () => {
       wasStopped = await suspendProcessGroup();
     });
+
     // A change of the terminal size while the process was stopped was not reported, so the signal
     // is repeated.
     process.emit('SIGWINCH', 'SIGWINCH');
@@ -437,12 +455,14 @@ class Session {
     const text = wasStopped
       ? `Back after ${seconds} s. The nodes kept running.`
       : NO_PARENT_SHELL_MESSAGE;
+
     this.#guarded(() => this.#store.dispatch({ type: 'flash', text, severity: 'info' }));
   }
 
   async #openEditor(text: string): Promise<EditorOutcome> {
     let outcome: EditorOutcome = { problem: 'The editor needs the terminal of this process.' };
     if (this.#stdin !== process.stdin) return outcome;
+
     const closing = new AbortController();
     this.#cleanups.push(() => closing.abort());
     await this.#leaveScreen(async () => {
@@ -453,6 +473,7 @@ class Session {
       outcome = await editInExternalEditor(text, process.env, closing.signal);
       if (!this.#ended) await discardInput(this.#stdin);
     });
+
     return outcome;
   }
 
@@ -491,6 +512,7 @@ class Session {
     this.#effects.stopPlaying();
     this.#effects.journeys.stop();
     for (const cleanup of this.#cleanups.reverse()) cleanup();
+
     // Waits until Ink has written the control sequences that restore the terminal, because they
     // must come before any other output.
     void Promise.all([this.#exited, this.#effects.traffic.stop()]).then(() => {

@@ -70,6 +70,7 @@ export interface Box {
 export function drawBox(box: Box, rows: readonly Row[], glyphs: Glyphs): readonly Row[] {
   const { width, height, title, remark = [], note = [], style = 'dim' } = box;
   if (height < 2) return [];
+
   const [topLeft, topRight, bottomLeft, bottomRight, line = '', side = ''] =
     shapesOf(glyphs)[box.isHeavy ? 'heavy' : 'light'];
   const ink = (text: string): Span => span(text, style);
@@ -78,6 +79,7 @@ export function drawBox(box: Box, rows: readonly Row[], glyphs: Glyphs): readonl
       left.length === 0
         ? []
         : [ink(`${line} `), ...truncateRow(left, width - 5, glyphs.ellipsis), ink(' ')];
+
     const room = width - 2 - rowWidth(head);
     const tail =
       right.length > 0 && rowWidth(right) + 4 <= room ? [ink(' '), ...right, ink(` ${line}`)] : [];
@@ -89,6 +91,7 @@ export function drawBox(box: Box, rows: readonly Row[], glyphs: Glyphs): readonl
       ink(end),
     ];
   };
+
   return [
     edge(`${topLeft}`, title, remark, `${topRight}`),
     ...fitRows(rows, height - 2).map((row) => [
@@ -141,6 +144,7 @@ export function placeLabels(labels: readonly Label[], width: number): Row {
       placed.push({ x, text });
     }
   }
+
   placed.sort((a, b) => a.x - b.x);
   return placed.flatMap(({ x, text }, i) => [
     blanks(x - (placed[i - 1]?.x ?? 0) - (placed[i - 1]?.text.cells ?? 0)),
@@ -171,11 +175,13 @@ export function framePanel(
     const right = last?.style === 'dim' && last.text.endsWith(line) ? rightJoint : side;
     return [ink(left), ...row, ink(right)];
   });
+
   const bottom = (inner.at(-1) ?? []).map(({ text, cells, style }) =>
     style === 'dim' && text === ` ${side} `
       ? `${line}${shapesOf(glyphs).foot}${line}`
       : line.repeat(cells),
   );
+
   return [...framed, [ink(`${bottomLeft}${bottom.join('')}${bottomRight}`)]];
 }
 
@@ -191,6 +197,7 @@ export function joinFrames(panels: readonly (readonly Row[])[], glyphs: Glyphs):
       if (x === 0) return dim(toRight);
       return dim(x === row.length - 1 ? toLeft : top);
     });
+
   return panels.flatMap(([first = [], ...rows], i) => [
     i === 0 ? first : join(first),
     ...(i === panels.length - 1 ? rows : rows.slice(0, -1)),

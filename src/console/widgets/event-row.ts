@@ -48,21 +48,26 @@ export function renderEvent(
     ...(hasDetails && width >= 100 ? [dim(padEndToWidth(event.kind, 9))] : []),
     ...(event.kind === 'command' ? [span('> ', 'key')] : source),
   ];
+
   const room = Math.max(1, width - rowWidth(head) - 1);
   const text = sanitizeUntrustedText(event.text, width * MAX_LINES);
+
   // A command shows what the user typed, so it is never shortened or wrapped.
   const showsAll =
     (event.kind === 'command' && event.severity === 'info') || measureTextWidth(text) <= room;
   let lines: readonly string[] = [text];
+
   // Without its reason, a command that failed would differ from one that succeeded only in its
   // colour.
   const mark = event.kind === 'command' && event.severity === 'error' ? 'error: ' : '';
   if (!showsAll) {
     lines = wraps ? wrap(text, room, glyphs) : [mark + shorten(text, room - mark.length)];
   }
+
   const steps = dim(
     isWide && event.steps !== undefined ? `  ${glyphs.next} ${event.steps.length} steps` : '',
   );
+
   return lines.map((line, i) => {
     const row = [...(i === 0 ? head : [blanks(rowWidth(head))]), span(line, severityStyle(event))];
     const hasSteps = i === lines.length - 1 && rowWidth(row) + steps.cells <= width;

@@ -48,8 +48,10 @@ export function renderFindingsPanel(
 ): readonly Row[] {
   const problems = problemsOf(state);
   if (height < 2) return [];
+
   const rows: Row[] = [];
   let shown = 0;
+
   // Outages are shown in the header.
   for (const finding of problems.filter((each) => !isOutage(each))) {
     const remedy = formatRemedy(finding.remedy, remedyTarget(state));
@@ -72,6 +74,7 @@ export function renderFindingsPanel(
     rows.push(...next);
     shown += 1;
   }
+
   const hidden = problems.length - shown;
   const offer = drawPressOffer(state, 'findings', 'for details');
   const remark =
@@ -113,6 +116,7 @@ export function renderFindingsPage(
     ...finding.evidence.flatMap((line) => wrapRows(INDENT.slice(1), line, 'dim', width, glyphs)),
     [],
   ]);
+
   const above = blocks.slice(0, Math.max(0, selected)).flat().length;
   const own = blocks[selected]?.length ?? 0;
   const top = clamp(above, 0, above + own - height);
@@ -155,6 +159,7 @@ function wrapRows(
       ellipsis,
     );
   }
+
   return lines.map((line, i) => [
     span(' '),
     span(i === 0 ? lead : ' '.repeat(lead.length), style),

@@ -56,6 +56,7 @@ export function drawTimePanel(state: State, { width, height }: Area, glyphs: Gly
   const stepKeys = ['event-back', 'event-on']
     .flatMap((action) => findOfferedKey(state, action) ?? [])
     .join(' ');
+
   return drawTimeAt(
     state,
     shownPhases(state),
@@ -96,6 +97,7 @@ const drawTimeAt = memoize(
       cursor: moment?.wall ?? null,
     };
     if (height <= SHORT_TIMELINE_ROWS) return drawTimeline(timeline, width, height, glyphs);
+
     const offer = stepKeys === '' ? [] : [span(stepKeys, 'key'), dim(' step back and forth')];
     const { acknowledged, refused, unknown } = traffic.totals;
     const { gap, unsure } = shapesOf(glyphs);
@@ -112,6 +114,7 @@ const drawTimeAt = memoize(
               : textRow(`  ${unsure} ${formatWithCommas(unknown)} unknown`, 'warn')),
           ]
         : offer;
+
     const title = panelTitle('TIMELINE', width - 2, glyphs, remark);
     return framePanel(
       [title, ...drawTimeline(timeline, width - 2, height - 2, glyphs)],
@@ -145,6 +148,7 @@ const renderRecentEvents = memoize(
     const shown = listMainEvents(state)
       .filter(({ time }) => time >= since)
       .slice(1 - height);
+
     const blocks = shown.map((event) => renderEvent(event, { shown, width, today, wraps }, glyphs));
     while (blocks.length > 1 && blocks.flat().length >= height) blocks.shift();
     return [

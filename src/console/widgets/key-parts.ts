@@ -63,6 +63,7 @@ export function renderReplicas(
       rows.flatMap((each) => [dim(` ${each.node} `), span(shortText(each), VERDICT[each.verdict])]),
     ];
   }
+
   const columns: Columns<ReplicaComparison> = [
     column('', 100, ({ node }) => ` ${node}`, { style: 'bold' }),
     column('', 90, ({ verdict }) => textRow(WORDS[verdict], VERDICT[verdict])),
@@ -72,6 +73,7 @@ export function renderReplicas(
       shrinkTo: 8,
     }),
   ];
+
   return [title, ...table(rows, columns, width, glyphs).slice(1)];
 }
 
@@ -89,6 +91,7 @@ export function diffRows(before: readonly Row[], after: readonly Row[]): readonl
     maxEditLength: MAX_ROW_CHANGES,
   });
   if (changes === undefined) return after.map((row) => [span('  '), ...row]);
+
   return changes.flatMap(({ added, removed, value }) => {
     let mark = span('  ');
     if (added) mark = span('+ ', 'good', true);
@@ -120,6 +123,7 @@ export function renderValueChange(
       `${label}${diff.length > room ? `  lines ${top + 1}..${top + room} of ${diff.length}` : ''}`,
     ),
   ];
+
   return [legend, ...diff.slice(top, top + room).map((row) => [span(' '), ...row])];
 }
 

@@ -64,6 +64,7 @@ export function planKeysPanel(state: State, height: number): KeysPanel {
   const copies = recent.copies.filter(({ node }) =>
     source?.stale.some(({ id, revision }) => id === node.id && revision === node.revision),
   );
+
   const keys = listKeys({ ...recent, copies }, markedKeys(state))
     .filter(({ key }) => state.lesson === null || key.startsWith(LESSON_KEY_PREFIX))
     .slice(
@@ -72,19 +73,24 @@ export function planKeysPanel(state: State, height: number): KeysPanel {
         ? height - 2
         : Math.min(MAX_COMPARED_KEYS, height - 2 - Number(height >= HEADING_FROM_ROWS)),
     );
+
   if (state.lesson !== null) keys.sort((a, b) => (a.key < b.key ? -1 : 1));
   const names = keys.map(({ key }) => key);
+
   // Nodes behind different walls share a column only if there are many walls.
   const groups = groupNodes(state.status);
   const walled = groups.map(({ nodes }) =>
     copies.filter(({ node }) => nodes.some(({ id }) => id === node.id)),
   );
+
   const sides = (groups.length > MAX_WALLED_GROUPS ? [copies] : walled).flatMap((each) =>
     groupByAnswers(each, names),
   );
+
   const isSample =
     state.lesson === null &&
     keys.some(({ kv }) => kv !== null && kv.modRevision < recent.sampleBelow);
+
   const hasDifferences = keys.some((key) => rankDifference(key, copies) < 2);
   return { source, keys, sides: keys.length === 0 ? [] : sides, isSample, hasDifferences };
 }
@@ -156,13 +162,16 @@ function drawContent(
       ? [title(), textRow(' The store is empty.', 'dim')]
       : [title('empty; try this'), ...steps];
   }
+
   const top =
     problem !== null || count === undefined
       ? title('may be outdated', 'warn')
       : title(describeOrder(state, panel));
+
   const linked = (rows: readonly Row[]): readonly Row[] =>
     rows.map((row, i) => clickable(row, { type: 'key', key: keys[i]?.key ?? '' }));
   if (sides.length === 0) return [top, ...linked(drawList(state, keys, width, glyphs)), ...steps];
+
   const hasHeading = height >= HEADING_FROM_ROWS;
   const [heading = [], ...rows] = drawSides(state, panel, width, !hasHeading, glyphs);
   return [...(hasHeading ? [top] : []), heading, ...linked(rows)];
@@ -214,6 +223,7 @@ function drawList(
     }),
     rightColumn<ListedKey>('', 90, ({ kv }) => `rev ${kv?.modRevision}`, { style: 'dim' }),
   ];
+
   return table(keys, columns, width - 1, glyphs).slice(1);
 }
 
@@ -243,23 +253,28 @@ function drawSides(
       Math.max(2, Math.floor((width - NAME_CELLS + DIVIDER_CELLS) / (VALUE_CELLS + DIVIDER_CELLS))),
     )
     .sort((a, b) => groupOf(a) - groupOf(b));
+
   const room = width - DIVIDER_CELLS * (columns.length - 1);
   const most = Math.max(
     NAME_CELLS,
     Math.min(Math.floor(width * 0.4), room - VALUE_CELLS * columns.length),
   );
+
   const names = panel.keys.map(({ key }) => drawName(state, key, most - 1, glyphs));
   const nameCells = clamp(Math.max(...names.map(rowWidth)) + 2, NAME_CELLS, most);
+
   // Short values stay close together, so that the eye can compare them.
   const wanted = Math.max(
     LABEL_CELLS,
     ...columns.flatMap((each) => each.cells.map((cell) => cell.cells)),
   );
+
   const cells = Math.min(wanted, Math.floor((room - nameCells) / columns.length));
   const divider = (x: number): Span =>
     groupOf(columns[x]) === groupOf(columns[x - 1])
       ? span(` ${glyphs.vertical} `, 'warn')
       : span(` ${shapesOf(glyphs).wall} `, 'bad');
+
   const join = (name: Row, cellOf: (each: ValueColumn, room: number) => Row): Row => [
     ...fitRow(name, nameCells - 1, glyphs.ellipsis),
     span(' '),
@@ -268,12 +283,14 @@ function drawSides(
       return [...(x === 0 ? [] : [divider(x)]), ...fitRow(cellOf(each, own), own, glyphs.ellipsis)];
     }),
   ];
+
   const heading = join(isTitle ? panelTitle('KEYS', nameCells - 1, glyphs) : [], (each, own) => {
     const label = drawLabel(state, each, isTitle ? own - 2 : own, glyphs);
     return isTitle
       ? [label, dim(` ${glyphs.horizontal.repeat(Math.max(0, own - label.cells - 1))}`)]
       : [label];
   });
+
   return [heading, ...names.map((name, y) => join(name, (each) => each.cells.slice(y, y + 1)))];
 }
 
@@ -285,6 +302,7 @@ function listColumns(
   const current = state.status.nodes.filter(
     (node) => isReporting(node) && !source?.stale.some(({ id }) => id === node.id),
   );
+
   const others = sides.map((side): ValueColumn => {
     const cells = keys.map(({ key, kv }): Span => {
       const own = valueOn(side, key);
@@ -294,11 +312,13 @@ function listColumns(
       const text = `${summarizeValue(own.value, width)}${isRewritten ? ` (rev ${own.modRevision})` : ''}`;
       return span(text, own.modRevision === kv?.modRevision ? 'plain' : 'warn');
     });
+
     // The rows may be equal although the node lacks other changes. A leader that was just cut off
     // may even be ahead.
     const isStale = side.problem === null && side.revision < (recentKeys.get(state).revision ?? 0);
     return { nodes: side.nodes, cells, isStale };
   });
+
   return [
     {
       nodes: current.map(({ id }) => id),
@@ -326,5 +346,6 @@ function drawLabel(
     short,
     formatCountWithNoun(names.length, 'node'),
   ];
+
   return span(firstFitting(texts, width), isStale ? 'warn' : 'bold');
 }

@@ -43,6 +43,7 @@ export function drawArrow(cells: Span[], arrow: Arrow, lanes: Lanes): void {
     Math.min(from, to) + 1,
     Math.max(from, to),
   );
+
   cells[from] = span(glyphs.linkOk, style);
   cells[to - direction] =
     fate === 'dropped' ? span(glyphs.down, 'bad') : span(direction > 0 ? '>' : '<', style);

@@ -56,12 +56,14 @@ export function drawLogBlocks(
       3 + Math.max(minEntryCells - 3, String(index).length - 1, ...labels.map(measureTextWidth))
     );
   };
+
   const measured = new Map<number, number>();
   const wanted = (index: number): number => {
     const cells = measured.get(index) ?? measure(index);
     measured.set(index, cells);
     return cells;
   };
+
   const columns = planLogColumns(logs, {
     width,
     cursor,
@@ -70,6 +72,7 @@ export function drawLogBlocks(
     first: scene.lesson?.first ?? 1,
     entryShare: scene.isFolded ? 0.7 : 0.5,
   });
+
   const starts = new Set<number>();
   const rows = nodes.map((node) => {
     const blocks = blocksOf(node, columns, logs);
@@ -84,6 +87,7 @@ export function drawLogBlocks(
       span(firstFitting(remark, width - rowWidth(row)), node.status === null ? 'dim' : 'warn'),
     ];
   });
+
   return { ruler: drawRuler(scene, columns, starts), rows };
 }
 
@@ -115,6 +119,7 @@ function blocksOf(
     if (isSame) blocks[blocks.length - 1] = { ...before, last, width: before.width + column.width };
     else blocks.push({ ...column, ...cell, last, ...(column.type === 'earlier' && { term: 0 }) });
   }
+
   return blocks;
 }
 
@@ -124,18 +129,22 @@ function drawBlock(scene: LogScene, block: Block): Span {
   const mark = block.state === 'doomed' ? glyphs.broken : '';
   const labels =
     block.type === 'entry' ? entryLabels(scene, block.first, block) : stretchLabels(scene, block);
+
   // A command is cut rather than left out, as long as some of it remains.
   const isCut = block.type === 'entry' && labels.length > 2 && room >= 7;
   const marked = labels.map((label) =>
     mark === '' ? label : `${mark}${label.length > 3 ? ' ' : ''}${label}`,
   );
+
   const label = isCut
     ? shorten(marked[0] ?? '', room, glyphs)
     : firstFitting([...marked, mark], room);
+
   const text = centre(label, room, glyphs);
   if (block.state === 'committed' || block.state === 'compacted') {
     return solid(` ${text} `, termStyle(block.term));
   }
+
   return span(`[${text}]`, mark === '' ? termStyle(block.term) : 'bad');
 }
 
@@ -175,12 +184,14 @@ function stretchLabels(
 ): readonly string[] {
   if (state === 'compacted') return ['snapshot', 'snap'];
   if (type === 'set-up') return term === 0 ? [] : [`T${term}`, String(term)];
+
   const count = last - first + 1;
   const entries = formatCountWithNoun(count, 'entry', 'entries');
   if (type === 'tip' && state !== 'doomed') return [entries, String(count)];
   if (term === 0) {
     return state === 'committed' ? ['earlier entries', 'earlier'] : [entries, String(count)];
   }
+
   const counted = [`term ${term} ${glyphs.dot} ${entries}`, `T${term} ${glyphs.dot} ${entries}`];
   // Under load the counts of healthy nodes differ only by the ages of their statuses.
   if (state === 'committed') {
@@ -191,6 +202,7 @@ function stretchLabels(
       String(term),
     ];
   }
+
   return [...counted, `T${term}`, String(term)];
 }
 
@@ -227,11 +239,13 @@ function drawRuler(
       }
       if (type === 'tip') return [];
       if (type === 'set-up') return [{ x: start + 1, text: dim(String(last)), rank: 1 }];
+
       const head = {
         x: start + Number(type === 'entry'),
         text: dim(`${i === 0 && first > 1 ? glyphs.ellipsis : ''}${first}`),
         rank: 1,
       };
+
       const end = dim(String(last));
       const heads = starts.has(first) ? [head] : [];
       return last === first || columns[i + 1]?.type === 'stretch'
@@ -239,6 +253,7 @@ function drawRuler(
         : [...heads, { x: x - 1 - end.cells, text: end, rank: 2 }];
     },
   );
+
   return placeLabels(
     labels.sort((a, b) => a.rank - b.rank),
     width,

@@ -77,6 +77,7 @@ export function planLogColumns(
     tip === null
       ? []
       : [{ first: tip, last: Math.max(tip, newest), type: 'tip', width: WIDTHS.tip }];
+
   const withEntries = (
     count: number,
     cap: number,
@@ -88,9 +89,11 @@ export function planLogColumns(
       ...pinned,
       ...Array.from({ length: Math.min(count, end) }, (_, i) => first + i),
     ];
+
     const all = [...new Set([...starts, ...singles, ...singles.map((at) => at + 1)])]
       .filter((at) => at <= end)
       .sort((a, b) => a - b);
+
     return all.map((at, i): LogColumn => {
       const to = (all[i + 1] ?? end + 1) - 1;
       if (singles.includes(at)) {
@@ -101,6 +104,7 @@ export function planLogColumns(
           width: Math.min(cap, Math.max(WIDTHS.entry, plan.wanted(at))),
         };
       }
+
       // A few entries must not look like a large part of a long log.
       const isSmall = to - at < (end > 100 ? 9 : 2);
       return {
@@ -111,14 +115,18 @@ export function planLogColumns(
       };
     });
   };
+
   const ofLesson = tip === null ? planLessonColumns(plan, end) : null;
   if (ofLesson !== null) return ofLesson;
+
   const short =
     tip === null && end * WIDTHS.entry <= width ? planShortLog(logs, width, withEntries) : null;
   if (short !== null) return short;
+
   // The first entry of a conflict keeps its command while the other logs grow.
   const conflict = tip === null ? starts.filter((at) => isDisputed(logs, at)).slice(0, 1) : [];
   const pinned = conflict.filter((at) => plan.wanted(at) >= WIDTHS.shortestCommand);
+
   // The newest entries have one width, so that they keep their places as the log grows.
   const isNewest = ({ type, first }: LogColumn): boolean =>
     type === 'entry' && !pinned.includes(first);
@@ -131,6 +139,7 @@ export function planLogColumns(
     const columns = own.map((column) => (isNewest(column) ? { ...column, width: cells } : column));
     return tip === null ? foldEarlierTerms(columns, logs, width) : columns;
   };
+
   const share = width * plan.entryShare;
   let count = tip === null ? Math.max(2, Math.floor(share / WIDTHS.newestEntry)) : 0;
   while (count > 2 && sumOf(fixed(count).filter(isNewest)) > share) count -= 1;
@@ -183,6 +192,7 @@ function planShortLog(
   const disputed = Array.from({ length: end }, (_, i) => i + 1).filter((index) =>
     isDisputed(logs, index),
   );
+
   for (let cap = WIDTHS.longestEntry; cap >= WIDTHS.entry; cap -= 1) {
     for (let count = end; count >= Math.min(1, end); count -= 1) {
       const columns = withEntries(count, cap, disputed).map((column) =>
@@ -191,6 +201,7 @@ function planShortLog(
       if (sumOf(columns) <= width) return fitColumns(columns, width, end);
     }
   }
+
   return null;
 }
 
@@ -207,6 +218,7 @@ function foldEarlierTerms(
   const isAgreed = ({ type, first }: LogColumn): boolean =>
     type === 'stretch' && nodes.every((node) => cellAt(node, first, logs).state === 'committed');
   if (columns.filter(isAgreed).length <= MAX_UNFOLDED_TERMS) return columns;
+
   const from = columns.findIndex(isAgreed);
   const oldest = columns[from];
   let folded = columns;
@@ -229,6 +241,7 @@ function foldEarlierTerms(
     };
     folded = columns.toSpliced(from, to - from + 1, earlier);
   }
+
   return folded;
 }
 
@@ -244,6 +257,7 @@ function planLessonColumns(
   const widths = Array.from({ length: end - first + 1 }, (_, i) =>
     Math.max(WIDTHS.entry, wanted(first + i)),
   );
+
   for (let cap = WIDTHS.longestEntry; cap >= WIDTHS.shortestCommand; cap -= 1) {
     const columns: readonly LogColumn[] = [
       { first: 1, last: first - 1, type: 'set-up', width: WIDTHS.entry },
@@ -259,6 +273,7 @@ function planLessonColumns(
     ];
     if (sumOf(columns) <= width) return columns;
   }
+
   return null;
 }
 
@@ -283,17 +298,21 @@ function findTip(logs: ClusterStatusWithLogEntries, { normalLag, cursor }: LogPl
   const leader = findLeaderNode(logs.status);
   const led = leader?.status;
   if (normalLag === 0 || cursor !== null || leader === null || led == null) return null;
+
   const commits = logs.status.nodes.flatMap((node) =>
     followsLeader(node, leader) ? (node.status?.commitIndex ?? []) : [],
   );
+
   const settled = Math.min(
     led.commitIndex,
     ...commits.filter((commit) => commit >= led.commitIndex - normalLag),
   );
+
   const isBefore = (node: ObservedNode): boolean =>
     followsLeader(node, leader) ||
     (node.status?.lastTerm ?? 0) === led.term ||
     (node.status?.lastIndex ?? 0) <= settled;
+
   return cellAt(leader, settled, logs).term === led.term && logs.status.nodes.every(isBefore)
     ? settled + 1
     : null;
@@ -318,6 +337,7 @@ function fitColumns(
       columns.pop();
     }
   }
+
   const weightOf = ({ type, first, last }: LogColumn): number =>
     type === 'stretch' ? 6 ** String(last - first + 1).length : 0;
   let spare = width - sumOf(columns);

@@ -37,6 +37,7 @@ export function findLogFold(state: State): LogFold | null {
     return null;
   }
   if (cluster.nodes.some(({ status }) => status?.lastTerm !== own.lastTerm)) return null;
+
   const normalLag = normalLagOf(state);
   const passingLag = Math.max(
     normalLag,
@@ -47,6 +48,7 @@ export function findLogFold(state: State): LogFold | null {
   if (cluster.nodes.every(({ status }) => status?.lastIndex === own.lastIndex)) {
     return { node, isEqual: normalLag === 0 };
   }
+
   const keepsUp = (other: ObservedNode): boolean =>
     isReporting(other) &&
     followsLeader(other, node) &&
@@ -57,6 +59,7 @@ export function findLogFold(state: State): LogFold | null {
         own.peers.find(({ id }) => id === other.id)?.matchIndex ?? 0,
       ) <=
       passingLag;
+
   return leader !== null && cluster.nodes.every((other) => other === node || keepsUp(other))
     ? { node, isEqual: false }
     : null;

@@ -38,8 +38,10 @@ function labelCommand(command: LoggedCommand): string {
   }
   if (type === 'open-session') return 'session';
   if (type !== 'put' || /[=\s]/.test(key)) return text;
+
   const name = isTrafficKey(key) ? key.replace(TRAFFIC_FOLDER, '') : key;
   if (valueBytes !== undefined) return `${name}=(${valueBytes} bytes)`;
   if (isCut === true) return `${name}="${value}`;
+
   return /^\S+$/.test(value) ? `${name}=${value}` : `${name}="${value}"`;
 }

@@ -68,11 +68,14 @@ export function layOutLogs(
     drawName(state, node, glyphs, options),
     ...(details === undefined ? [] : drawDetails(state, node, details, width, glyphs)),
   ]);
+
   const widths = (cells[0] ?? []).map((_, x) =>
     Math.min(MAX_COLUMN_CELLS, Math.max(...cells.map((row) => rowWidth(row[x] ?? [])))),
   );
+
   const indent = widths.reduce((sum, each) => sum + each + 1, isShared ? 3 : 0);
   const normalLag = normalLagOf(state);
+
   // Under load the newest entry has no block of its own.
   const marked = normalLag > 0 && isFollowing ? null : cursor;
   const scene = {
@@ -81,6 +84,7 @@ export function layOutLogs(
     cursor: marked,
     normalLag,
   };
+
   const { ruler, rows } = drawLogBlocks(scene, nodes);
   const keyOf = (i: number, { state: process }: ObservedNode): string =>
     `${process} ${plainText(rows[i] ?? [])} ${rows[i]?.map(({ style }) => style)}`;
@@ -97,11 +101,13 @@ export function layOutLogs(
     const row = [...fitRow(label, indent, glyphs.ellipsis), ...(rows[i] ?? [])];
     return [{ id: node.id, row: clickable(row, { type: 'node', node: node.id }) }];
   });
+
   const top = clamp(
     lines.findIndex(({ id }) => id === state.nodeCursor) - Math.min(1, height - 1),
     0,
     lines.length - height,
   );
+
   return { ruler, indent, rows: lines.slice(top, top + height).map(({ row }) => row) };
 }
 
@@ -116,6 +122,7 @@ export function drawFoldedLogs(
   const scene = sceneOf(state, glyphs, true);
   const normalLag = normalLagOf(state);
   const newest = node.status?.lastIndex ?? 0;
+
   // Under load the commands that were read are a moment older than the status. The row ends with
   // them, and counts the rest.
   const read = scene.logs.loaded.get(node.id)?.at(-1)?.index ?? 0;
@@ -124,12 +131,14 @@ export function drawFoldedLogs(
     ...node,
     status: node.status && { ...node.status, lastIndex: asLogIndex(end), peers: [] },
   };
+
   const logs = { ...scene.logs, status: { ...state.status, nodes: [shown] } };
   const room = width - label.cells - (normalLag > 0 ? NEWER_CELLS : 0);
   const { ruler, rows } = drawLogBlocks(
     { ...scene, logs, width: room, isFolded: true, minEntryCells: normalLag > 0 ? BATCH_CELLS : 0 },
     [shown],
   );
+
   const newer =
     end < newest ? [dim(`+${formatCountWithNoun(newest - end, 'entry', 'entries')}`)] : [];
   return [
@@ -170,11 +179,13 @@ function drawName(
   const name = nodeLabel(state, node.id, glyphs, 12);
   const isHere = node.id === state.nodeCursor;
   if (details !== undefined && isHere) return [span(glyphs.cursor + name, 'key')];
+
   const { glyph, style } = nodeState(node, state.status);
   const marks = [
     ...cursorAndMark(isHere, state.marked.includes(node.id), glyphs),
     span(glyphs[glyph], style),
   ];
+
   return [
     ...(cursor === undefined ? [] : marks),
     span(` ${name}`, node.state === 'up' ? 'bold' : 'dim'),
@@ -196,11 +207,13 @@ function drawDetails(
     () => votedFor !== undefined,
   );
   if (details === 'vote') return [vote];
+
   const votes = countVotes(node);
   const role =
     `${word === 'leader' ? 'LEADER' : word} ${votes === null ? '' : formatTally(...votes, glyphs)}`
       .trimEnd()
       .padEnd(13);
+
   const columns = [[span(role, style)], [span(`${isNarrow ? 'T' : 'term '}${term ?? '-'}`)]];
   return isNarrow && lesson !== null ? columns : [...columns, vote];
 }

@@ -86,10 +86,12 @@ export function drawNodes(scene: NodesScene, width: number, height: number): rea
   const groups = all
     .map((group) => ({ ...group, nodes: group.nodes.filter((node) => shown.includes(node)) }))
     .filter(({ nodes }) => nodes.length > 0);
+
   const cardWidth = fitCards(status, shown.length, groups.length, width);
   if (cardWidth === null || height < CARD.shortHeight || shown.length === 0) {
     return drawTable(scene, groups, width, height);
   }
+
   const cardHeight = height > CARD.height ? CARD.height : CARD.shortHeight;
   const spare = width - cardWidth * shown.length - WALL_CELLS * (groups.length - 1);
   const gap = spare >= shown.length + groups.length - 2 ? 1 : 0;
@@ -97,6 +99,7 @@ export function drawNodes(scene: NodesScene, width: number, height: number): rea
   const hasCaptions = height > cardHeight;
   const pillar = (text: string, style: Style): readonly Row[] =>
     Array.from({ length: cardHeight + Number(hasCaptions) }, () => textRow(text, style));
+
   // The cells that remain widen the first cards, so that the row ends where the panels below it
   // end.
   const rest = cardWidth < CARD.most ? spare - gap * (shown.length + groups.length - 2) : 0;
@@ -111,6 +114,7 @@ export function drawNodes(scene: NodesScene, width: number, height: number): rea
         ]),
       ),
     );
+
     const cells = rowWidth(cards[0] ?? []);
     const caption =
       all.length === 1 ? [] : [blanks(1), ...renderPhrase(captionOf(status, group), cells - 1)];
@@ -119,6 +123,7 @@ export function drawNodes(scene: NodesScene, width: number, height: number): rea
       ? [rows]
       : [pillar(wall + shapesOf(scene.glyphs).wall.repeat(WALL_CELLS) + wall, 'bad'), rows];
   });
+
   const rows = beside(blocks);
   return rows.map((row) => [blanks(Math.floor((width - rowWidth(row)) / 2)), ...row]);
 }
@@ -178,12 +183,14 @@ function captionOf(status: ClusterStatus, { nodes, hasQuorum }: NodeGroup): Phra
     };
   }
   if (hasQuorum) return { texts: ['majority: elects a leader', 'majority'], style: 'warn' };
+
   const { running, voters } = observeConnectivity(status);
   const members = nodes.filter(({ id }) => voters.includes(id));
   if (members.length >= majority(voters.length)) {
     const share = `${members.filter(({ id }) => running.has(id)).length} of ${members.length} run`;
     return { texts: [`majority, but only ${share}`, `only ${share}`, share], style: 'warn' };
   }
+
   return {
     texts: [
       `minority: cannot ${leads ? 'commit' : 'elect a leader'}`,
@@ -292,15 +299,18 @@ function noteOf(scene: NodesScene, node: ObservedNode): Phrase | null {
     return problemOf(scene, node);
   }
   if (countVotes(node) !== null) return votesOf(scene, node);
+
   const isOfElection = scene.steps.some(
     ({ event }) => event !== null && isCandidacy(event) && event.raft.term === status.term,
   );
   if (!isOfElection || status.votedFor === null) return problemOf(scene, node);
+
   const name = nameOf(scene, status.votedFor, 10);
   const texts =
     status.votedFor === id
       ? ['voted for itself', 'own vote']
       : [`voted for ${name}`, `vote: ${name}`, name];
+
   return { texts, style: 'plain' };
 }
 
@@ -336,6 +346,7 @@ function contactOf(scene: NodesScene, node: ObservedNode, width: number): Row {
       width,
     );
   }
+
   const timer = electionTimer(node, now);
   if (timer !== null) {
     const cells = Math.min(12, width - 6);
@@ -347,6 +358,7 @@ function contactOf(scene: NodesScene, node: ObservedNode, width: number): Row {
     ];
   }
   if (status.leader === null) return textRow('no leader', 'dim');
+
   const rttMs =
     roundTrips && linksOf({ status: cluster, roundTrips }).get(`${status.leader}>${id}`)?.rttMs;
   const leader = `${shapesOf(glyphs).from} ${nameOf(scene, status.leader, width - 2)}`;
@@ -354,6 +366,7 @@ function contactOf(scene: NodesScene, node: ObservedNode, width: number): Row {
     rttMs == null
       ? []
       : [`${leader} ${formatCompactTime(rttMs).padStart(width - leader.length - 1)}`];
+
   return renderPhrase(
     { texts: [...timed, leader], style: (rttMs ?? 0) >= 50 ? 'warn' : 'dim' },
     width,
@@ -461,6 +474,7 @@ function drawTable(
       renderPhrase(noteOf(scene, node) ?? { texts: [], style: 'dim' }, width / 4),
     ),
   ];
+
   const [, ...lines] = table(nodes, columns, width - 2, glyphs);
   const rows = nodes.flatMap((node, i) => {
     const line = clickable(fitRow(lines[i] ?? [], width - 2, ' '), { type: 'node', node: node.id });
@@ -472,22 +486,26 @@ function drawTable(
       ` ${wall.repeat(3)}${caption}${wall.repeat(Math.max(0, width - 7 - measureTextWidth(caption)))}`,
       'bad',
     );
+
     return [
       ...(group === undefined ? [] : [rule]),
       node.id === cursor ? highlight(line, width - 2, '') : line,
     ];
   });
+
   if (rows.length === 0) {
     rows.push(
       textRow(status.nodes.length === 0 ? '' : ' No node matches. Esc clears the filter.', 'dim'),
     );
   }
+
   const room = Math.min(rows.length, height - 2);
   const top = clamp(
     rows.findIndex(([first]) => first?.selected) - Math.floor(room / 2),
     0,
     rows.length - room,
   );
+
   const remark = room < rows.length ? textRow(`${rows.length - room} more`, 'dim') : [];
   return drawBox(
     { width, height: room + 2, title: textRow('NODES', 'title'), remark },

@@ -27,15 +27,18 @@ export function renderNodeDetails(
     [' pid', node.pid === null ? '-' : String(node.pid)],
     ['at', sanitizeUntrustedText(node.url, width)],
   ]);
+
   const head: Row = [
     span(` ${roleGlyph(node, glyphs)} ${roleName(node)}`, roleStyle(node)),
     ...lastAnswer(state, node),
   ];
+
   const { status } = node;
   const name = node.names?.[0] ? sanitizeUntrustedText(node.names[0], width) : node.id;
   const title = panelTitle(`NODE ${name}`, width, glyphs);
   const measured = (text: string): string => (lacksMetrics(node) ? '-' : text);
   if (status === null) return [title, head, process, textRow(' It has not answered yet.', 'dim')];
+
   return [
     title,
     head,

@@ -26,10 +26,12 @@ export function nodeState(
   const { silence, status, unknown } = node;
   if (unknown !== undefined) return state('unknown', 'unknown', 'warn');
   if (node.state === 'down') return state('down', 'down', 'bad');
+
   // If the processes are not visible, a silent node may be paused or unreachable.
   if (silence !== undefined) return state('no answer', 'paused', 'warn');
   if (node.state === 'paused') return state('paused', 'paused', 'warn');
   if (status === null) return state('starting', 'unknown', 'dim');
+
   const reason = whyNotServing(status);
   if (reason !== null) {
     return hasWithdrawn(status) ? state(reason, 'down', 'bad') : state(reason, 'follower', 'warn');
@@ -42,6 +44,7 @@ export function nodeState(
   if (status.role === 'follower' || status.role === 'learner') {
     return state(status.role, status.role, 'plain');
   }
+
   return state(status.role === 'candidate' ? 'candidate' : 'pre-vote', 'candidate', 'warn');
 }
 
@@ -65,6 +68,7 @@ export function countVotes({
   ) {
     return null;
   }
+
   return [
     new Set([...status.votes.granted, id]).size,
     majority(status.configuration.voters.length),

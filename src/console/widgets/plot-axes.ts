@@ -43,6 +43,7 @@ export function planAxes({ metrics, wall }: State, plot: Plot, cells: number): P
     Math.ceil(cells / cellsPerSecond),
     (sample) => sample,
   );
+
   const values = samples.map((sample) => (sample && pointOf(plot, sample)?.value) ?? null);
   const usual = findUsualPeak(values);
   const current = findUsualPeak(values.slice(-CURRENT_SECONDS));
@@ -90,6 +91,7 @@ export function drawTimeAxis(
     // If two events share a cell of the plot's time axis, an injected fault takes precedence.
     if (mark !== null && cell >= 0 && marks.get(cell) !== FAULT_MARK) marks.set(cell, mark);
   }
+
   const line = Array.from({ length: cells }, (_, x) => marks.get(x) ?? dim(glyphs.horizontal));
   return [dim(`-${samples.length}s `.padStart(labelCells)), ...line];
 }

@@ -59,14 +59,17 @@ const listPlots = ({ metrics }: State): readonly Plot[] => [
 export function measurePlots(state: State, spare: number): number {
   if (spare < SMALL_PLOT_ROWS) return 0;
   if (spare >= AMPLE_ROWS) return FULL_PLOT_ROWS;
+
   const plots = listPlots(state);
   const now = state.wall / 1_000;
   const recent = state.metrics.samples.filter(
     ({ second }) => second < now && second >= now - REMARKABLE.of,
   );
+
   const high = recent.filter((sample) =>
     plots.some((plot) => isHigh(plot, pointOf(plot, sample)?.value)),
   );
+
   return high.length >= REMARKABLE.seconds && spare >= FULL_PLOT_ROWS
     ? FULL_PLOT_ROWS
     : SMALL_PLOT_ROWS;
@@ -102,6 +105,7 @@ export function drawPlotPanels(
     const bottom = drawBox({ width: wide, height: 2, title: [], note }, [], glyphs).slice(1);
     return [...framePanel(inner, wide, high, glyphs).slice(0, -1), ...bottom];
   };
+
   return Array.from({ length: rows }, (_, y) =>
     beside(
       plots
@@ -136,10 +140,12 @@ export function renderPlot(
     ...('isEstimate' in plot ? ['estimated'] : []),
     ...(known.length === 0 ? [] : [`max ${plot.text(Math.max(...known))}`]),
   ];
+
   const remark = firstFitting(
     [notes.join(', '), notes[0] ?? ''],
     width - measureTextWidth(title) - TITLE_MARGIN_CELLS,
   );
+
   const hasData = axes.samples.some((sample) => sample !== null && sample.nodes.size > 0);
   const none = dim(centre((hasData ? plot.none : undefined) ?? 'no data', axes.cells, glyphs));
   const area = drawBars(axes, values, room, glyphs).map((bars, y): Row => {
@@ -150,6 +156,7 @@ export function renderPlot(
       ...(known.length === 0 && y === room >> 1 ? [none] : bars),
     ];
   });
+
   return [
     panelTitle(title, width, glyphs, [dim(remark)]),
     ...area,

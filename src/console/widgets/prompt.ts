@@ -26,6 +26,7 @@ export function renderPromptLine(
     Math.floor(width / 2),
     glyphs.ellipsis,
   );
+
   const room = Math.max(2, width - measureTextWidth(lead) - 1);
   const afterCursor = sanitizeUntrustedText(line.text.slice(line.cursor), room);
   const left = textBeforeCursor(line.text.slice(0, line.cursor), room - 1, glyphs);
@@ -35,6 +36,7 @@ export function renderPromptLine(
     right === '' && line.search === null
       ? textPrefixOfWidth(sanitizeUntrustedText(ghost, room), Math.max(0, room - used))
       : '';
+
   return [span(lead, 'title'), span(left), TEXT_CURSOR, span(right), span(grey, 'ghost')];
 }
 
@@ -66,6 +68,7 @@ export function renderCandidates(
       span(` ${sanitizeUntrustedText(text, width)}`, i === 0 ? 'warn' : 'plain'),
     ]);
   }
+
   const described = candidates.some(({ summary }) => summary !== '');
   if (described) {
     const longest = Math.min(
@@ -85,11 +88,13 @@ export function renderCandidates(
       ? rows
       : [...rows.slice(0, maxRows - 1), [dim(`  ${rows.length - maxRows + 1} more`)]];
   }
+
   const cellWidth = Math.min(
     width - 2,
     3 +
       Math.max(...candidates.map(({ text }) => measureTextWidth(sanitizeUntrustedText(text, 40)))),
   );
+
   const perRow = Math.max(1, Math.floor((width - 2) / cellWidth));
   const rows: Row[] = [];
   for (let i = 0; i < candidates.length && rows.length < maxRows; i += perRow) {
@@ -106,6 +111,7 @@ export function renderCandidates(
       );
     rows.push([span('  '), ...line]);
   }
+
   const isPart =
     candidates.length > rows.length * perRow || candidates.some(({ isOneOfMore }) => isOneOfMore);
   return isPart ? [...rows.slice(0, maxRows - 1), [dim('  and more')]] : rows;

@@ -50,18 +50,21 @@ export function drawTimeline(
 ): readonly Row[] {
   const { phases, end, cursor } = timeline;
   const count = Math.max(1, width - LABEL_CELLS - 1);
+
   // The drawing moves once a second.
   const present = Math.floor(end / 1_000 + 1) * 1_000 - count * COLUMN_MS;
   const start =
     cursor === null
       ? present
       : Math.min(present, (Math.floor(cursor / COLUMN_MS) - count + (count >> 2)) * COLUMN_MS);
+
   const recent = phases.slice(
     Math.max(
       0,
       phases.findLastIndex(({ at }) => at < start),
     ),
   );
+
   let touching: readonly Phase[] = [];
   const columns = Array.from({ length: count }, (_, x): Column => {
     const from = start + x * COLUMN_MS;
@@ -75,6 +78,7 @@ export function drawTimeline(
     }
     return { from, phases: touching };
   });
+
   const x = cursor === null ? null : Math.floor((cursor - start) / COLUMN_MS);
   const rows: readonly (readonly [string, Row])[] = [
     ...drawWrites(timeline, columns, Math.max(1, height - 3), x, glyphs).map(
@@ -84,6 +88,7 @@ export function drawTimeline(
     ['faults', drawFaults(columns, glyphs)],
     ['', drawAxis(timeline, columns, x, glyphs)],
   ];
+
   return rows
     .slice(0, height)
     .map(([label, row]) => [dim(` ${label}`.padEnd(LABEL_CELLS)), ...row]);
@@ -119,12 +124,14 @@ function drawWrites(
   const outcomes = new Map(
     known.map(([wall, outcome]) => [Math.floor(wall / COLUMN_MS) * COLUMN_MS, outcome]),
   );
+
   const newest = Math.max(...writes.keys());
   // The seconds after the newest figure will still get theirs, unless the figures have ceased.
   const missedBefore =
     writes.size > 0 && end - newest * 1_000 > FIGURE_DELAY_MS
       ? Number.POSITIVE_INFINITY
       : newest * 1_000;
+
   // A dot says that nothing was written, so a second that the console has missed stays blank.
   const isMissed = ({ from, phases }: Column): boolean =>
     phases.length === 0 || (from < missedBefore && !writes.has(Math.floor(from / 1_000)));
@@ -141,6 +148,7 @@ function drawWrites(
     if (count === 0) return [y > 0 || isMissed(column) ? ' ' : glyphs.dot, 'dim'];
     return [drawBarCell(count / peak, y, height, glyphs), 'good'];
   };
+
   return Array.from({ length: height }, (_, row) =>
     runsOf(
       columns.map((column, x) => cell(column, x, height - 1 - row)),
@@ -154,6 +162,7 @@ function drawLeaders(columns: readonly Column[], glyphs: Glyphs): Row {
     columns.map(({ phases }) => phases.at(-1)),
     (phase) => phase && `${phase.leader} ${phase.term}`,
   );
+
   const names = [...new Set(runs.flatMap(({ items: [phase] }) => phase?.leader ?? []))];
   return runs.flatMap(({ items: [phase], items: { length } }, i): readonly Span[] => {
     if (phase === undefined) return [blanks(length)];
@@ -165,6 +174,7 @@ function drawLeaders(columns: readonly Column[], glyphs: Glyphs): Row {
         ),
       ];
     }
+
     const name = shortenName(phase.leader, names, 20, glyphs.ellipsis);
     // A blank parts two leaders also without colours.
     const cells = length > 1 && runs[i + 1]?.items[0]?.leader ? length - 1 : length;
@@ -172,6 +182,7 @@ function drawLeaders(columns: readonly Column[], glyphs: Glyphs): Row {
       [` ${name} ${glyphs.dot} term ${phase.term} `, ` ${name} T${phase.term}`, ` ${name}`, name],
       cells,
     );
+
     return [solid(padEndToWidth(text, cells), termStyle(phase.term)), blanks(length - cells)];
   });
 }
@@ -188,10 +199,12 @@ function drawFaults(columns: readonly Column[], glyphs: Glyphs): Row {
       ({ id, since }) => !active[x - 1]?.some((fault) => fault.id === id && fault.since === since),
     ),
   );
+
   const cells = active.map(({ length }, x) => {
     if (starts[x]) return glyphs.commit;
     return length > 0 ? shapesOf(glyphs).lasting : ' ';
   });
+
   let line = cells.join('');
   for (const [x, fault] of [...starts.entries()].reverse()) {
     if (fault === undefined) continue;
@@ -208,6 +221,7 @@ function drawFaults(columns: readonly Column[], glyphs: Glyphs): Row {
       line = `${line.slice(0, from)} ${name} ${line.slice(from + name.length + 2)}`;
     }
   }
+
   return [span(line, 'warn')];
 }
 
@@ -222,6 +236,7 @@ function drawAxis(
     const seconds = Math.floor(end / 1_000) - Math.floor((start + x * COLUMN_MS) / 1_000);
     return seconds === 0 ? 'now' : `-${seconds} s`;
   };
+
   const gaps = listOutages(phases).flatMap((outage): readonly Label[] => {
     const { from: at, to: until } = outage;
     // The header has the length of an outage that continues.
@@ -233,10 +248,12 @@ function drawAxis(
     ) {
       return [];
     }
+
     const text = span(`no writes for ${formatOutageLength(outage)}`, 'bad');
     const x = Math.floor(((at + until) / 2 - start) / COLUMN_MS - text.cells / 2);
     return [{ x: Math.min(x, columns.length - text.cells - 5), text }];
   });
+
   const wordsAt = (x: number): string =>
     x + 8 > columns.length ? glyphs.commit : `${glyphs.commit} ${ago(x)}`;
   const mark = cursor === null ? [] : [{ x: cursor, text: span(wordsAt(cursor), 'key') }];

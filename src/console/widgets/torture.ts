@@ -29,10 +29,12 @@ export function renderTorturePanel(
     ...(progress === null ? [[dim(' The run is starting.')]] : renderCounts(progress)),
     ...(end === null ? renderProgress(progress, width, glyphs) : renderOutcome(end, width, glyphs)),
   ];
+
   const title =
     progress === null || end !== null
       ? 'TORTURE'
       : `TORTURE epoch ${progress.epoch}: ${progress.phase}`;
+
   return [
     panelTitle(title, width, glyphs, renderRemark(progress, end, quit)),
     ...rows.map((row) => truncateRow(row, width, glyphs.ellipsis)),
@@ -53,12 +55,14 @@ export function renderTortureLine(
     ];
   }
   if (progress === null) return [span('Torture run is starting.', 'bold')];
+
   const { epoch, phase, faults, opsPerSecond, violations, leftMs } = progress;
   if (violations.length > 0) {
     return [
       span(`${glyphs.broken} Torture: ${sanitizeUntrustedText(violations[0] ?? '', width)}`, 'bad'),
     ];
   }
+
   const now = faults.length === 0 ? '' : ` (${faults.join(', ')})`;
   const text = `Torture, epoch ${epoch}: ${phase}${now}, ${formatWithCommas(opsPerSecond)}/s, ${leftText(leftMs)}`;
   return [span(sanitizeUntrustedText(text, width), 'bold')];

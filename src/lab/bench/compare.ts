@@ -75,12 +75,14 @@ export function formatBenchmarkComparison(
       ratio === null ? '-' : `${ratio.toFixed(2)} x`,
     ];
   });
+
   const machine = ({ machine: { cores, model, node } }: BenchmarkResult): string =>
     `${cores} x ${model}, Node ${node}`;
   const elsewhere =
     machine(now) === machine(then)
       ? []
       : [`note: the saved measurement ran on ${machine(then)}, this one on ${machine(now)}`];
+
   return [
     `compared with ${file}`,
     ...alignTextColumns([['', 'now', 'then', 'ratio'], ...rows], [1, 2, 3]),

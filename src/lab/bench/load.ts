@@ -94,6 +94,7 @@ export async function runBenchmarkLoad(
   const { clients, rate, seconds, warmUpSeconds } = options;
   const refused = new AbortController();
   const signal = AbortSignal.any([options.signal, refused.signal]);
+
   // Each waiting client listens to it.
   setMaxListeners(0, signal);
   const startsAt = performance.now();
@@ -126,16 +127,19 @@ export async function runBenchmarkLoad(
       watcher.progress?.(performance.now() - startsAt, tally.operations);
     }
   };
+
   const watching = watchMeasured(watcher, measureFrom, endsAt, signal, () => tally.completed);
   await Promise.all([
     watching,
     ...Array.from({ length: clients }, (_, i) => client(kvs[i % kvs.length] ?? noClient())),
   ]);
+
   refused.signal.throwIfAborted();
   const now = performance.now();
   if (!signal.aborted) {
     for (const { due, times } of pace.leftOver()) tally.wasNeverSent(due, now, times);
   }
+
   return tally.result(now);
 }
 
@@ -157,6 +161,7 @@ function createOperation(options: BenchmarkOptions): BenchmarkOperation {
   const value = 'x'.repeat(valueBytes);
   const calls = { deadlineMs: DEADLINE_MS, signal };
   const anyKey = (): string => keyOf(Math.floor(Math.random() * keys));
+
   // The clients of a benchmark are independent, although they share connections.
   const writes = { ...calls, ordered: false };
   const put: BenchmarkOperation = (kv) => kv.put(anyKey(), value, writes);

@@ -30,16 +30,19 @@ export function formatBenchmarkReport(
     throughput,
     valueSize,
   } = result;
+
   const where = readFrom === 'any' ? ', reads from all nodes in turn' : '';
   const pace =
     rate === null
       ? 'no rate limit'
       : `${formatWithCommas(rate)}/s, latency measured from the scheduled time`;
+
   const shape = latency.shape(HISTOGRAM_ROWS);
   const max = Math.max(1, ...shape.map(({ count }) => count));
   const failed = Object.entries(errors).map(
     ([kind, count]) => `  ${kind} ${formatWithCommas(count)}`,
   );
+
   return [
     `${mix}: ${formatCountWithNoun(clients, 'client')}, ${formatCountWithNoun(connections, 'connection')}, ${valueSize} B values, ${pace}${where}`,
     `${formatWithCommas(result.operations)} operations in ${seconds.toFixed(1)} s: ${formatWithCommas(throughput)}/s`,
@@ -125,9 +128,11 @@ function usageLines({ rolesChanged, usage }: BenchmarkResult): readonly string[]
     figure(microsPerOperation, 1, ' us'),
     figure(memoryBytes === null ? null : memoryBytes / 1_048_576, 0, ' MiB'),
   ]);
+
   const changed = rolesChanged
     ? ['note: roles changed during the run, so these costs do not belong to a single role']
     : [];
+
   return [
     ...alignTextColumns(
       [['node', 'role', 'of a core', 'an operation', 'resident'], ...rows],

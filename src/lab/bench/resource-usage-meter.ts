@@ -76,10 +76,12 @@ export class ResourceUsageMeter {
   report(): ResourceUsageReport | null {
     const [from, to] = this.#samples;
     if (from === undefined || to === undefined) return null;
+
     const perMs = (to.completed - from.completed) / (to.atMs - from.atMs);
     const rows = to.nodes.map((node) =>
       nodeUsage(from.nodes.find(({ id }) => id === node.id) ?? null, node, perMs),
     );
+
     const share = shareOf(from.self, to.self);
     const self: ProcessResourceUsage = {
       node: null,
@@ -88,6 +90,7 @@ export class ResourceUsageMeter {
       microsPerOperation: microsOf(share, perMs),
       memoryBytes: process.memoryUsage.rss(),
     };
+
     const rolesChanged = to.nodes.some((node, i) => !isSame(from.nodes[i], node));
     return { rows: [...rows, self], rolesChanged };
   }

@@ -114,6 +114,7 @@ async function measure(
       progress.update({ done, total: load.keys, count: done, noun: 'keys filled in' }),
     );
   }
+
   const meter = new ResourceUsageMeter(first);
   const total = (load.seconds + load.warmUpSeconds) * 1_000;
   const measured = await runBenchmarkLoad(
@@ -124,6 +125,7 @@ async function measure(
       measured: (_, completed) => meter.poll(completed),
     },
   );
+
   return { measured, usage: meter.report() };
 }
 
@@ -144,6 +146,7 @@ function resultOf(
   const at = Object.fromEntries(
     LATENCY_PERCENTILES.map(([name, fraction]) => [name, round(latency.percentile(fraction))]),
   );
+
   return {
     ...requested,
     machine: describeLocalMachine(),

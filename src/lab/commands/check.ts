@@ -36,6 +36,7 @@ export async function runCheckHistoryCommand(
   const path = args[0] ?? '-';
   const budget = flags.budget ?? MAX_SEARCH_STATES;
   const page = flags.html;
+
   // The HTML file is opened before the check, so that the check's result is not lost when the file
   // cannot be written.
   const pageFile = page === null ? null : await openPage(page);
@@ -109,6 +110,7 @@ async function read(
   } catch (error) {
     throw new Error(`cannot read ${path} as a history: ${errorMessageOf(error)}`);
   }
+
   return reader.operations;
 }
 
@@ -166,6 +168,7 @@ function summaryLines(
     stats.failed > 0 ? `${formatWithCommas(stats.failed)} failed` : null,
     stats.stale > 0 ? `${formatWithCommas(stats.stale)} allowed to be stale` : null,
   ].filter((aside) => aside !== null);
+
   return [
     verdictLine(report, budget),
     ...report.violations.map(({ rule, text }) => `  ${rule}: ${text}`),

@@ -48,6 +48,7 @@ export async function runPlainTextLesson(
   const printer = new LessonPagePrinter((text) =>
     globals.json ? Promise.resolve() : printLinesOrJson(io, globals, text, null),
   );
+
   try {
     const exit = await runPages(plain, {
       restart: flags.restart || isScripted,
@@ -106,6 +107,7 @@ async function runPages(
       });
     },
   });
+
   try {
     await run.run();
     return 0;

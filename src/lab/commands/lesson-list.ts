@@ -50,9 +50,11 @@ export function formatLessonMenu(
       state === NEW[language] ? summary : `${summary} (${state.replace(/^\S+ /, '')})`,
     );
   });
+
   const exercises = EXERCISES.map((name, i) =>
     line(LESSONS.length + i, name, EXERCISE_SUMMARIES[name][language]),
   );
+
   return [LESSONS_HEAD[language], ...lessons, '', EXERCISES_HEAD[language], ...exercises, ''];
 }
 

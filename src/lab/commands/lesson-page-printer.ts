@@ -51,6 +51,7 @@ export class LessonPagePrinter {
       this.#turn = turn;
       lines.push('', ...headOf(page));
     }
+
     if (!page.past) {
       const calls = page.programs?.calls ?? [];
       lines.push(
@@ -60,12 +61,14 @@ export class LessonPagePrinter {
       );
       this.#printedCalls = calls.length;
     }
+
     const prompt = `${turn} ${page.kind}`;
     if (page.kind !== 'busy' && prompt !== this.#prompt) {
       this.#prompt = prompt;
       if (page.figure !== null) lines.push(...formatLessonDrawing(page.figure), page.caption);
       lines.push(promptOf(page));
     }
+
     if (lines.length > 0) this.#done = this.#done.then(() => this.#write(lines));
   }
 }
@@ -80,11 +83,13 @@ function headOf(page: LessonPage): readonly string[] {
     ...lasting,
     text,
   ].flatMap((each) => wrapMultilingualText(each, LINE_CELLS, '…'));
+
   const answers = choices.flatMap((choice, i) =>
     wrapMultilingualText(choice.text, LINE_CELLS - 5, '…').map((line, row) =>
       row === 0 ? `  ${'abcd'.charAt(i)}  ${line}` : `     ${line}`,
     ),
   );
+
   return [`[${step}/${of}] ${title}: ${part}`, ...paragraphs, ...answers];
 }
 

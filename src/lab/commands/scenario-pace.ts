@@ -42,6 +42,7 @@ export function createEnterPacer(io: CliIo): {
     isOver = true;
     goOn();
   });
+
   const pace: NarrationPacer = (_, __, signal) =>
     isOver
       ? Promise.resolve()
@@ -49,5 +50,6 @@ export function createEnterPacer(io: CliIo): {
           goOn = resolve;
           signal.addEventListener('abort', () => resolve(), { once: true });
         });
+
   return { pace, close: () => lines.close() };
 }

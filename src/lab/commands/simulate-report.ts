@@ -115,19 +115,23 @@ export function sumSimulationResults(
     const count = sum(({ figures }) => figures.faults[kind] ?? 0);
     if (count > 0) faults[kind] = count;
   }
+
   let slowest: SimulationTotals['slowest'] = null;
   for (const { options, figures } of results) {
     const recoveryMs = Math.round((figures.progressMs ?? 0) + (figures.convergenceMs ?? 0));
     if (recoveryMs > (slowest?.recoveryMs ?? -1)) slowest = { seed: options.seed, recoveryMs };
   }
+
   const windows = sumWindowCounts(results.map(({ figures }) => figures.windows));
   const expectsAll =
     results.length >= MIN_SEEDS_FOR_WINDOWS &&
     overrides.nodes === undefined &&
     overrides.seconds === undefined;
+
   const maxUndecided = results.filter(
     ({ figures }) => figures.historyChecked !== true && figures.excuse === undefined,
   );
+
   return {
     seeds: results.length,
     jobs,
@@ -201,6 +205,7 @@ export function formatSimulationResults(
     ['histories', describeHistories(totals)],
     ['verdict', VERDICT_WORDS[simulationVerdict(totals)]],
   ];
+
   return alignTextColumns(rows);
 }
 

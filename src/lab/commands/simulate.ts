@@ -61,9 +61,11 @@ export async function runSimulationCommand({
       null,
     );
   }
+
   const startedAt = performance.now();
   const { results, interrupted } = await runAll(settings, new ProgressBar(io.err, globals.quiet));
   const elapsedMs = performance.now() - startedAt;
+
   // Simulations are deterministic, so the last seed is simulated again to record its trace.
   if (settings.trace !== null && results.length > 0) {
     await writeTrace(
@@ -72,19 +74,23 @@ export async function runSimulationCommand({
       settings.overrides,
     );
   }
+
   const failed = results.find(({ failure }) => failure !== null);
   if (failed !== undefined) return reportFailure(failed, settings, { io, globals });
+
   const totals = sumSimulationResults(results, {
     elapsedMs,
     jobs: settings.jobs,
     overrides: settings.overrides,
   });
+
   await printLinesOrJson(
     io,
     globals,
     formatSimulationResults(results, totals),
     simulationResultsJson(results, totals),
   );
+
   if (interrupted) return EXIT_INTERRUPTED;
   return hasSimulationPassed(totals, settings.maxUndecided) ? 0 : EXIT_NOT_PASSED;
 }
@@ -141,6 +147,7 @@ async function writeTrace(
     if (lines.length > 0) writeSync(file, `${lines.join('\n')}\n`);
     lines.length = 0;
   };
+
   try {
     const onTrace = (line: SimTraceLine): void => {
       lines.push(JSON.stringify(line));
@@ -161,6 +168,7 @@ async function reportFailure(
   if (!globals.quiet) {
     io.err.write('an invariant was violated; searching for the faults that cause it\n');
   }
+
   const runOptions: SimRunOptions = { options: failed.options };
   const shrunk = await shrinkFaultSchedule(runOptions, failed);
   const replay = formatReplayCommand(failed.options.seed, settings.overrides);
@@ -170,6 +178,7 @@ async function reportFailure(
     formatSimulationFailure(failed, shrunk, replay),
     simulationFailureJson(failed, shrunk, replay),
   );
+
   return EXIT_VIOLATION;
 }
 

@@ -40,6 +40,7 @@ export async function simulateSeedRange(
   const interrupted = new Promise<null>((resolve) =>
     signal.addEventListener('abort', () => resolve(null), { once: true }),
   );
+
   let next = 0;
   let end = count;
   const work = async (worker: SimulationWorker): Promise<void> => {
@@ -53,11 +54,13 @@ export async function simulateSeedRange(
       onDone(results.size);
     }
   };
+
   try {
     await Promise.all(workers.map(work));
   } finally {
     for (const worker of workers) worker.close();
   }
+
   const inOrder: SimResult[] = [];
   for (
     let result = results.get(0);
@@ -66,6 +69,7 @@ export async function simulateSeedRange(
   ) {
     inOrder.push(result);
   }
+
   return inOrder;
 }
 
@@ -109,20 +113,24 @@ function threadWorker(overrides: SimOptionOverrides): SimulationWorker {
     workerData: overrides,
     resourceLimits: { ...THREAD_LIMITS, codeRangeSizeMb: CODE_RANGE_MB },
   });
+
   return {
     run: (seed) =>
       new Promise((resolve, reject) => {
         const settle = (): void => {
           thread.off('message', onMessage).off('error', onError).off('exit', onExit);
         };
+
         const onMessage = (result: SimResult): void => {
           settle();
           resolve(result);
         };
+
         const onError = (error: Error): void => {
           settle();
           reject(error);
         };
+
         const onExit = (code: number): void =>
           onError(new Error(`the thread of seed ${seed} ended with code ${code}`));
         thread.on('message', onMessage).on('error', onError).on('exit', onExit);

@@ -39,6 +39,7 @@ function describeNode(
     return `${id} became ${role === 'leader' ? 'the' : 'a'} ${role} in term ${term}${reason}.`;
   }
   if (term !== was.term) return `${id} has seen the newer term ${term} and adopts it.`;
+
   const { first, terms } = was.tail;
   const replaced = terms.findIndex(
     (old, i) => (status.tail.terms[first + i - status.tail.first] ?? old) !== old,
@@ -47,6 +48,7 @@ function describeNode(
     return `${id} deletes its entries from index ${first + replaced} on, because they conflict with the leader's log.`;
   }
   if (commitIndex === was.commitIndex) return null;
+
   return role === 'leader'
     ? `${id} commits up to index ${commitIndex}: a majority has stored this entry of its own term.`
     : `${id} learns from the leader that the log is committed up to index ${commitIndex}.`;

@@ -69,12 +69,14 @@ export class DebugDriver implements ClusterDriver {
           rttMs: MEAN_ROUND_TRIP_MS,
           queuedBytes: 0,
         }));
+
     // Simulated nodes do not ping each other, so their links are filled in from the network's
     // settings.
     const nodes = status.nodes.map((node) => {
       const known = node.status ?? this.#env.driver.storedStatus(node.id);
       return { ...node, status: known && { ...known, links: linksOf(node.id) } };
     });
+
     return { ...status, nodes };
   };
 
@@ -99,6 +101,7 @@ export class DebugDriver implements ClusterDriver {
         violation instanceof ClusterInvariantViolation && violation.promise === invariant.id
           ? violation.message
           : null;
+
       const unbroken = checked > 0 ? 'holds' : 'not-yet';
       const state = detail === null ? unbroken : 'broken';
       return {
@@ -109,6 +112,7 @@ export class DebugDriver implements ClusterDriver {
         detail,
       } as const;
     });
+
     const coverage = { from: 1, to: env.invariants.commitIndex, behind: 0, skipped: 0 };
     return { promises, coverage, traffic: { verdict: 'none', ...NO_TRAFFIC } };
   }
@@ -132,10 +136,12 @@ export class DebugDriver implements ClusterDriver {
     const result = await (isMembershipChangeAction(action)
       ? this.debugger.send(line, new AbortController().signal, () => {})
       : this.debugger.act(line));
+
     const json = result?.json;
     if (typeof json !== 'object' || json === null || !('done' in json)) {
       throw new ClusterError(result?.lines.join(' ') ?? line);
     }
+
     return {
       text: String(json.done),
       fault: 'fault' in json && typeof json.fault === 'number' ? json.fault : null,

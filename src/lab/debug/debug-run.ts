@@ -71,6 +71,7 @@ export class DebugRun {
   static async open(cluster: string, setup: readonly Move[] = []): Promise<DebugRun> {
     const statement = parseScenarioStatement(cluster);
     if (statement.type !== 'cluster') throw new UsageError('a scenario begins with its cluster');
+
     const run = new DebugRun(statement.shape);
     await run.env.start();
     const { interpreter, context } = await beginScenario(run.env, statement.leader, new Set());
@@ -88,6 +89,7 @@ export class DebugRun {
       run.movedAt,
       leader === null ? 'Ready: there is no leader.' : `Ready: ${leader} leads term ${term}.`,
     );
+
     return run;
   }
 
@@ -125,6 +127,7 @@ export class DebugRun {
         fault: null,
       });
     }
+
     this.#noteAnswers();
     this.step += 1;
     this.movedAt = this.env.now;
@@ -161,31 +164,37 @@ export class DebugRun {
       this.#emit({ kind: 'note', severity: 'info', text: statement.text, node: null, fault: null });
       return;
     }
+
     const at = this.events.length;
     const time = this.env.now;
     const text = line
       .replace(/^begin \S+: /, '')
       .replace(/^nominate (.*)/, '$1 tries to win an election')
       .replace(/^propose /, 'write ');
+
     const takeBack = statement.type === 'flight' ? null : this.log.note(time, `> ${text}`);
     const played = await this.interpreter.play(statement).catch((error: unknown) => {
       takeBack?.();
       throw error;
     });
+
     const { lines, problem, result = null, summary = null } = played;
     if (problem !== null) {
       takeBack?.();
       throw new UsageError(problem);
     }
+
     if (statement.type === 'begin') this.#requests.set(statement.name, text);
     if (statement.type === 'propose') {
       const entry = `${statement.key}=${statement.value}`;
       this.#requests.set(entry, entry);
     }
+
     this.result = result;
     this.summary = summary;
     if (lines.length > 0) this.outputs.set(this.step, lines);
     const fault = result === null ? null : injectedFaultId(result);
+
     // The command comes before the events that it caused.
     this.events.splice(at, 0, {
       seq: ++this.#seq,

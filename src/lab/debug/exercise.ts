@@ -90,6 +90,7 @@ export class Exercise {
       if (failed.length > 0) return;
       this.#reachedAt.push(run.step);
     }
+
     this.#wasSolved = true;
   }
 }

@@ -25,6 +25,7 @@ export async function loadScenario({ blocks, file, title }: ScenarioScript): Pro
   const firstGoal = sentences.findIndex(
     ({ statement }) => statement.type === 'say' && statement.role === 'goal',
   );
+
   let timeline = await Timeline.open(cluster);
   await loadAll(timeline, file, firstGoal < 0 ? sentences : sentences.slice(0, firstGoal));
   if (firstGoal < 0) {
@@ -34,6 +35,7 @@ export async function loadScenario({ blocks, file, title }: ScenarioScript): Pro
     timeline.exercise = new Exercise(file, sentences.slice(firstGoal));
     await timeline.exercise.start(timeline.run);
   }
+
   timeline.title = title;
   return timeline;
 }

@@ -36,6 +36,7 @@ export function formatMoves(
       ...(output.length === 0 ? [] : ['----', ...output, '']),
     );
   }
+
   return lines;
 }
 

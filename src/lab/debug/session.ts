@@ -125,11 +125,13 @@ export class DebugSession implements ClusterDebugger {
     if (request.type !== 'go' || request.unit !== 'step' || request.count > 0) {
       return this.#serialize(() => this.#execute(request));
     }
+
     const waiting = this.#nextBack;
     if (waiting !== null) {
       waiting.request = { ...request, count: waiting.request.count + request.count };
       return waiting.done;
     }
+
     const back = {
       request,
       done: this.#serialize((): Promise<string> => {
@@ -137,6 +139,7 @@ export class DebugSession implements ClusterDebugger {
         return this.#execute(back.request);
       }),
     };
+
     this.#nextBack = back;
     return back.done;
   }
@@ -154,6 +157,7 @@ export class DebugSession implements ClusterDebugger {
         next: 'write a line break as "\\n"',
       });
     }
+
     const statement = parseScenarioStatement(line);
     if (statement.type !== 'command' || specOfCommand(statement) === null) {
       throw new UsageError(`${line} cannot be sent here`);
@@ -163,6 +167,7 @@ export class DebugSession implements ClusterDebugger {
         next: 'use lease grant and put --lease',
       });
     }
+
     const { promise, resolve } = Promise.withResolvers<SentCommandResult>();
     const pending = await this.#serialize(async () => {
       const name = requestName(this.timeline);
@@ -176,9 +181,11 @@ export class DebugSession implements ClusterDebugger {
         emitted: 0,
         move: await this.#act(`begin ${name}: ${line}`),
       };
+
       this.#pending.add(begun);
       return begun;
     });
+
     const abort = (): void =>
       this.#end(pending, noAnswer('Not waiting for the answer. The request continues.'));
     signal.addEventListener('abort', abort);
@@ -304,9 +311,11 @@ export class DebugSession implements ClusterDebugger {
         timeline.run.violation !== null
       );
     }, CHANGE_MS);
+
     if (!hasChanged) {
       this.#summary = `No role, term or commit index has changed for ${CHANGE_MS / 1_000} s.`;
     }
+
     return '';
   }
 
@@ -370,6 +379,7 @@ export class DebugSession implements ClusterDebugger {
     } else if (!(await timeline.until(() => run.step >= goal && run.isNotable, NOTABLE_MS))) {
       return `Only heartbeats for ${NOTABLE_MS / 1_000} s.`;
     }
+
     return '';
   }
 
@@ -394,6 +404,7 @@ export class DebugSession implements ClusterDebugger {
     if (!(await this.timeline.until(() => run.holds(condition), SCENARIO_TIMEOUT_MS))) {
       return `Gave up on "${text}" after ${SCENARIO_TIMEOUT_MS / 1_000} s. To return: back ${run.step - step}`;
     }
+
     return run.step === step
       ? `Already true: ${text}.`
       : `After ${formatPreciseTime(env.now - from)}: ${text}.`;
@@ -410,6 +421,7 @@ export class DebugSession implements ClusterDebugger {
           : `Not saved: cannot write ${path}: ${describeWriteError(error)}`,
       );
     });
+
     this.#isUnsaved = false;
     return `Saved ${path}. To open it: raftkv-tui debug FILE`;
   }
@@ -430,6 +442,7 @@ export class DebugSession implements ClusterDebugger {
   async #tick(): Promise<void> {
     const { run } = this.timeline;
     if (!this.#isRunning || run.violation !== null) return this.#pause();
+
     const { narration, step } = run;
     const dwells = (): boolean =>
       run.step > step && run.isNotable && (this.#speed < 1 || run.narration !== narration);
@@ -439,6 +452,7 @@ export class DebugSession implements ClusterDebugger {
       TICK_MS * this.#speed,
     );
     if (hasGoalChanged()) return this.#pause();
+
     const readingMs =
       run.narration === narration ? 0 : (run.narration ?? '').length * READING_MS_PER_CHARACTER;
     this.#runAfter(
@@ -458,6 +472,7 @@ export class DebugSession implements ClusterDebugger {
         if (outcome !== null) this.#end(pending, outcome);
       }
     }
+
     for (const listener of this.#listeners) listener();
   }
 

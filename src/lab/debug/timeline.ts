@@ -99,8 +99,10 @@ export class Timeline {
         (step < this.#run.step || (step === this.#run.step && this.#run.waitedMs > 0)) &&
         isGoal(mark, step),
     );
+
     const step = Math.max(0, found);
     const run = await DebugRun.open(this.#cluster, this.setup);
+
     // The last move is always traced, since the trace shows whether anything new happened.
     this.#traces = this.#traces.filter((trace) => trace.step < step);
     const trace = this.#traces.at(-1);
@@ -109,6 +111,7 @@ export class Timeline {
       await run.play(move);
       this.#copyTrace(run);
     }
+
     this.#run = run;
     this.rewinds += 1;
     await this.exercise?.update(run);
@@ -128,6 +131,7 @@ export class Timeline {
       '----',
       env.hash(),
     ];
+
     return `${lines.join('\n')}\n`;
   }
 

@@ -55,11 +55,13 @@ function describeCondition({
       ([relation, operand]) => `${field} ${RELATIONS[relation] ?? relation} ${word(operand)}`,
     );
   });
+
   const existence = exists ? 'exists' : 'is missing';
   const parts = [
     ...(exists === undefined ? [] : [existence]),
     ...tests.map((test) => `has ${test}`),
   ];
+
   return `${word(key)} ${parts.join(' and ')}`;
 }
 
@@ -98,6 +100,7 @@ export function describeResult(result: unknown): string {
   if (result === null) return 'null';
   if (result === undefined) return 'ok';
   if (typeof result !== 'object' || ArrayBuffer.isView(result)) return word(result);
+
   const fields = Object(result);
   const at = fields.revision === undefined ? '' : `, revision ${fields.revision}`;
   if ('type' in fields) {
@@ -112,6 +115,7 @@ export function describeResult(result: unknown): string {
   if ('succeeded' in fields) return fields.succeeded ? `succeeded${at}` : 'the condition failed';
   if ('deleted' in fields && at !== '') return `deleted ${Number(fields.deleted)}${at}`;
   if ('value' in fields) return `${word(fields.value)}${at}`;
+
   return 'ttlMs' in fields ? `lease ${fields.id} for ${fields.ttlMs} ms` : `ok${at}`;
 }
 

@@ -149,6 +149,7 @@ export class ExploreRun {
       note: () => {},
       onTurn: (node) => this.#noteChanges(node),
     });
+
     const monitor = new CallMonitor(this.#cluster);
     this.#cluster.callProbeOf = (node) => monitor.probeOf(node);
     const record = (row: Partial<Row> & Pick<Row, 'text'>): void => this.#record(row);
@@ -250,8 +251,10 @@ export class ExploreRun {
       () => this.#calls > lastCall || findEnded() !== undefined,
       rejections.settle,
     );
+
     const name = this.#calls > lastCall ? undefined : findEnded()?.name;
     if (name === undefined) return null;
+
     const reason = `The test has returned before the program ${name} has finished. Await world.spawn('${name}', …).`;
     return { type: 'not-awaited', reason, waits: [] };
   }
@@ -281,6 +284,7 @@ export class ExploreRun {
           `The test has called process.exit(${code}). Only a program of world.spawn() may exit.`,
         ),
       );
+
     const test = this.#createProgram(TEST, { onError, onExit, faults: null, onCrash: () => {} });
     const sleep = async (ms: number): Promise<void> => {
       if (!Number.isFinite(ms) || ms < 0) {
@@ -288,6 +292,7 @@ export class ExploreRun {
       }
       await (currentProgram.getStore() ?? test).timers.wait('timeout', ms, undefined);
     };
+
     const world: WorldOf<ClusterClient> = {
       spawn: (name, main, options) => this.#spawn(name, main, options),
       client: () => test.client,
@@ -303,6 +308,7 @@ export class ExploreRun {
         this.#record({ program: TEST, text: 'has healed all faults' });
       },
     };
+
     test.inContext(() => {
       Promise.resolve(this.#setting.test(world)).then(() => this.#end(null), onError);
     });
@@ -321,6 +327,7 @@ export class ExploreRun {
     if (this.#programs.has(name) || name === STORE) {
       throw new TypeError(`The name '${name}' is taken. Give each program its own.`);
     }
+
     const { restart = true, service = false, defaultDeadlineMs, ...unknown } = options;
     const [other] = Object.keys(unknown);
     if (other !== undefined) {
@@ -331,11 +338,13 @@ export class ExploreRun {
     if (typeof service !== 'boolean') {
       throw new TypeError('The option service of world.spawn must be true or false.');
     }
+
     const { promise, resolve } = Promise.withResolvers<T | undefined>();
     const afterEnd = (isRestarted: boolean): void => {
       if (isRestarted && restart) this.#restart(name, start);
       else resolve(undefined);
     };
+
     const start = (): void => {
       const program: Program = this.#createProgram(name, {
         defaultDeadlineMs,
@@ -354,10 +363,12 @@ export class ExploreRun {
         },
         onCrash: () => afterEnd(true),
       });
+
       const finish = (result: T): void => {
         program.isMainRunning = false;
         if (program.isAlive) resolve(result);
       };
+
       program.inContext(
         () =>
           void Promise.resolve(main(program.client)).then(finish, (error: unknown) =>
@@ -365,6 +376,7 @@ export class ExploreRun {
           ),
       );
     };
+
     start();
     return promise;
   }
@@ -399,6 +411,7 @@ export class ExploreRun {
         return number;
       },
     });
+
     const replaced = this.#programs.get(name);
     if (replaced !== undefined) this.#replaced.push(replaced);
     this.#programs.set(name, program);

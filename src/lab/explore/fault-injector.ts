@@ -130,6 +130,7 @@ export class FaultInjector implements ProgramFaults {
       'write-call': call.isWrite,
       'call-if-crashable': program.canCrash,
     };
+
     for (const fault of this.#due(moments, program.name, call.number, placeOf(program, call))) {
       if (!program.isAlive) return;
       const hit = (text: string): void => this.#hit(fault, program, text, call.site);
@@ -157,18 +158,22 @@ export class FaultInjector implements ProgramFaults {
       'store-request': isOfStore,
       'use-of-follower': usesFollower,
     };
+
     const offer = (target: string, number: number, place: string, subject: Subject): void => {
       for (const fault of this.#due(moments, target, number, place)) {
         this.#strikeRequest(fault, program, subject, request);
       }
     };
+
     for (const call of decides) offer(program.name, call.number, placeOf(program, call), call);
     // The summary names the calls after `heal`, but not the requests that the client sends for
     // them.
     if (decides.length > 0 || this.#options.schedule.isDisarmed) return;
+
     const target = `${program.name}:${method}`;
     const number = (this.#requestCounts.get(target) ?? 0) + 1;
     this.#requestCounts.set(target, number);
+
     // Any call may have to connect first, which does not make it a new place.
     const [place, subject] =
       origin === undefined || (!isOfStore && 'number' in origin)
@@ -177,10 +182,12 @@ export class FaultInjector implements ProgramFaults {
             `${placeOf(program, origin)} (${method})`,
             { ...origin, text: `${method} for ${origin.text}` },
           ];
+
     // A use without a number, such as `entries`, has no places other than its requests.
     if (origin === undefined || 'number' in origin || !isOfStore) {
       this.#options.schedule.internalPlaces.add(place);
     }
+
     offer(target, number, place, subject);
   }
 
@@ -191,6 +198,7 @@ export class FaultInjector implements ProgramFaults {
       'result-if-crashable': program.canCrash,
       'result-with-watch': program.hasWatch,
     };
+
     for (const fault of this.#due(moments, program.name, number, placeOf(program, origin))) {
       if (!program.isAlive) return;
       const hit = (text: string): void => this.#hit(fault, program, text, origin.site);
@@ -270,13 +278,16 @@ export class FaultInjector implements ProgramFaults {
     ) {
       return null;
     }
+
     const machine = this.#cluster.nodes.get(asNodeId(node))?.replica?.machine;
     if (machine === undefined || origin?.node === this.#cluster.leader()?.id) return null;
+
     const { start, end } = toKeyBounds(params);
     const isRead = (changed: string): boolean =>
       key === undefined
         ? compareKeys(changed, start) >= 0 && (end === null || compareKeys(changed, end) < 0)
         : changed === key;
+
     for (
       let revision: number = machine.revision;
       revision > machine.compactedBelow;
@@ -287,6 +298,7 @@ export class FaultInjector implements ProgramFaults {
         return revision - 1;
       }
     }
+
     return null;
   }
 
@@ -326,6 +338,7 @@ export class FaultInjector implements ProgramFaults {
       isAlone: false,
       startedAt: this.#cluster.queue.now,
     };
+
     this.#strikes.push(strike);
     this.#after(ms, () => {
       strike.isAwaited = length.isAwaited?.() ?? true;
@@ -333,6 +346,7 @@ export class FaultInjector implements ProgramFaults {
         .programs()
         .some((other) => other.name !== program.name && isAtWork(other));
     });
+
     return ms;
   }
 
@@ -340,12 +354,15 @@ export class FaultInjector implements ProgramFaults {
   #checkLength({ fault, isAlone, isAwaited, length, ms }: Strike): readonly Shortfall[] {
     const sufficientMs = length.sufficientMs?.() ?? ms;
     if (sufficientMs < ms - LATE_MS) return [{ resized: { ...fault, ms: sufficientMs } }];
+
     const neededMs = Math.ceil(length.neededMs());
     if (isAwaited !== true || neededMs <= ms) return [];
+
     const wantedMs = Math.ceil((isAlone ? length.neededAloneMs?.() : undefined) ?? neededMs);
     if (wantedMs <= ms) {
       return [{ reason: `${LEASE_SPARED} To try its expiry, set outageMs: ${neededMs}.` }];
     }
+
     const canBeLonger =
       length.isFixed !== true && (neededMs <= MAX_FAULT_MS.test || fault.kind === 'outage');
     return [
@@ -384,6 +401,7 @@ export class FaultInjector implements ProgramFaults {
     if (leader === null || [...this.#cluster.nodes.values()].some(({ state }) => state !== 'up')) {
       return;
     }
+
     onKill(leader.id);
     journal.commands.push({ before: journal.rows.length, line: 'kill leader' });
     leader.crash();
@@ -407,6 +425,7 @@ export class FaultInjector implements ProgramFaults {
       program: name,
       text: `its late request for ${text} reaches the cluster`,
     });
+
     const listeners = { onNotification: () => {}, onClose: () => {} };
     const options = {
       url: simUrlOf(node),
@@ -415,6 +434,7 @@ export class FaultInjector implements ProgramFaults {
       timeoutMs: DELIVERY_TIMEOUT_MS,
       ...listeners,
     };
+
     const connection = await this.#outsider.dial(options).catch(() => null);
     await connection?.request(method, params, DELIVERY_TIMEOUT_MS).catch(() => null);
     connection?.close();

@@ -60,6 +60,7 @@ export function holdLength(
   if (outageMs !== undefined) {
     return { usualMs: outageMs, isFixed: true, neededMs: () => longestLeaseMs };
   }
+
   const past = (leaseMs: number): number =>
     Math.max(leaseMs + HOLD.pastLeaseMs, longestWaitMs() + PAST_TIMER_MS);
   return {
@@ -85,6 +86,7 @@ export function lossLength(program: Program, call: Call): FaultLength {
   const noteAbort = (): void => {
     untilAbortMs = Math.ceil(clock.now() - startedAt) + PAST_DEADLINE_MS;
   };
+
   call.signal?.addEventListener('abort', noteAbort, { once: true });
   return {
     sufficientMs: () => untilAbortMs,

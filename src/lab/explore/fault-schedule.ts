@@ -65,6 +65,7 @@ export class FaultSchedule {
       this.latePlaces.add(place);
       return [];
     }
+
     const fitting = kinds.map((kind) => ({ kind, target, number }));
     const isInternal = this.internalPlaces.has(place);
     for (const fault of fitting) {
@@ -77,6 +78,7 @@ export class FaultSchedule {
         isInternal,
       });
     }
+
     return this.#faults.filter((fault) => fitting.some((each) => isSameFault(each, fault)));
   }
 

@@ -117,5 +117,6 @@ export function parseFaults(text: string, form: Form): readonly Fault[] | null {
     }
     faults.push({ kind, target, number: Number(number), ...(ms !== undefined && { ms }) });
   }
+
   return faults;
 }

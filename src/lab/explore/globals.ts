@@ -92,6 +92,7 @@ function exit(program: ProgramContext, code: number): never {
       process.exit(1);
     });
   }
+
   const exception = new Error(`process.exit(${code}) has ended the program.`);
   process.exitCode = undefined;
   program.exitWith(code, exception);
@@ -132,6 +133,7 @@ export function replaceGlobals(): ReplacedGlobals {
     restorers.push(replaceProperty(owner, name, value));
     if (owner === globalThis) ours.set(name, value);
   };
+
   const divert = (owner: object, virtuals: Readonly<Record<string, Virtual>>): void => {
     for (const [name, virtual] of Object.entries(virtuals)) {
       const original: unknown = Reflect.get(owner, name);
@@ -140,10 +142,12 @@ export function replaceGlobals(): ReplacedGlobals {
       }
     }
   };
+
   const restore = (): void => {
     for (const each of restorers.splice(0).reverse()) each();
     syncBuiltinESMExports();
   };
+
   try {
     divert(globalThis, TIMERS);
     divert(process.getBuiltinModule('node:timers'), TIMERS);
@@ -167,6 +171,7 @@ export function replaceGlobals(): ReplacedGlobals {
     restore();
     throw error;
   }
+
   const findOverridden = (): string | null =>
     [...ours].find(([name, value]) => Reflect.get(globalThis, name) !== value)?.[0] ?? null;
   return { findOverridden, restore };

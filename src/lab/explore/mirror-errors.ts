@@ -22,14 +22,17 @@ export function onMirrorError(mirror: Mirror, onError: (error: MirrorError) => v
     isSignalUsed = true;
     return signal;
   };
+
   const noteClose = (): void => {
     isClosed = true;
     close.call(mirror);
   };
+
   Object.defineProperties(mirror, {
     signal: { get: useSignal, configurable: true },
     close: { value: noteClose, configurable: true, writable: true },
   });
+
   signal.addEventListener('abort', () => {
     if (!isClosed && !hasReason(signal.reason, CLIENT_CLOSED)) {
       onError({ error: signal.reason, isHandled: () => isSignalUsed });

@@ -46,6 +46,7 @@ export function checkOptions(test: unknown, options: ExploreOptions): readonly F
   if (currentProgram.getStore() !== undefined) {
     throw new TypeError('explore cannot be called inside a test that it runs.');
   }
+
   const names = Object.keys(RULES);
   for (const [name, value] of Object.entries(options)) {
     if (!names.includes(name)) {
@@ -58,5 +59,6 @@ export function checkOptions(test: unknown, options: ExploreOptions): readonly F
       throw new TypeError(`The option ${name} must be ${wanted}.`);
     }
   }
+
   return options.replay === undefined ? null : parseFaults(options.replay, 'test');
 }

@@ -23,6 +23,7 @@ export function isolateProcessState(): () => void {
       emitter.off(each.event, each.listener);
     }
   };
+
   const noteListener = (event: string | symbol, listener: () => void): void => {
     const program = currentProgram.getStore();
     if (program === undefined) return;
@@ -30,6 +31,7 @@ export function isolateProcessState(): () => void {
     removeOfEndedPrograms();
     added.add({ program, event, listener });
   };
+
   process.exitCode = undefined;
   emitter.prependListener('newListener', noteListener);
   return () => {

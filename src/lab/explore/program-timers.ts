@@ -60,6 +60,7 @@ export class ProgramTimers {
         code: 'ERR_INVALID_ARG_TYPE',
       });
     }
+
     const isValid = Number(delay) >= 1 && Number(delay) <= LONGEST_DELAY_MS;
     const timeoutMs = isValid ? Math.trunc(Number(delay)) : 1;
     const delayMs = kind === 'immediate' ? 0 : timeoutMs;
@@ -77,20 +78,24 @@ export class ProgramTimers {
         scope.runInAsyncScope(() => this.#inContext(() => callback.apply(handle, [...args]))),
       );
     };
+
     const onDue = (): void => {
       cancelTurn = this.#process.after(0, () => this.#pending.delete(Number(handle)) && fire());
     };
+
     const handle = this.clock.setTimeout(onDue, delayMs) as unknown as NodeJS.Timeout;
     const cancel = (): NodeJS.Timeout => {
       isCancelled = true;
       if (this.#pending.delete(Number(handle))) this.#fake.clearTimeout(Number(handle));
       return handle;
     };
+
     const start = (): NodeJS.Timeout => {
       this.#pending.set(Number(handle), cancel);
       this.#process.after(delayMs || IMMEDIATE_MS, () => this.clock.tick(0));
       return handle;
     };
+
     const refresh = handle.refresh.bind(handle);
     handle.refresh = () => {
       if (isCancelled) return handle;
@@ -99,6 +104,7 @@ export class ProgramTimers {
       refresh();
       return start();
     };
+
     cancellers.set(handle, cancel);
     return Object.assign(start(), { close: cancel, [Symbol.dispose]: cancel });
   }
@@ -146,11 +152,13 @@ export class ProgramTimers {
       dueTicks += 1;
       changed.resolve();
     };
+
     const timer = this.set('interval', tick, delay, []);
     const stop = (): void => {
       timer.close();
       changed.resolve();
     };
+
     signal?.addEventListener('abort', stop);
     try {
       while (signal?.aborted !== true) {

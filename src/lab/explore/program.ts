@@ -280,6 +280,7 @@ export class Program implements ProgramContext, CallTracer {
       <Args extends unknown[]>(run: (...args: Args) => void) =>
       (...args: Args): void =>
         this.inContext(() => run(...args));
+
     const after = (ms: number, run: () => void): (() => void) =>
       runtime.clock.after(ms, bound(run));
     const tapped = withTap(this.machine.dial, this.#tap);
@@ -294,12 +295,15 @@ export class Program implements ProgramContext, CallTracer {
           notify(method, params);
         }
       };
+
       const onClose = bound(() => {
         lagging.clear();
         options.onClose();
       });
+
       return tapped({ ...options, onNotification, onClose });
     };
+
     return this.#host.createClient({
       endpoints,
       token: SIM_TOKENS.client,

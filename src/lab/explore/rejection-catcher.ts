@@ -30,12 +30,14 @@ export class RejectionCatcher {
       const program = currentProgram.getStore();
       if (program !== undefined) this.#owners.set(promise, program);
     });
+
     // Code that wraps `process.emit` during the run may keep the proxy.
     let isActive = true;
     const emit = new Proxy(realProcess.emit, {
       apply: (original, self, args) =>
         (isActive && this.#takes(args)) || Reflect.apply(original, self, args),
     });
+
     const restore = replaceProperty(realProcess, 'emit', emit);
     this.stop = () => {
       isActive = false;

@@ -23,6 +23,7 @@ export function describeFailure(failure: RunFailure): readonly string[] {
   if (failure.type !== 'error') {
     return [failure.reason, ...failure.waits.map((wait) => `  ${wait}`)];
   }
+
   const { advice, error, program } = failure;
   const { name, message = String(error) } = Object(error);
   const place = sourceLineOf(Object(error));
@@ -122,6 +123,7 @@ export function selectRows(rows: readonly Row[]): readonly Row[] {
     return (counts.get(kind) ?? 0) <= MAX_REPEATS || at === rows.length - 1;
   });
   if (distinct.length <= MAX_ROWS) return distinct;
+
   const faults = distinct.flatMap(({ isFault }, at) => (isFault ? [at] : []));
   const isNearFault = (at: number): boolean =>
     faults.some((fault) => Math.abs(at - fault) <= KEPT.aroundFault);
@@ -152,6 +154,7 @@ export function formatRows(rows: readonly Row[]): readonly string[] {
     [['time', 'program', 'call', 'result', 'line'], ...[...shown.values()].flat()],
     [0],
   );
+
   const lines = [`   ${head}`];
   let omitted = 0;
   for (const row of rows) {
@@ -173,6 +176,7 @@ export function formatRows(rows: readonly Row[]): readonly string[] {
       ...continued.map((line) => `   ${line}`),
     );
   }
+
   return lines.map((line) => escapeForTerminal(line.trimEnd()));
 }
 
@@ -197,13 +201,16 @@ export function describeDifference(
     row === undefined
       ? 'nothing more'
       : `${describeRow(row)}, at ${formatPreciseTime(row.atMs)}  ${sourceLineOf(row.site)}`.trimEnd();
+
   const differs = (row: Row, other: Row | undefined): boolean =>
     row.atMs !== other?.atMs ||
     row.input !== other.input ||
     describeRow(row) !== describeRow(other);
+
   const found = first.findIndex((row, at) => differs(row, second[at]));
   const at = found < 0 ? first.length : found;
   if (at >= Math.max(first.length, second.length)) return null;
+
   const one = describe(first[at]);
   const other = describe(second[at]);
   const inputOf = (row: Row | undefined): string =>

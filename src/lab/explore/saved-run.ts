@@ -27,10 +27,12 @@ export function formatSavedRun({ commands, rows }: Journal, verdict: string): st
     const text = `${formatPreciseTime(row.atMs)}: ${row.isFault ? 'FAULT: ' : ''}${describeRow(row)}${place && ` (${place})`}`;
     return [...linesBefore(at), ...(shown.has(row) ? [say(text)] : [])];
   });
+
   const cut =
     commands.length > MAX_COMMANDS
       ? [say(`Only the first ${MAX_COMMANDS} changes were repeated.`)]
       : [];
+
   const lines = [
     '# A failure that explore has found',
     '# Open it with raftkv-tui debug. It states no expected output, so it is not a test for raftkv-tui scenario.',
@@ -40,6 +42,7 @@ export function formatSavedRun({ commands, rows }: Journal, verdict: string): st
     ...cut,
     say(verdict),
   ];
+
   return `${lines.join('\n')}\n`;
 }
 

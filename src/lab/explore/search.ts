@@ -113,6 +113,7 @@ export class Search<Run extends SearchedRun> {
       this.coverage.note(opening, 'untried');
       this.#known.add(pairOf(opening));
     }
+
     const early = new Set(plain.schedule.openings.map(({ place }) => place));
     this.#latePlaces = [...plain.schedule.latePlaces].filter((place) => !early.has(place));
     this.#singles = inSearchOrder(singles);
@@ -132,22 +133,26 @@ export class Search<Run extends SearchedRun> {
     const shortfalls = [...this.#shortfalls].flatMap(([opening, reasons]) =>
       reasons.map((reason) => ({ ...opening, reason })),
     );
+
     const sentences = [...Map.groupBy(shortfalls, ({ reason }) => reason)].map(([reason, all]) => {
       const kinds = FAULT_KINDS.filter((kind) => all.some(({ fault }) => fault.kind === kind));
       const places = formatCountWithNoun(new Set(all.map(({ place }) => place)).size, 'place');
       return `Faults were cut short at ${places} (${kinds.join(', ')}). ${reason}`;
     });
+
     if (this.#latePlaces.length > 0) {
       sentences.push(
         `No fault starts after ${lateMoment}, so these places were left out: ${listPlaces(this.#latePlaces)}.`,
       );
     }
+
     const recoveries = this.#recoveryCoverage.untriedInProgram.map(({ place }) => place);
     if (recoveries.length > 0) {
       sentences.push(
         `Some faults fit only after another one, and no combination has tried them at: ${listPlaces(recoveries)}.`,
       );
     }
+
     return sentences;
   }
 
@@ -182,6 +187,7 @@ export class Search<Run extends SearchedRun> {
       if (!this.#host.allows(opening.fault)) return null;
       this.singleFaults.total += 1;
     }
+
     for (
       let attempts = isFirstRound ? 2 : 1;
       attempts > 0 && this.#mayRun(isFirstRound);
@@ -194,6 +200,7 @@ export class Search<Run extends SearchedRun> {
       this.#noteShortfalls(single, found.run.schedule);
       return mark === 'failed' ? found : null;
     }
+
     return null;
   }
 
@@ -232,6 +239,7 @@ export class Search<Run extends SearchedRun> {
         added.kind === 'delay' ? { ...added, ms: random.integer(1, MAX_DRAWN_DELAY_MS) } : added,
       ];
     };
+
     const wanted = this.#host.combinations;
     const seen = new Set<string>();
     for (let draws = 0; seen.size < wanted && draws < wanted * DRAWS_PER_COMBINATION; draws += 1) {
@@ -250,6 +258,7 @@ export class Search<Run extends SearchedRun> {
       if (mark !== 'untried') this.combinations += 1;
       if (mark === 'failed') return found;
     }
+
     return null;
   }
 
@@ -265,11 +274,13 @@ export class Search<Run extends SearchedRun> {
   #noteParent(faults: readonly Fault[], { hits, openings }: FaultSchedule): void {
     const lastHit = hits.at(-1);
     if (lastHit === undefined) return;
+
     const isLater = ({ atMs, fault }: Opening): boolean =>
       atMs >= lastHit.atMs && !faults.some((own) => isSameFault(own, fault));
     const later = this.#rank(openings.filter(isLater)).flatMap(({ opening, repetition }) =>
       repetition < COMBINED_REPETITIONS ? opening : [],
     );
+
     if (later.length > 0) this.#parents.push({ faults, later });
     for (const opening of later) {
       if (this.#known.has(pairOf(opening))) continue;
@@ -324,9 +335,11 @@ function inSearchOrder(singles: readonly RankedOpening[]): RankedOpening[] {
       .toSorted((one, other) => one.turn - other.turn)
       .map(({ single }) => single)
       .toSorted((one, other) => costOf(one) - costOf(other));
+
   const repeated = singles
     .filter(({ repetition }) => repetition > 0)
     .toSorted((one, other) => one.repetition - other.repetition);
+
   return [
     ...takeTurns(singles.filter(({ repetition }) => repetition === 0)),
     ...takeTurns(repeated),

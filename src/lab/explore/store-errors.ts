@@ -30,6 +30,7 @@ export function isErrorOfStore(error: unknown, depth = 0): boolean {
   ) {
     return true;
   }
+
   // `await using` joins two errors in a SuppressedError, and `Promise.any` several in an
   // AggregateError.
   const { cause, error: last, errors, name, suppressed } = Object(error);

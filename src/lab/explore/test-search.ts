@@ -103,6 +103,7 @@ export class TestSearch {
     if (this.#replay !== null) return this.#repeat(this.#replay);
     const plain = await this.#run([], true);
     if (plain.failure !== null) throw this.#explain([], plain, 'It fails without any fault.');
+
     const second = await this.#run([]);
     this.#assertSame([], plain, second);
     const calls = countCalls(plain);
@@ -111,10 +112,12 @@ export class TestSearch {
         'No program has made a call that a fault could hit. Start programs with world.spawn(), and await them before world.heal().',
       );
     }
+
     this.#setting = {
       ...this.#setting,
       timeoutMs: this.#setting.timeoutMs + Math.ceil(plain.elapsedMs / 1_000) * 1_000,
     };
+
     const search = new Search<RunResult>({
       seed: this.#setting.seed,
       combinations: this.#number('combinations'),
@@ -124,8 +127,10 @@ export class TestSearch {
       failsAlike: (failed, other) => other.failure?.type === failed.failure?.type,
       findLimit: (isFirstRound) => this.#findLimit(isFirstRound),
     });
+
     const found = await search.find(plain);
     if (found !== null) throw await this.#reduce(search, found);
+
     const { combinations, coverage, limit, singleFaults } = search;
     const { total, tried } = singleFaults;
     const { untried } = coverage;
@@ -134,6 +139,7 @@ export class TestSearch {
       tried === total
         ? `every single fault${kinds}`
         : `${tried} of ${formatWithCommas(total)} single faults`;
+
     const covered = `${share} at ${formatCountWithNoun(calls, 'call')}, and ${formatCountWithNoun(combinations, 'random combination')}`;
     const firstRound =
       untried.length === 0 ? ', after it had tried each kind of fault at each place' : '';
@@ -142,14 +148,17 @@ export class TestSearch {
       total === 0
         ? NO_FAULT_FITS
         : `explore found no failure in ${formatCountWithNoun(this.#runs, 'run')}: ${covered}.${cut}`;
+
     const unfinished = plain.unfinished.map(
       (name) => `The program ${name} was still running when the test returned.`,
     );
+
     const varying = describeDifference(plain.rows, second.rows) === null ? [] : [VARYING_DATA];
     const omissions = [
       ...describeSpared(plain, this.#triesCrashes() ? this.#spared : new Set()),
       ...search.describeOmissions('world.heal() or the end of the test'),
     ];
+
     const bound = `The longest pause or cut-off lasted ${formatDuration(this.#longestHoldMs)}. ${LONGER_HOLDS}`;
     const summary = [
       head,
@@ -160,6 +169,7 @@ export class TestSearch {
       ...varying,
       ...describeCaveats(plain),
     ].join('\n');
+
     return this.#pass({
       calls,
       singleFaults,
@@ -174,12 +184,14 @@ export class TestSearch {
   async #repeat(faults: readonly Fault[]): Promise<ExploreResult> {
     const result = await this.#run(faults, true);
     if (result.failure !== null) throw this.#explain(faults, result, 'This was a replay.');
+
     const { missed, shortfalls } = result.schedule;
     if (missed.length > 0) {
       throw new ExploreError(
         `The replay met no call for "${formatFaults(missed)}". If the program has changed, search again without replay.`,
       );
     }
+
     const isCut = shortfalls.some(({ reason }) => reason === TOO_MANY_CALLS);
     const outcome = isCut ? `was CUT SHORT. ${TOO_MANY_CALLS}` : 'passed.';
     const summary = `explore replayed one run with ${formatFaults(faults)}, and it ${outcome} Remove the option replay to search again.`;
@@ -214,6 +226,7 @@ export class TestSearch {
     const outcomes = hasSameOutcome
       ? null
       : [`  one run ${outcomeOf(first)}`, `  the other ${outcomeOf(second)}`];
+
     const difference = describeDifference(first.rows, second.rows) ?? outcomes;
     if (difference === null) return;
     if (
@@ -223,6 +236,7 @@ export class TestSearch {
     ) {
       return;
     }
+
     const head = `The test is not deterministic. Two runs with ${formatFaults(faults)} first differ here:`;
     const advice = first.overriddenGlobal === null ? NOT_DETERMINISTIC : describeCaveats(first);
     throw new ExploreError([head, ...difference, ...advice].join('\n'));
@@ -235,11 +249,13 @@ export class TestSearch {
       return new ExploreError([...verdict, ...adviseOnRealIo(failure.waits)].join('\n'));
     }
     if (failure.type === 'not-awaited') return new ExploreError(failure.reason);
+
     const replay = formatFaults(faults);
     const { seed, outageMs, timeoutMs } = this.#options;
     const kept = Object.entries({ seed, outageMs, timeoutMs }).flatMap(([name, value]) =>
       value === undefined ? [] : `, ${name}: ${value}`,
     );
+
     const saved = this.#save(result, verdict.join(' '));
     const lines = [
       ...verdict,
@@ -252,10 +268,12 @@ export class TestSearch {
       `Repeat only this run:  explore(..., { replay: '${replay}'${kept.join('')} })`,
       ...saved.lines,
     ];
+
     const error = new ExploreError(
       lines.join('\n'),
       failure.type === 'error' ? { cause: failure.error } : {},
     );
+
     return Object.assign(error, { replay, file: saved.file });
   }
 

@@ -115,11 +115,13 @@ export function trace<T extends object>(
       ) {
         return value;
       }
+
       if (!methods.has(property)) {
         const disposal = ['release', 'revoke', 'end'].find((name) => name in target);
         const name = property === Symbol.asyncDispose ? disposal : property;
         methods.set(property, traceMethod(String(name), value.bind(target), tracer, subject));
       }
+
       return methods.get(property);
     },
   });
@@ -134,6 +136,7 @@ function traceMethod(
   if (name === 'election') {
     return (...args: unknown[]) => trace(method(...args), tracer, args.slice(0, 1));
   }
+
   const requests = REQUESTS.get(name);
   const isStream = ['watch', 'observe', 'entries'].includes(name);
   return function traced(...args: unknown[]): unknown {
@@ -143,6 +146,7 @@ function traceMethod(
     if (name === 'watch' || name === 'observe') {
       tracer.noteWatch(name === 'watch' && !Object(first).key && !Object(first).prefix);
     }
+
     if (name === 'mirror') tracer.noteWatch(first === '');
     const { node, signal, ttlMs = DEFAULT_LOCK_TTL_MS } = Object(args.at(-1));
     if (WITH_KEPT_LEASE.includes(name)) tracer.noteKeptLease(ttlMs);
@@ -152,12 +156,14 @@ function traceMethod(
     }
     if (isStream) return traceStream(origin, tracer, method(...args));
     if (requests === undefined) return tracer.within(origin, () => method(...args));
+
     const [, work] = args;
     if (name === 'mirror') args[1] = traceChanges(text, site, tracer, args[1]);
     if (name === 'lead' && typeof work === 'function') {
       args[1] = async (leadership: unknown) =>
         work(await tracer.receive(text, site, Promise.resolve(leadership), describeResult));
     }
+
     const key = ON_ONE_KEY.includes(name) ? String(first) : undefined;
     const plan = {
       ...origin,
@@ -166,6 +172,7 @@ function traceMethod(
       isWrite: requests !== READS,
       key,
     };
+
     return traceCall(
       plan,
       tracer,
@@ -230,6 +237,7 @@ function traceChanges(
   ) {
     return options;
   }
+
   return {
     ...options,
     onChange: (changes: readonly unknown[], mirror: unknown) =>
@@ -250,6 +258,7 @@ function traceWatch(
   if (typeof options !== 'object' || !['function', 'undefined'].includes(typeof onStart)) {
     return watch(...args);
   }
+
   let hasStarted = false;
   const noteStart = (node: string, revision: number): void => {
     if (!hasStarted) {
@@ -263,6 +272,7 @@ function traceWatch(
     hasStarted = true;
     onStart?.(node, revision);
   };
+
   return traceStream(origin, tracer, watch(query, { ...options, onStart: noteStart }, ...rest));
 }
 

@@ -156,9 +156,11 @@ export class LessonFacts {
   candidacies(words: string): readonly ElectionCandidateVotes[] {
     const from = this.statement(words)?.from;
     if (from === undefined) return [];
+
     const candidacies = this.#eventsOf('election').filter(
       ({ event, at }) => at >= from && !event.preVote,
     );
+
     return candidacies.map(({ event: { term }, node, at }) => {
       const replies = this.#eventsOf('vote-received').filter(
         ({ event, node: to }) => to === node && event.term === term && !event.preVote,

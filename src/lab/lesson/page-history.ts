@@ -57,6 +57,7 @@ export class LessonPageHistory {
     } else {
       return false;
     }
+
     this.#notify();
     return true;
   }

@@ -36,6 +36,7 @@ export class LessonPartRunner {
     const present = (): readonly NodeId[] => env.driver.status().nodes.map(({ id }) => id);
     this.#env = env;
     this.#lesson = lesson;
+
     // Names that the lesson gives to nodes. Command output shows the nodes' ids instead, because
     // the learner sees these ids in the console.
     this.#names = new ScenarioNames(present, new Set(present()));
@@ -44,12 +45,14 @@ export class LessonPartRunner {
       () => env.driver.status(),
       (text) => this.#names.fill(text),
     );
+
     // True while `onEvent` delivers the remembered events, which it does synchronously at the
     // start. They belong to earlier parts of the lesson and are ignored.
     let isPast = true;
     this.#unsubscribe = env.driver.onEvent((event) => {
       if (!isPast) this.facts.addEvent(event);
     });
+
     isPast = false;
   }
 

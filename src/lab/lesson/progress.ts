@@ -34,6 +34,7 @@ export function parseLessonProgress(json: unknown, lesson: Lesson): LessonProgre
   const verdicts = Object.entries(parseStrings(found.get('verdicts'))).filter(
     (pair): pair is [string, PredictionVerdict] => isVerdict(pair[1]),
   );
+
   return {
     part,
     step,

@@ -97,6 +97,7 @@ export class LessonRun {
       }
       first = 0;
     }
+
     this.#isDone = true;
     this.#part = 0;
     this.#step = 0;
@@ -112,6 +113,7 @@ export class LessonRun {
     const { lesson } = this.#start;
     const part = lesson.parts[index];
     if (part === undefined) return;
+
     this.#part = index;
     this.#step = first;
     this.#runner.close();
@@ -120,6 +122,7 @@ export class LessonRun {
       kind: 'busy',
       words: first > 0 ? LESSON_INTERFACE_TEXTS.catchingUp : LESSON_INTERFACE_TEXTS.preparing,
     });
+
     this.#hasBegun = false;
     await this.#prepare();
     for (const step of part.steps.slice(0, first)) await this.#replay(step);
@@ -246,6 +249,7 @@ export class LessonRun {
         programs: this.#showPrograms(),
       });
     };
+
     for (const [i, statement] of statements.entries()) {
       mark(i, { state: 'doing' });
       const { lines, problem } = await this.#runner.play(statement);
@@ -269,6 +273,7 @@ export class LessonRun {
         if (problem !== null) await this.#showProblem(null);
       }
     }
+
     await this.#runStatements(step.statements ?? []);
   }
 
@@ -285,6 +290,7 @@ export class LessonRun {
       });
       return this.#enter();
     }
+
     const asked = this.#questionOf(step.of);
     const predicted = this.#predictions[step.of] ?? null;
     const choices = asked?.type === 'ask' ? resolveChoices(asked, facts) : [];
@@ -302,6 +308,7 @@ export class LessonRun {
       predicted: predicted === null ? null : describe(predicted),
       because: verdict === 'wrong' && choice?.because != null ? this.#say(choice.because) : null,
     });
+
     await this.#enter();
   }
 
@@ -331,6 +338,7 @@ export class LessonRun {
         caption: this.#say(figure.caption),
       });
     }
+
     this.#book.write({ kind: 'done' });
     await this.#enter();
   }
@@ -385,6 +393,7 @@ export class LessonRun {
     const before = lesson.parts
       .slice(0, this.#part)
       .reduce((sum, { steps }) => sum + steps.length, 0);
+
     const of = lesson.parts.reduce((sum, { steps }) => sum + steps.length, 0);
     this.#book.turn({
       ...EMPTY_LESSON_PAGE,
@@ -427,8 +436,10 @@ export class LessonRun {
         signal.removeEventListener('abort', abort);
         run();
       };
+
       const abort = (): void => settle(() => reject(signal.reason));
       if (signal.aborted) return abort();
+
       signal.addEventListener('abort', abort, { once: true });
       this.#take = (input) => {
         if (input.type === 'repeat' && this.#book.shown?.repeats === true) {

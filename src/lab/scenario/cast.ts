@@ -65,6 +65,7 @@ export class Cast {
       for (const { id } of nodes) if (!this.#parts.has(id)) this.#assign(id, `n${++this.#count}`);
       return this.#renames ? rename(data, this.#parts) : data;
     };
+
     return {
       driver: {
         ...driver,

@@ -165,6 +165,7 @@ function parseNodes(text: string): ScenarioCondition | null {
         entries[1] === 'no' ? 0 : parseIntegerInRange(entries[1] ?? '', 'the number', 0, 100_000),
     };
   }
+
   return parseRole(nodes, rest);
 }
 

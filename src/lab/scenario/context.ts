@@ -93,6 +93,7 @@ export class ScenarioContext {
     } catch {
       return null;
     }
+
     const shown = rows.filter((row) => listLoggedCommands(row).listed[0].type !== 'open-session');
     return this.env.virtual === undefined ? withoutBriefLeaders(shown, this.#ledTerms) : shown;
   }

@@ -84,13 +84,16 @@ export class ScenarioInterpreter {
       throw new Error(`${leader} did not become the leader`);
     }
     if (this.#env.virtual?.hasSessions === false) return;
+
     await this.#env.run(driver.kv.delete(UNUSED_KEY));
     await this.#settle(timeoutMs);
     const first = driver.status().leader;
     if (first === null) throw new Error('there is no leader');
+
     this.#session = (
       await this.#env.run(this.#env.at(first)('session.open', {}, { deadlineMs: timeoutMs }))
     ).session;
+
     await this.#settle(timeoutMs);
   }
 
@@ -180,6 +183,7 @@ export class ScenarioInterpreter {
           : `${node} appended ${key}=${value} at index ${entry.index}. The client gets its answer when the entry is committed.`;
       return { ...done(), summary };
     }
+
     if (statement.type === 'step') {
       await virtual.steps(statement.count);
     } else if (statement.type === 'timeout') {
@@ -193,6 +197,7 @@ export class ScenarioInterpreter {
       if (flight === undefined) return failed('no such message is in flight');
       await virtual.control(statement.verb, flight.id);
     }
+
     return done();
   }
 
@@ -247,6 +252,7 @@ export class ScenarioInterpreter {
     const context = this.#context;
     const filled = context.names.fill(line);
     if (at === null) return this.#begin(filled, null, this.#env.driver);
+
     let writes = 0;
     const kv = context.kvAt(context.node(at)).wrap((call) => (method, params, options) => {
       if (routeOf(method) !== 'write' || this.#session === 0) return call(method, params, options);
@@ -257,6 +263,7 @@ export class ScenarioInterpreter {
         options,
       );
     });
+
     return this.#begin(filled, sequences, { ...this.#env.driver, kv });
   }
 
@@ -277,17 +284,21 @@ export class ScenarioInterpreter {
       cursor: null,
       signal: new AbortController().signal,
     };
+
     // Parts without JSON are notices, which depend on timing.
     const emit: CommandContext['emit'] = ({ json, lines }) =>
       void emitted.push(...(json === null ? [] : lines));
+
     // A simulated cluster has no folder. On a real one, commands read the clock themselves.
     const clock = driver.status().dir === null ? { wall: this.#env.wall() } : {};
     const context = { ...base, ...clock, emit };
     const parsed = this.#isStatusFresh
       ? parseShellLineToCommand(line, context)
       : await prepareShellLine(line, context);
+
     this.#isStatusFresh = false;
     if (!parsed.ok) return { ...parsed.problem, emitted, isRead: false };
+
     return { ...(await parsed.command.run()), emitted, isRead: parsed.command.effect === 'reads' };
   }
 
@@ -326,6 +337,7 @@ export class ScenarioInterpreter {
       lines.push(...played.lines.filter((each) => each !== 'OK'));
       legacyLines.push(...played.legacyLines.filter((each) => each !== 'OK'));
     }
+
     return done(lines, legacyLines);
   }
 
@@ -359,6 +371,7 @@ export class ScenarioInterpreter {
           each.term === status.term
         );
       });
+
       return Promise.resolve(settled);
     }, timeoutMs);
   }

@@ -65,6 +65,7 @@ export async function nominate(
     throw new UsageError(`${node} is already a leader. Choose another node, or kill this one.`);
   }
   if (role === 'learner') throw new UsageError(`${node} is a learner, so it cannot be elected.`);
+
   const gate: FlightGate = ({ kind, from, to }) =>
     (kind.endsWith('vote') && from === node) || (kind.endsWith('vote-reply') && to === node);
   const leads = (): boolean => statusOf(context, node)?.role === 'leader';
@@ -73,6 +74,7 @@ export async function nominate(
     if (id === node && raft?.type === 'election') round = { isPreVote: raft.preVote, votes: [] };
     if (id === node && raft?.type === 'vote-received') round?.votes.push(raft);
   });
+
   const refusals = new Map<NodeId, VoteRefusalReason>();
   // A winner does not count late answers, so the refusals are taken from the voters.
   const stopVoters = context.env.driver.onEvent(({ node: id, raft }) => {
@@ -80,6 +82,7 @@ export async function nominate(
     if (raft.refusal === null) refusals.delete(id);
     else refusals.set(id, raft.refusal);
   });
+
   try {
     // An election that the node has already begun may be enough.
     await virtual.runOnly(gate);
@@ -100,6 +103,7 @@ export async function nominate(
     stop();
     stopVoters();
   }
+
   return describeElection(context, node, round, refusals);
 }
 
@@ -124,11 +128,13 @@ function describeElection(
   if (status === null || round === null) {
     return `${node} did not start an election: its disk or its data do not allow it.`;
   }
+
   const { voters } = status.configuration;
   const answered = [node, ...refusals.keys(), ...round.votes.map(({ from }) => from)];
   const silent = voters.filter(
     (id) => !answered.includes(id) && (reasons.length === 0 || statusOf(context, id) === null),
   );
+
   return [
     `${node} lost the ${round.isPreVote ? 'pre-vote' : 'election'}.`,
     ...reasons,
@@ -153,6 +159,7 @@ export async function replicate(
   if (leader === node) {
     throw new UsageError(`${node} is the leader. Choose the follower that should get its log.`);
   }
+
   assertRuns(context, node);
   const before = (await context.entries(node)) ?? [];
   const committed = statusOf(context, leader)?.commitIndex ?? 0;
@@ -167,19 +174,23 @@ export async function replicate(
       (other?.commitIndex ?? 0) >= (own?.commitIndex ?? 0)
     );
   };
+
   await virtual.runOnly(gate);
   for (let beat = 0; beat < MAX_HEARTBEATS && leads() && !isCurrent(); beat += 1) {
     virtual.skip(leader, LIMITS.heartbeatMs);
     await virtual.runOnly(gate);
   }
+
   const status = statusOf(context, leader);
   if (status?.role !== 'leader') {
     return `${leader} stepped down: it has seen a newer term, or has not heard from a majority.`;
   }
+
   const change = describeLogChange(node, before, (await context.entries(node)) ?? []);
   if (!isCurrent()) {
     return `${change ?? ''} ${leader} got no acknowledgement from ${node}. Check the faults.`.trim();
   }
+
   const { commitIndex, lastIndex, peers, configuration } = status;
   const copies = 1 + peers.filter(({ matchIndex }) => matchIndex === lastIndex).length;
   const where = `Index ${lastIndex} is on ${copies} of ${configuration.voters.length} nodes`;
@@ -197,6 +208,7 @@ function describeLogChange(
     rows.filter(
       ({ index, term }) => !others.some((other) => other.index === index && other.term === term),
     );
+
   const name = (rows: readonly LogRow[]): string => {
     const writes = rows.filter(({ kind }) => kind === 'command').map(describeEntry);
     const count = formatCountWithNoun(rows.length, 'entry', 'entries');
@@ -205,9 +217,11 @@ function describeLogChange(
       ? writes.join(', ')
       : `${count} (with ${writes.join(', ')})`;
   };
+
   const deleted = without(before, after);
   const added = without(after, before);
   if (added.length === 0) return null;
+
   return deleted.length === 0
     ? `${node} appended ${name(added)}.`
     : `${node} deleted ${name(deleted)} and appended ${name(added)}.`;

@@ -72,9 +72,11 @@ export class ScenarioNames {
         const content = contents.get(id) ?? '';
         sorts.set(content, (sorts.get(content) ?? 0) + 1);
       }
+
       if (sorts.size <= 1) {
         return [...sorts.keys()].map((content) => `${label}: ${content}`.trimEnd());
       }
+
       return [...sorts]
         .sort(([a], [b]) => (a < b ? -1 : 1))
         .map(([content, count]) => `${count} of ${label}: ${content}`.trimEnd());

@@ -135,10 +135,12 @@ class ScenarioRun {
   compare({ expected, line }: ScenarioBlock, output: readonly string[]): void {
     const wanted = expected ?? [];
     if (isDeepStrictEqual(wanted, output) || isDeepStrictEqual(wanted, this.#legacyOutput)) return;
+
     const seen = [
       ...wanted.map((each) => `expected  ${each}`),
       ...output.map((each) => `actual    ${each}`),
     ];
+
     throw new ScenarioFailure(
       this.#script.file,
       line,

@@ -60,6 +60,7 @@ export function parseScenarioScript(file: string, text: string): ScenarioScript 
     }
     at += 1;
   }
+
   checkGoals(file, blocks);
   return { file, title: titleOf(lines), shape: clusterSpecOf(file, blocks), blocks };
 }
@@ -73,6 +74,7 @@ function checkGoals(file: string, blocks: readonly ScenarioBlock[]): void {
     if (open !== null) break;
     open = line;
   }
+
   if (open !== null) {
     throw new ScenarioScriptError(
       file,
@@ -105,6 +107,7 @@ function clusterSpecOf(file: string, blocks: readonly ScenarioBlock[]): Scenario
   const statements = blocks
     .flatMap(({ sentences }) => sentences)
     .filter(({ statement }) => statement.type !== 'say');
+
   const [first, ...others] = statements;
   if (first?.statement.type !== 'cluster') {
     throw new ScenarioScriptError(
@@ -114,10 +117,12 @@ function clusterSpecOf(file: string, blocks: readonly ScenarioBlock[]): Scenario
       'write cluster 5',
     );
   }
+
   const second = others.find(({ statement }) => statement.type === 'cluster');
   if (second !== undefined) {
     throw new ScenarioScriptError(file, second.line, 'a scenario has one cluster');
   }
+
   return first.statement.shape;
 }
 

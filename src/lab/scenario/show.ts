@@ -48,6 +48,7 @@ export async function formatLogs(
     const rows = view.state === 'up' ? await context.entries(view.id) : null;
     if (rows !== null) logs.set(view, rows);
   }
+
   context.terms.meet([...logs.values()].flat().map(({ term }) => term));
   const contents = views.map((view): readonly [NodeId, string] => {
     const rows = logs.get(view);
@@ -56,6 +57,7 @@ export async function formatLogs(
       rows === undefined ? view.state : logOf(context, rows, view.status?.commitIndex ?? 0),
     ];
   });
+
   return context.names.lines(new Map(contents));
 }
 

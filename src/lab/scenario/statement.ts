@@ -107,6 +107,7 @@ export const SCENARIO_VERBS: readonly Verb[] = [
       const match =
         /^(\S+)(?: led by (\S+))?(?: with snapshots every (\S+))?( without sessions)?$/.exec(rest);
       if (match === null) return undefined;
+
       const [, nodes = '', leader = null, entries, bare] = match;
       const shape = {
         nodes: parseIntegerInRange(nodes, 'the number of nodes', 1, LIMITS.maxNodes),
@@ -116,6 +117,7 @@ export const SCENARIO_VERBS: readonly Verb[] = [
             : parseIntegerInRange(entries, 'the number of entries', 1, MAX_ENTRIES),
         ...(bare === undefined ? {} : { isBare: true }),
       };
+
       return { type: 'cluster', shape, leader };
     },
   },
@@ -284,6 +286,7 @@ function parseCommand(text: string): ScenarioCommand {
     listAvailableCommands('shell', null),
   );
   if (first === undefined) throw new UsageError('the line is empty');
+
   const spec = findCommand(first.text);
   if (spec === null) {
     rejectCliOnlyCommand({}, first.text, line);
@@ -295,6 +298,7 @@ function parseCommand(text: string): ScenarioCommand {
       next: near ?? `${citeManualPage('docs/reference/scenarios.md')} lists them`,
     });
   }
+
   if (at !== null) assertSendableToNode(spec, line);
   if (
     spec.group !== 'keys and values' &&
@@ -304,6 +308,7 @@ function parseCommand(text: string): ScenarioCommand {
       next: 'name a node',
     });
   }
+
   splitArguments(spec, rest);
   return { type: 'command', line, at };
 }

@@ -155,6 +155,7 @@ export class VirtualDriver implements ClusterDriver {
     const node = this.#cluster.nodes.get(id);
     const replica = this.#replicas.get(id);
     if (node === undefined || replica === undefined) return null;
+
     const status = virtualStatus(node, replica);
     const { commitIndex, tail, role } = status;
     const lastIndex = this.#storedIndex(id, status);
@@ -206,6 +207,7 @@ export class VirtualDriver implements ClusterDriver {
       fault: null,
       raft,
     };
+
     for (const listener of this.#listeners) listener(event);
   }
 
@@ -310,6 +312,7 @@ export class VirtualDriver implements ClusterDriver {
     this.#cluster.addNode(id).start();
     await this.#change('cluster.addMember', { id, url: `ws://${id}`, learner, force });
     if (learner) return { text: `${id} is running as a learner, without a vote`, fault: null };
+
     for (;;) {
       const { outgoing, voters } = (await this.kv.call('node.status', {}, this.#atLeader))
         .configuration;

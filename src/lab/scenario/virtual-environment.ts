@@ -90,6 +90,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
       onEvent: (id, event) => this.driver.emit(id, event, this.now),
       onTurn: (node, status) => this.driver.observe(node, status),
     });
+
     this.flights.isCountingOnly = true;
     const monitor = new CallMonitor(this.#cluster);
     this.#cluster.callProbeOf = (node) => ({
@@ -100,21 +101,25 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
       },
       keepAlive: monitor.probeOf(node).keepAlive,
     });
+
     this.#machine = new ClientMachine(
       this.#cluster,
       'client',
       createSeededRandom(seed).fork('client'),
     );
+
     this.#cluster.network.instantMachine = this.#machine.name;
     this.#client = this.#machine.connect(this.#delayCalls, {
       token: SIM_TOKENS.admin,
       opensNoSession: isBare,
     });
+
     const kv = this.#client.wrap((call) => (method, params, options) => {
       // As on a local cluster, the client learns the members from the driver.
       this.#client.replaceMembers(this.#machine.endpoints);
       return call(method, params, options);
     });
+
     this.driver = new VirtualDriver(
       this.#cluster,
       kv,
@@ -190,6 +195,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
     if (node?.state !== 'up' || node.replica === null) {
       throw new UsageError(`${id} is not running, so it has no timer.`);
     }
+
     // A node that has just started is still opening its connections, and its requests or the
     // replies would be dropped.
     const { network, nodes, queue } = this.#cluster;
@@ -197,15 +203,18 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
       parts
         ?.status()
         .links.every(({ connected, peer }) => connected || nodes.get(peer)?.state !== 'up') ?? true;
+
     await queue.advance(
       this.now + QUIET_MS,
       () => network.framesInTransit === 0 || [...nodes.values()].every(isConnected),
     );
+
     // The timer starts again when a new term has reached the disk.
     await queue.advance(
       this.now + QUIET_MS,
       () => node.replica?.disk.durable.term === node.replica?.term,
     );
+
     const { elapsedMs = 0, timeoutMs = LIMITS.electionMs } =
       node.replica?.coreStatus().election ?? {};
     node.clock.skip(Math.max(0, timeoutMs - elapsedMs) + 1);
@@ -230,6 +239,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
         state === 'opening' || (status !== undefined && status.durableIndex < status.lastIndex)
       );
     };
+
     const isConnecting = (): boolean => this.#cluster.network.framesInTransit > 0;
     // A message to a stopped node is lost immediately. Otherwise it would wait for the node's next
     // start.
@@ -237,6 +247,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
       gate(message) ||
       isAuxiliary(message) ||
       this.#cluster.nodes.get(message.to)?.isRunning !== true;
+
     for (
       let round = 0, seen = -1;
       round < MAX_QUIET_ROUNDS && (seen < flights.records || isConnecting() || nodes.some(isBusy));
@@ -246,6 +257,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
       flights.admit(admits);
       await this.#advanceTime(QUIET_MS, true);
     }
+
     flights.admit(() => false);
     for (const restart of restarts) restart();
   }
@@ -267,9 +279,11 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
             'This needs a request to the cluster. In virtual time, only typed commands send requests.',
         });
       }
+
       const target = id ?? this.#target(route === 'node' || isStale(params));
       const node = target === null ? undefined : this.#cluster.nodes.get(target);
       if (node?.replica == null) throw new RpcError('NO_QUORUM');
+
       const direct = route === 'read' ? { ...params, consistency: 'stale' } : params;
       return parseRpcResult(method, await this.#serverOf(node, node.replica).serve(method, direct));
     };

@@ -79,8 +79,10 @@ export class VirtualFaultHost implements FaultHost {
     void this.recordEnded(
       findEndedFaults(this.ledger.faults.map(toActiveFault), ledger.faults, this.now()),
     );
+
     this.ledger = ledger;
     const rules = combineActiveFaultRules(ledger);
+
     // The ledger's times are not those of the nodes' wall clocks, so only the controller lets rules
     // expire.
     this.#cluster.setLinks(rules.links.map((link) => ({ ...link, until: null })));
@@ -88,6 +90,7 @@ export class VirtualFaultHost implements FaultHost {
       ({ isHeld, isPostponed = false, message: { from, to } }) =>
         (isPostponed || (this.cutsInFlight && !isHeld)) && this.#cluster.isCut(from, to),
     );
+
     for (const node of this.#cluster.nodes.values()) {
       const mine = ({ node: id }: { readonly node: NodeId | '*' }): boolean => id === node.id;
       const disks = rules.disks.filter(mine);

@@ -28,10 +28,12 @@ export class VirtualServer {
   constructor(node: SimNode, replica: Replica) {
     const { id, processClock: clock } = node;
     const status = (): MemberStatus => virtualStatus(node, replica);
+
     // The driver injects the faults of simulated machines.
     const forbid = (): never => {
       throw new RpcError('FORBIDDEN');
     };
+
     const publisher = new NodePublisher(id, status, clock);
     const parts = {
       id,
@@ -42,6 +44,7 @@ export class VirtualServer {
       logStore: { isFull: false },
       growth: { shortage: () => null },
     };
+
     const service = new ReplicaService(parts, publisher, { set: forbid, stall: forbid });
     this.#handlers = createPublicRpcHandlers({
       self: id,

@@ -113,6 +113,7 @@ function parseFlight(verb: FlightVerb, rest: string): FlightStatement | undefine
       next: `write one of ${MESSAGE_KINDS.join(', ')}`,
     });
   }
+
   return {
     type: 'flight',
     verb,

@@ -73,10 +73,12 @@ export function slowdownOf({ distances, drawsEdges }: Conditions): number {
 export function fitToDistances<T extends Conditions>(options: T): T {
   const { differences, distances, drawsEdges, limits } = options;
   if (distances === null) return options;
+
   const { busyWrites, committedPerReady, heldBytes, heldEntries, looseEntries } = {
     ...LIMITS,
     ...limits,
   };
+
   const snapshotPieceBytes = drawsEdges ? LIMITS.snapshotPieceBytes : 4_096;
   return {
     ...options,
@@ -105,6 +107,7 @@ const MIN_SNAPSHOT_BYTES_PER_MS = 2;
 export function fitSnapshotPieces<T extends Conditions>(options: T): T {
   const { clients, latencyMs, limits, valueUnits } = options;
   if (limits.snapshotPieceBytes === undefined) return options;
+
   const leastBytes = clients < CROWD ? valueUnits >> 2 : Math.max(MIN_PIECE_FOR_CROWD, valueUnits);
   const snapshotPieceBytes = Math.max(limits.snapshotPieceBytes, leastBytes);
   const isTooSlow = snapshotPieceBytes / (2 * latencyMs[1]) < MIN_SNAPSHOT_BYTES_PER_MS;

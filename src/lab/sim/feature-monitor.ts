@@ -96,6 +96,7 @@ export class FeatureMonitor {
         : []),
       ...(isInBatch ? [BATCH_FEATURE] : []),
     ];
+
     for (const feature of needs) {
       const older = configuration.voters.find(
         (id) => this.#features.get(id)?.includes(feature) === false,

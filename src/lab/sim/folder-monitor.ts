@@ -215,6 +215,7 @@ export class FolderMonitor {
       index,
       term,
     }));
+
     this.#referee.diskLost(id);
     this.#refused.delete(folder);
     folder.isBeingSetAside = true;
@@ -232,6 +233,7 @@ export class FolderMonitor {
     ) {
       return;
     }
+
     this.#reports.set(parts, (this.#reports.get(parts) ?? new Map()).set(from, report));
   }
 

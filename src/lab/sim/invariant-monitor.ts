@@ -113,6 +113,7 @@ export class SimInvariantMonitor {
       sessions < LIMITS.sessions ||
       sessionReplies < LIMITS.sessionReplies ||
       sessionReplyUnits < LIMITS.sessionReplyUnits;
+
     if (isSame(sessionLimits, AGED_SESSION_LIMITS)) this.#mayExpire = 'with-large-replies';
     else this.#mayExpire = isSmall ? 'all' : 'none';
   }
@@ -164,19 +165,23 @@ export class SimInvariantMonitor {
       'a snapshot holds only what is committed',
       () => ({ id, last }),
     );
+
     const vote = this.#votes.get(id) ?? null;
     const keepsVote =
       vote === null ||
       hardState.term > vote.term ||
       (hardState.term === vote.term && hardState.votedFor === vote.candidate);
+
     assert(keepsVote, 'a vote is on disk before it is sent', () => ({ id, vote, hardState }));
     const acknowledged = this.#acknowledgements.get(id) ?? null;
+
     // A restarted node may lack acknowledged entries if its term is newer: that term's leader may
     // have replaced those that were not committed.
     const keepsEntries =
       acknowledged === null ||
       hardState.term > acknowledged.term ||
       lastIndex >= acknowledged.matched;
+
     assert(
       keepsEntries && hardState.term >= (acknowledged?.term ?? 0),
       'entries are on the disk before they are acknowledged',
@@ -213,6 +218,7 @@ export class SimInvariantMonitor {
   observe(node: SimNode, status: RaftStatus): void {
     const { id, replica } = node;
     if (replica === null) return;
+
     this.leases.observe(node, replica, status.term);
     const entries = (from: LogIndex, limit: number) => replica.entries(from, limit);
     this.#checker.observe({ status, entries });
@@ -238,6 +244,7 @@ export class SimInvariantMonitor {
       this.#deletions.committed(this.#reference.history);
       this.#checker.applied(REFERENCE, entry.index, this.#reference.hash());
     }
+
     if (this.features.mayWithholdHistory(status)) this.mayLoseHistory();
     const { appliedIndex, machine } = replica;
     const { compactedBelow } = machine.history;
@@ -247,13 +254,16 @@ export class SimInvariantMonitor {
     ) {
       this.#trimmedUpTo = Math.max(this.#trimmedUpTo, compactedBelow);
     }
+
     this.#deletions.check(id, machine.history);
     assert(appliedIndex <= status.commitIndex, 'only what is committed is applied', () => ({
       id,
       appliedIndex,
     }));
+
     if (appliedIndex > 0) this.#checker.applied(id, appliedIndex, replica.appliedHash);
     if (appliedIndex === this.#lookedBack.get(id)) return;
+
     this.#lookedBack.set(id, appliedIndex);
     this.#checkPast(id, replica);
   }
@@ -298,20 +308,24 @@ export class SimInvariantMonitor {
       this.#mayLackUpTo,
       this.#trimmedUpTo,
     );
+
     assert(compactedBelow <= expected, 'the history survives restarts and refills', () => ({
       id,
       compactedBelow,
       expected,
     }));
+
     const { knownAfter } = history.deletedRanges;
     const knowsDeletions =
       knownAfter <= Math.max(this.#reference.history.deletedRanges.knownAfter, this.#mayLackUpTo);
     assert(knowsDeletions, 'the history survives restarts and refills', () => ({ id, knownAfter }));
     if (newest === compactedBelow) return;
+
     const at = newest - ((appliedIndex * 7) % (newest - compactedBelow));
     const changes = history.changesOf(at);
     // etcd's API begins with an empty revision.
     if (at === 1 && changes.length + this.model.changesAt(at) === 0) return;
+
     const change = changes[appliedIndex % changes.length];
     const key = change?.type === 'put' ? change.kv.key : (change?.key ?? '');
     const isTrue =
@@ -319,6 +333,7 @@ export class SimInvariantMonitor {
       changes.length === this.model.changesAt(at) &&
       isSameKv(this.model.at(key, at), change.type === 'put' ? change.kv : null) &&
       isSameKv(this.model.at(key, at - 1), change.previous);
+
     assert(isTrue, "a node's key history matches the writes", () => ({
       id,
       at,
@@ -336,6 +351,7 @@ export class SimInvariantMonitor {
       appliedIndex,
       committed: index,
     }));
+
     const hash = replica.machine.hash();
     if (appliedIndex > 0) this.#checker.applied(id, appliedIndex, hash);
     const recomputed = replica.machine.recomputedHash();

@@ -116,14 +116,17 @@ export class LeaseMonitor {
       this.#leaderships.delete(id);
       return;
     }
+
     const now = clock.now();
     const known = this.#leaderships.get(id);
     const leadership =
       known?.term === term
         ? known
         : { term, renewedAt: new Map<number, Millis>(), lastTurnAt: now, busyAt: now };
+
     if (leadership !== known) this.#leaderships.set(id, leadership);
     if (now - leadership.lastTurnAt >= STALL_MS) leadership.renewedAt.clear();
+
     // Leases that were due at the leader's previous turn must be ended. The clock may leap during a
     // turn; a lease that is due because of this ends in the next turn.
     const judgedAt = leadership.lastTurnAt;
@@ -163,10 +166,12 @@ export class LeaseMonitor {
     // A client's revocation was applied in the turn of the proposal, so `observe` never saw it. The
     // entry changes nothing.
     if (ending === undefined && !revoked) return;
+
     assert(ending !== undefined, 'only a leader that tracks the TTL of a lease expires it', () => ({
       lease,
       term,
     }));
+
     // A lease in the simulated cluster ends only once, even if two leaders have proposed its end.
     if (watched.ended !== null) return;
     watched.ended = ending;
@@ -177,6 +182,7 @@ export class LeaseMonitor {
       revision,
       deleted,
     });
+
     this.#checkEnd(lease, watched);
   }
 

@@ -70,9 +70,11 @@ export class MembershipMonitor {
       this.#checkRemoved(status);
       this.#checkQuorums(status);
     }
+
     for (const entry of this.#newEntries(status, log)) {
       if (entry.kind === 'config') this.#onAppend(entry, status, log);
     }
+
     if (this.#entries.length === 0) return;
     const { id, configuration } = status;
     const held = this.#find(status, log);
@@ -81,6 +83,7 @@ export class MembershipMonitor {
     const isNewest =
       newest === undefined ||
       ROLES.every((role) => isSameList(newest.configuration[role], configuration[role]));
+
     assert(isNewest, 'a node uses the newest configuration in its log', () => ({
       id,
       configuration,
@@ -99,6 +102,7 @@ export class MembershipMonitor {
     ) {
       return;
     }
+
     assert(
       membersOf(newest.configuration).includes(id),
       'a leader steps down when its removal is committed',
@@ -114,6 +118,7 @@ export class MembershipMonitor {
     const record = this.#recordOf(term);
     const before = record.leader;
     record.leader = status;
+
     // In a turn, a leader counts acknowledgements before it appends a configuration.
     const { configuration } = before ?? status;
     const detail = (): unknown => ({ id, term, commitIndex, configuration });
@@ -147,6 +152,7 @@ export class MembershipMonitor {
       if (entry?.term !== lastTerm) break;
       entries.unshift(entry);
     }
+
     record.readIndex = Math.max(record.readIndex, lastIndex);
     return entries;
   }
@@ -164,25 +170,31 @@ export class MembershipMonitor {
       'a leader commits in its own term before it changes the members',
       detail,
     );
+
     if (previous === undefined) return;
     const { outgoing, voters } = previous.configuration;
+
     // Voters change only on entering a joint configuration, which keeps the former ones as its
     // other half.
     const oldVoters =
       outgoing.length === 0 && configuration.outgoing.length > 0
         ? configuration.outgoing
         : configuration.voters;
+
     assert(
       previous.index <= commitIndex && isSameList(oldVoters, voters),
       'members change one step at a time',
       detail,
     );
+
     const added = membersOf(configuration).filter(
       (member) => !membersOf(previous.configuration).includes(member),
     );
+
     const isReused = held.some((entry) =>
       membersOf(entry.configuration).some((member) => added.includes(member)),
     );
+
     assert(!isReused, 'the name of a former member is not used again', detail);
   }
 

@@ -111,6 +111,7 @@ export class MessageMonitor {
     ) {
       return;
     }
+
     const own = follower.log.termAt(matched);
     const isMatch =
       own === null || matched < leader.log.compactedIndex || leader.log.termAt(matched) === own;
@@ -123,12 +124,14 @@ export class MessageMonitor {
       round,
       hello.disk === 'repairing' && this.#isRepairRound.get(round) !== false,
     );
+
     if (
       hello.answers === null ||
       this.#isRepairRound.get(nameOf(hello.to, hello.answers)) !== true
     ) {
       return;
     }
+
     const { term } = durability.hardState;
     assert(hello.term <= term, 'a term is on disk before a repairing node is told of it', () => ({
       hello,
@@ -172,11 +175,13 @@ function checkAppend(replica: Replica, request: AppendRequest): void {
   const isTrue =
     isInLog(previous) &&
     entries.every((entry, place) => entry.index === previous.index + 1 + place && isInLog(entry));
+
   assert(isTrue, 'a leader sends the entries of its log', () => ({
     from,
     previous,
     count: entries.length,
   }));
+
   checkCommitted(replica, request, commit);
 }
 

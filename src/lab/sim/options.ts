@@ -327,6 +327,7 @@ export function generateSimOptions(seed: number, overrides: SimOptionOverrides =
     logTailUnits: LIMITS.logTailKeptBytes,
     memberLimits: DEFAULT_SIM_REPLICA_LIMITS,
   };
+
   const options = addAge(addBursts(addEtcdRoom(complete(usual, overrides)), overrides), overrides);
   return addQuietSnapshots(addLittleMemory(options, overrides), overrides);
 }
@@ -363,6 +364,7 @@ function addAge(options: SimOptions, overrides: SimOptionOverrides): SimOptions 
     limits.inflightPieces === undefined &&
     quotaBytes === null;
   if (!aged || !hasUsualLimits || differences.wrongList !== null) return options;
+
   return {
     ...options,
     aged,
@@ -399,6 +401,7 @@ function complete(usual: UsualOptions, overrides: SimOptionOverrides): SimOption
     ...drawAims(usual),
     ...drawDiskTrouble(usual, overrides),
   };
+
   const distances = drawDistances(usual.seed, overrides.distant);
   return addPrograms(
     fitToDistances(vary({ ...drawn, drawsEdges: false, programs: null, distances })),
@@ -431,6 +434,7 @@ function drawDiskTrouble(
   const allowsFolders = nodes >= 3 && differences.wrongList === null && lostDisks !== 'majority';
   const drawn = allowsFolders ? chooseWrongFolders(seed, overrides.folders) : 'none';
   const folders = drawn !== 'none' && memberChanges > 0 ? 'minority' : drawn;
+
   // A disk that takes longer than two election timeouts counts as stuck.
   const isTooSlow = hardship === 'slow-disks' && differences.timeouts === 'each process';
   return {
@@ -454,6 +458,7 @@ function vary(usual: SimOptions): SimOptions {
     node: asNodeId(`n${random.integer(1, nodes + 1)}`),
     lacks: transactions?.etcdApi === true ? withEtcdApi : withoutEtcdApi,
   };
+
   const hasOlder = (drawsEdges || transactions !== null) && random.next() < 0.1;
   const options = hasOlder ? { ...usual, differences: { ...differences, older } } : usual;
   if (!drawsEdges) {
@@ -465,6 +470,7 @@ function vary(usual: SimOptions): SimOptions {
     };
     return fitSnapshotPieces(randomizeSimSmallLimits(lacksBatches ? mixed : shared, seed));
   }
+
   return {
     ...options,
     drawsEdges,
@@ -519,6 +525,7 @@ function drawMembers(
       memberChanges: randomMemberChangeCount(seed, changeMembers),
     };
   }
+
   const lostDisks = chooseSimDiskLossExtent(seed, nodes);
   const memberChanges = randomMemberChangeCount(seed, changeMembers);
   return { differences, firstStart: randomFirstStart(seed, nodes), lostDisks, memberChanges };
@@ -624,6 +631,7 @@ function drawMix(random: RandomSource): SimOptions['mix'] {
     cas: random.next(),
     range: random.next() * 0.3,
   };
+
   const sum = Object.values(weights).reduce((total, weight) => total + weight, 0);
   const share = (weight: number): number => weight / sum;
   return {
@@ -669,6 +677,7 @@ export function formatSimOptions(
   const mix = Object.entries(options.mix).map(
     ([name, share]) => `${name} ${Math.round(share * 100)} %`,
   );
+
   return [
     ['seed', String(options.seed)],
     ['nodes', String(options.nodes)],

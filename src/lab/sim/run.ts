@@ -162,6 +162,7 @@ class Simulation {
     const onDown = (node: SimNode, byItself: boolean): void => {
       if (byItself) this.#injector.restartLater(node, SUPERVISOR_MS);
     };
+
     const parts = {
       random,
       nodes,
@@ -172,6 +173,7 @@ class Simulation {
       snapshotPolicy: snapshotPolicyOf(options),
       replicaSettings: replicaSettingsOf(options),
     };
+
     const ports = options.transactions?.etcdApi === true ? new SimEtcdPorts() : null;
     const cluster = new SimCluster({
       ...(ports !== null && { etcdApiOf: (owner) => ports.hostOf(owner) }),
@@ -187,6 +189,7 @@ class Simulation {
       onTurn: (node, status) => this.#afterTurn(node, status),
       onDiskStep: (node, step) => this.#injector.diskStepped(node, step),
     });
+
     this.#cluster = cluster;
     this.#trace = new SimTrace(() => cluster.queue.now, setting.onTrace ?? null);
     this.#injector = new SimFaultInjector({ cluster, random: random.fork('injector'), note });
@@ -195,6 +198,7 @@ class Simulation {
       plants: plants ?? {},
       onOperation: (operation) => note(operation.process, describeOperation(operation)),
     });
+
     const programs = {
       cluster,
       random: random.fork('programs'),
@@ -202,14 +206,17 @@ class Simulation {
       writesLast: options.variesClients,
       note,
     };
+
     this.#programs = options.programs === null ? null : new ProgramLoad(programs);
     this.#binaryKeys =
       options.transactions?.etcdApi === true
         ? new BinaryKeyLoad(cluster, random.fork('binary keys'))
         : null;
+
     this.#bursts = options.bursts
       ? new BurstLoad(cluster, random.fork('bursts'), options, note)
       : null;
+
     this.#etcd = ports && new EtcdLoad({ ...programs, ports, random: random.fork('etcd') });
     this.#aged = options.aged ? new AgedLoad(cluster, random.fork('aged load')) : null;
     this.#snapshots = new SnapshotMonitor(options.snapshotEntries);
@@ -246,6 +253,7 @@ class Simulation {
       if (this.#excuse === null) failure = this.#failureOf(error);
       else this.#trace.note('sim', `ends early, because ${this.#excuse}: ${errorMessageOf(error)}`);
     }
+
     const { options } = this.#setting;
     const figures = this.#statistics();
     const operations = this.#workload.operations;
@@ -275,11 +283,13 @@ class Simulation {
     await this.#injectUnhealedFault();
     const { folders, lostDisks } = this.#setting.options;
     if ([folders, lostDisks].includes('majority') && (await this.#checkHalt())) return;
+
     const healedAt = this.#cluster.queue.now;
     this.#workload.expectProgress();
     await this.#until('a healed cluster makes progress', () =>
       this.#workload.hasProgressed(healedAt),
     );
+
     this.#progressMs = this.#cluster.queue.now - healedAt;
     await this.#endure('full-disks', fillAllDisks);
     this.#workload.stop();
@@ -289,6 +299,7 @@ class Simulation {
     this.#bursts?.close();
     await this.#finishEtcdPrograms();
     await this.#finishPrograms();
+
     // Kills the simulated leader: the next one must find out by itself which entries are committed,
     // even if the last one had not announced it yet.
     if (this.#setting.options.lastCrash) this.#crashLeader();
@@ -298,6 +309,7 @@ class Simulation {
       'a healed cluster completes its change of members',
       () => this.#cluster.isSettled && this.#cluster.hasConverged(),
     );
+
     this.#convergenceMs = this.#cluster.queue.now - quietAt;
     await this.#waitForLeases();
     await this.#retryThroughFailover();
@@ -320,12 +332,14 @@ class Simulation {
       'an outdated folder is refilled without an operator',
       () => !folders.expectsRefill,
     );
+
     const stopped = folders.stopWrongNodes();
     folders.trustMisledNodes();
     const intact = [...cluster.nodes.values()].filter(({ keepsVote }) => keepsVote);
     if (stopped.length > 0 && intact.length > cluster.nodes.size / 2 && cluster.canSpareDisks([])) {
       await this.#expectProgress('a majority of intact disks serves once the wrong nodes are gone');
     }
+
     folders.returnFolders(stopped);
   }
 
@@ -335,11 +349,13 @@ class Simulation {
   ): Promise<void> {
     const { options } = this.#setting;
     if (options.hardship !== hardship) return;
+
     const cluster = this.#cluster;
     await cluster.until(
       () => cluster.isSettled && cluster.voters.every(({ keepsVote }) => keepsVote),
       SETTLING_MS * this.#slowdown,
     );
+
     await endure({
       cluster,
       random: createSeededRandom(options.seed).fork(hardship),
@@ -363,12 +379,14 @@ class Simulation {
       ...this.#workload.clients,
       ...(this.#bursts === null ? [] : [this.#bursts.client]),
     ]);
+
     for (const client of waiting) {
       client.writeLast().then(
         () => waiting.delete(client),
         (error: unknown) => this.#cluster.queue.fail(error),
       );
     }
+
     await this.#until(
       'every client writes beyond its window of sequence numbers',
       () => waiting.size === 0,
@@ -420,6 +438,7 @@ class Simulation {
     ) {
       return;
     }
+
     cluster.replaceDisk(node);
     this.#injector.restartLater(node, SUPERVISOR_MS);
     await this.#until('a healed cluster fills a new disk', () => cluster.hasConverged());
@@ -433,9 +452,11 @@ class Simulation {
     const { queue, referee } = this.#cluster;
     const { leases } = referee.model;
     if (leases.size === 0) return;
+
     const since = queue.now;
     const queueMs = leaseQueueMs(this.#setting.options, leases.size);
     const limitMs = Math.max(...leases.values()) + LIMITS.electionMs * this.#slowdown + queueMs;
+
     // A delayed keep-alive may still reach a simulated node and renew a lease, so the waiting time
     // counts from the last one.
     const isOver = (): boolean => queue.now > Math.max(since, referee.leases.keptAliveAt) + limitMs;
@@ -448,6 +469,7 @@ class Simulation {
         leases: [...leases],
       }),
     );
+
     await this.#until('healed nodes become equal', () => this.#cluster.hasConverged());
   }
 
@@ -458,6 +480,7 @@ class Simulation {
   async #checkHalt(): Promise<boolean> {
     await this.#cluster.pass(SETTLING_MS * this.#slowdown);
     if (!this.#cluster.mayHaveLostEntries()) return false;
+
     this.#halted = true;
     this.#trace.note('sim', 'halted: the only copies may be lost');
     const { commitIndex } = this.#cluster.referee;
@@ -467,6 +490,7 @@ class Simulation {
     assert(isQuiet, 'a cluster that may have lost data commits nothing', () =>
       this.#cluster.nodeSummaries(),
     );
+
     this.#programs?.abandon();
     this.#etcd?.close();
     this.#workload.stop();
@@ -478,25 +502,30 @@ class Simulation {
   async #injectUnhealedFault(): Promise<void> {
     const { ailment } = this.#setting.options;
     if (ailment === null) return;
+
     // A requested removal may leave so few voters that none can fail.
     await this.#cluster.until(
       () => !this.#injector.hasPendingMemberChange,
       SETTLING_MS * this.#slowdown,
     );
+
     if (ailment.kind === 'paused') await this.#letClientsLearnMembers();
     const heal = await injectUnhealedSimFault(this.#cluster, ailment);
     if (heal === null) return;
+
     this.#trace.note('sim', `still ailing: ${ailment.kind}`);
     // Between regions, a call may need more time than a hurried one has.
     this.#workload.setHurried(ailment.kind === 'paused' && this.#slowdown === 1);
     await this.#expectProgress('a cluster with one faulty part makes progress');
     this.#workload.setHurried(false);
     await this.#waitUnchanged(SETTLING_MS * this.#slowdown);
+
     // Split votes may leave the simulated cluster without a leader for longer. That is acceptable,
     // since no leader was deposed.
     await this.#until('a cluster with one faulty part has a leader', () =>
       this.#cluster.hasLeader(),
     );
+
     const { elections } = this.#cluster;
     await this.#waitUnchanged(SETTLING_MS * this.#slowdown);
     assert(
@@ -508,6 +537,7 @@ class Simulation {
         nodes: this.#cluster.nodeSummaries(),
       }),
     );
+
     this.#trace.note('sim', 'cured');
     heal();
   }
@@ -569,6 +599,7 @@ class Simulation {
         referee.checkNeverHappened(action.value);
       }
     }
+
     this.#programs?.checkEnd();
     this.#bursts?.checkEnd();
     this.#etcd?.checkEnd();

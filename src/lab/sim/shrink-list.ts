@@ -9,6 +9,7 @@ export async function shrinkList<T>(
 ): Promise<{ readonly items: readonly T[]; readonly runs: number }> {
   let items = failing;
   let runs = 0;
+
   // Shortening repeats until a round removes nothing: after a removal, other items may have become
   // unnecessary too.
   for (let before = Number.POSITIVE_INFINITY; items.length < before && runs < maxRuns; ) {
@@ -27,5 +28,6 @@ export async function shrinkList<T>(
       }
     }
   }
+
   return { items, runs };
 }

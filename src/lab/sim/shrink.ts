@@ -30,6 +30,7 @@ export async function shrinkFaultSchedule(
     best = result;
     return true;
   };
+
   const { items, runs } = await shrinkList(failed.schedule, stillFails, maxRuns);
   return { schedule: items, result: best, runs };
 }

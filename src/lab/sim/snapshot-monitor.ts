@@ -53,6 +53,7 @@ export class SnapshotMonitor {
   afterTurn(node: SimNode, { leader, repairing }: RaftStatus): void {
     const { id, replica } = node;
     if (replica === null) return;
+
     const { appliedIndex } = replica;
     const growth = this.#growths.get(replica);
     const isWorking = isWorkingOnSnapshot(node) || isWaitingForLineage(node);
@@ -69,8 +70,10 @@ export class SnapshotMonitor {
       return;
     }
     if (appliedIndex === growth.appliedIndex) return;
+
     growth.appliedIndex = appliedIndex;
     if (appliedIndex < growth.from + this.#latestEntries) return;
+
     growth.dueIndex ??= appliedIndex;
     if (replica.disk.durable.index >= growth.dueIndex) growth.lateTurns += 1;
     assert(growth.lateTurns <= GRACE_TURNS, DUE_SNAPSHOT, () => ({ id, ...growth }));

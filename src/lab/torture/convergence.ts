@@ -62,6 +62,7 @@ export function findStateHashMismatches({ nodes }: ClusterStatus): readonly stri
   });
   if (first === undefined || first.hash === null) return null;
   if (others.some(({ applied, hash }) => applied !== first.applied || hash === null)) return null;
+
   return others
     .filter(({ hash }) => hash !== first.hash)
     .map(

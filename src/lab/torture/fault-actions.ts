@@ -41,8 +41,10 @@ export function resolvePlannedFault(
     status.nodes.map(({ id }) => id),
     random,
   );
+
   const leader = status.leader ?? all[0];
   if (leader === undefined) return null;
+
   const followers = all.filter((id) => id !== leader);
   const minority = Math.floor((all.length - 1) / 2);
   const targets: TortureFaultTargets = {
@@ -54,6 +56,7 @@ export function resolvePlannedFault(
     random,
     seed: fault.seed,
   };
+
   const [draw] = DESCRIBED_DRAWS.flatMap((draws) => draws[fault.kind] ?? []);
   return draw === undefined
     ? (byOperator(fault, targets) ?? onNodes(fault, targets))
@@ -115,5 +118,6 @@ function onNodes(
       } as NodeFaultAction;
     }
   }
+
   return null;
 }

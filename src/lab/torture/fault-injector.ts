@@ -54,6 +54,7 @@ export class TortureFaultInjector {
         ? Promise.race([result, pause(MEMBER_CHANGE_LEAD_MS, this.#parts.signal)])
         : result);
     }
+
     return done;
   }
 

@@ -42,6 +42,7 @@ export class HistoryJudge {
           `epoch ${report.epoch} was not checked: ${error.message}`,
         ),
     );
+
     this.#verdicts.push(verdict);
   }
 

@@ -73,6 +73,7 @@ export class LeaseHolder {
       await kv.get(key).catch(() => null);
       await sleep(ROUND_MS);
     }
+
     const earliest = renewedAt + (TTL_MS * 1_000) / FASTEST_CLOCK;
     recorder.unknown(
       recorder.call(`lease ${lease}`, earliest, { op: 'revoke', lease: String(lease) }),

@@ -103,11 +103,13 @@ export class TortureLoad {
     const deadlineMs = at % 4 === 3 ? SHORT_DEADLINE_MS : LONG_DEADLINE_MS;
     const limit = at % CLIENTS_PER_SIGNAL === 0 ? 'signal' : 'deadline';
     const kv = recordedClient(client, log, deadlineMs, limit);
+
     // A process of the history has one call at a time, so each write of a batch has a process of
     // its own.
     const batchWriters = Array.from({ length: BATCH_WRITES }, (_, place) =>
       recordedClient(client, historyLog(recorder, `c${at}w${place}`, meter), deadlineMs, limit),
     );
+
     const seen = new Map<string, string | null>();
     let due = performance.now() + mine.next() * spacingMs;
     while (!this.#stopped) {
@@ -136,6 +138,7 @@ export class TortureLoad {
   ): Promise<void> {
     const key = this.#keys[random.integer(0, this.#keys.length)] ?? '';
     if (random.next() < 0.08) return this.#putBoth(kv, log, random, seen);
+
     const choice = random.next();
     if (choice < 0.3) {
       const value = this.#freshValue(random);
@@ -208,6 +211,7 @@ export class TortureLoad {
         };
       },
     );
+
     for (const [at, key] of keys.entries()) {
       seen.set(key, succeeded ? value : (results[at]?.kv?.value ?? null));
     }

@@ -86,6 +86,7 @@ export class LongLivedClients {
         this.#violations.push(describe());
       }
     };
+
     try {
       await expect(
         () => this.#seen.size === KEYS.length,
@@ -115,6 +116,7 @@ export class LongLivedClients {
         this.#violations.push(`a long-lived client cannot write: ${errorMessageOf(error)}`);
       }
     }
+
     return this.#violations.splice(0);
   }
 
@@ -168,6 +170,7 @@ export class LongLivedClients {
         this.#violations.push(`the lock ${name} gave token ${lock.token} after ${former.token}`);
       }
     }
+
     await pause(Number.POSITIVE_INFINITY, lock.signal);
     // A release fails during an outage.
     await poll(() => client.revokeLease(lock.fence.lease, { signal }).catch(() => null), {

@@ -103,6 +103,7 @@ export class TortureObserver {
       this.#leader = leader;
       this.#term = term;
     }
+
     const now = performance.now();
     for (const { id, status } of nodes) {
       if (status === null || (this.#stalled.get(id) ?? 0) > now) continue;

@@ -50,6 +50,7 @@ export async function startTortureCluster(
       `${home} holds the cluster of an earlier run. Choose another folder, or delete it.`,
     );
   }
+
   const isEtcd = target === 'etcd';
   const { dir, file, hold } = await startCluster({
     home,
@@ -58,18 +59,22 @@ export async function startTortureCluster(
     detach: false,
     ...(await optionsFor(target)),
   });
+
   const driver = await openAnyLocalCluster(NAME, { home, ...(hold ?? {}) });
   const token = await readAccessToken(dir, 'client');
   const connect = (): ClusterClient => new ClusterClient({ endpoints: file.nodes, token });
+
   // Nodes up to release 0.6.0 refuse the cancellations of a limited token.
   const isMixed = file.nodes.some(({ id }) => nodeProgramFile(id) !== programFile());
   const limitedToken = isEtcd || isMixed ? token : await addLimitedToken(dir);
   if (limitedToken !== token) await deliverNewToken({ dir, file }, limitedToken);
+
   // Each client of the torture test has its own connection, like a separate program, so that a
   // waiting client does not block the others.
   const ports = isEtcd
     ? file.nodes.map(({ port }) => port)
     : Object.values(file.options.etcdApi?.ports ?? {});
+
   const etcd = target === 'store' ? null : await import('./etcd-clients.ts');
   const own = Array.from({ length: clients }, (_, index) => {
     const ownToken = index % 2 === 1 ? limitedToken : token;
@@ -77,6 +82,7 @@ export async function startTortureCluster(
     const kv = new ClusterClient({ endpoints: file.nodes, token: ownToken });
     return { kv, close: () => kv.close() };
   });
+
   await driver.refresh(1_000);
   return {
     driver,
@@ -99,9 +105,11 @@ async function optionsFor(target: TortureTarget): Promise<StartClusterOptions> {
       ...(target === 'etcd-api' && { etcdApi: {} }),
     };
   }
+
   const { assertEtcdInstalled, LOCAL_ETCD_CLUSTER_ENGINE } = await import(
     '../../ops/etcd/local-etcd.ts'
   );
+
   assertEtcdInstalled();
   return { engine: LOCAL_ETCD_CLUSTER_ENGINE };
 }

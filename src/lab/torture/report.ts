@@ -64,10 +64,12 @@ export function createTortureReport(result: TortureResult): TortureReport {
           hit.map(({ kind }) => kind),
         )),
   ];
+
   let verdict: 'broken' | 'interrupted' | 'failed' | 'kept' = 'kept';
   if (result.broken.length > 0) verdict = 'broken';
   else if (result.interrupted) verdict = 'interrupted';
   else if (failed.length > 0) verdict = 'failed';
+
   const faults: Partial<Record<TortureFaultKind, number>> = {};
   for (const { kind } of hit) faults[kind] = (faults[kind] ?? 0) + 1;
   return {
@@ -199,5 +201,6 @@ export function tortureReportRows(report: TortureReport): readonly (readonly [st
     ['state', report.equalState ? 'equal on all nodes' : 'not compared, or not equal'],
     ['verdict', TORTURE_VERDICT_TEXTS[report.verdict]],
   ];
+
   return rows.filter(([name]) => !unmeasuredRows.includes(name));
 }

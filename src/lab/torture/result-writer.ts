@@ -49,6 +49,7 @@ export class TortureResultWriter {
   ): Promise<void> {
     await new Promise<void>((resolve) => this.#history.end(() => resolve()));
     if (this.#failure !== null) throw this.#failure;
+
     const put = (name: string, text: string): Promise<void> =>
       writeFile(join(this.folder, name), text, { mode: MODE });
     await Promise.all([

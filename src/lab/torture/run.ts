@@ -104,6 +104,7 @@ export class TortureRun {
       this.#enter('over');
       clearInterval(ticking);
     }
+
     return this.#result();
   }
 
@@ -139,6 +140,7 @@ export class TortureRun {
       onWritten: (written) =>
         written.index > 0 && this.#parts.driver.checks?.acknowledged?.(written),
     });
+
     const stopWork = this.#longLived?.work();
     if (this.#hasStoreTimeouts) this.#diagnosis.start();
     try {
@@ -184,6 +186,7 @@ export class TortureRun {
       this.#diagnosis.stop();
       await Promise.all([load.stop(), stopWork?.()]);
     }
+
     this.#findings.collect();
   }
 
@@ -191,15 +194,18 @@ export class TortureRun {
     const diagnosis = this.#diagnosis;
     diagnosis.stop();
     if (!this.#hasStoreTimeouts || this.#findings.isOver || this.#findings.isViolated) return;
+
     if (diagnosis.missed > 0) {
       this.#findings.failures.push(
         `epoch ${epoch}: puts failed for 3 s, and no finding was an error`,
       );
     }
+
     await poll(() => diagnosis.problems().length === 0, {
       timeoutMs: RECOVERY_MS,
       signal: this.#parts.signal,
     });
+
     const [left] = this.#aborted ? [] : diagnosis.problems();
     if (left !== undefined) {
       this.#findings.failures.push(
@@ -238,6 +244,7 @@ export class TortureRun {
       staysLearner: false,
       force: false,
     };
+
     for (const node of this.#firstMembers.filter((id) => this.#members.includes(id))) {
       const remove: ClusterAction = { type: 'remove-member', node, force: false };
       for (const action of this.#members.length < LIMITS.maxNodes ? [add, remove] : [remove, add]) {
@@ -249,6 +256,7 @@ export class TortureRun {
         }
       }
     }
+
     await this.#checkLongLived('after the replacement of all members');
   }
 
@@ -263,11 +271,14 @@ export class TortureRun {
       timeoutMs: RECOVERY_MS,
       signal: this.#parts.signal,
     });
+
     const rate = Math.round(this.#rate(RATE_WINDOW_MS));
     if (reached !== null || this.#aborted) return rate;
+
     this.#findings.failures.push(
       `epoch ${this.#epoch}: only ${rate} operations/s were acknowledged before the fault; ${minPerSecond} are required`,
     );
+
     return null;
   }
 
@@ -281,6 +292,7 @@ export class TortureRun {
     await driver
       .act({ type: 'heal', fault: null })
       .catch((error: Error) => this.#findings.failures.push(`healing: ${error.message}`));
+
     // Waits for the injected faults to complete before the nodes are compared: a member change may
     // still be starting its new node.
     const level = Promise.all(injected).then(() => this.#faults.waitForConvergence());
@@ -294,6 +306,7 @@ export class TortureRun {
         `epoch ${epoch}: only ${rate} operations/s were acknowledged ${RECOVERY_MS / 1_000} s after healing; ${options.minPerSecond} are required`,
       );
     }
+
     const obstacle = await level;
     const convergenceMs = obstacle === null ? Math.round(performance.now() - since) : null;
     if (obstacle !== null && !this.#aborted && !this.#findings.isViolated) {
@@ -301,6 +314,7 @@ export class TortureRun {
         `epoch ${epoch}: the cluster had not converged ${CONVERGENCE_MS / 1_000} s after healing: ${obstacle}`,
       );
     }
+
     return { recoveryMs, convergenceMs };
   }
 

@@ -59,6 +59,7 @@ export class StateChecks {
       historyLog(recorder, 'reader'),
       FINAL_READ_MS,
     );
+
     const final = new Map<string, string | null>();
     for (const key of tortureEpochKeys(epoch)) {
       if (this.#parts.signal.aborted) return;
@@ -69,6 +70,7 @@ export class StateChecks {
         final.set(key, response.kv?.value ?? null);
       }
     }
+
     this.#settled.push(...allowedFinalValues(final, operations));
   }
 
@@ -82,6 +84,7 @@ export class StateChecks {
     const found = await readKeysWithPrefixFromNode(driver, null, PREFIX).catch(
       (error: Error) => error,
     );
+
     if (found instanceof Error) {
       this.#findings.failures.push(`the final read failed: ${found.message}`);
     } else {
@@ -90,6 +93,7 @@ export class StateChecks {
         ...describeOverdueLeases(expiredKeys, found),
       );
     }
+
     await this.compareStates('the final check');
   }
 
@@ -101,6 +105,7 @@ export class StateChecks {
   async #waitForLeaseExpiry(): Promise<readonly string[]> {
     const { driver, signal } = this.#parts;
     if (this.#leasedKeys.length === 0) return [];
+
     const hasServedLongEnough = async (): Promise<boolean> => {
       await driver.refresh(REFRESH_MS);
       const since = Math.max(this.#loadStoppedAt, this.#observer.leaderSince);
@@ -109,11 +114,13 @@ export class StateChecks {
     if (await poll(hasServedLongEnough, { timeoutMs: CONVERGENCE_MS, signal })) {
       return this.#leasedKeys;
     }
+
     if (!this.#parts.signal.aborted) {
       this.#findings.failures.push(
         'the final check: no leader served long enough for the leases to expire',
       );
     }
+
     return [];
   }
 
@@ -132,8 +139,10 @@ export class StateChecks {
       },
       { timeoutMs: RECOVERY_MS, signal: this.#parts.signal },
     );
+
     this.areStatesEqual = unequal?.length === 0;
     if (this.#parts.signal.aborted) return;
+
     if (unequal === null) {
       this.#findings.failures.push(`${when}: the nodes never reached the same index`);
     } else {

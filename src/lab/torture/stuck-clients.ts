@@ -29,5 +29,6 @@ export async function findStuckClients(
       stuck.push(`client c${at} cannot write after the faults: ${errorMessageOf(failed.reason)}`);
     }
   }
+
   return stuck;
 }

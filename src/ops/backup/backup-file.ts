@@ -69,6 +69,7 @@ async function peek(
     if (next.done === true) break;
     head = Buffer.concat([head, Buffer.from(next.value)]);
   }
+
   async function* parts(): AsyncGenerator<Buffer> {
     try {
       if (head.length > 0) yield head;
@@ -77,6 +78,7 @@ async function peek(
       await iterator.return?.();
     }
   }
+
   return { head, parts: parts() };
 }
 

@@ -46,6 +46,7 @@ export async function runBackupCommand(
     throw new UsageError('--verify reads a file, not a node', { next: 'leave out --from' });
   }
   if (flags.verify) return verify(invocation, path);
+
   const revision = flags.rev;
   const toOutput = isStandardOutputPath(path);
   if (toOutput && (globals.json || io.out.isTTY === true)) {
@@ -54,6 +55,7 @@ export async function runBackupCommand(
       : 'a backup is binary and cannot be written to a terminal';
     throw new UsageError(what, { next: 'name a file' });
   }
+
   const driver = await io.open(globals, { watch: false, readsNode: flags.from ?? undefined });
   warnIfStopped(invocation, driver);
   const interrupt = installInterruptHandler();
@@ -112,6 +114,7 @@ function findSource(driver: ClusterDriver, name: string): NodeId {
       next: 'snapshot save FILE reads one member',
     });
   }
+
   const ids = driver.status().nodes.map(({ id }) => id);
   const found = ids.find((id) => id === name);
   if (found === undefined) {
@@ -119,6 +122,7 @@ function findSource(driver: ClusterDriver, name: string): NodeId {
       next: `name one of ${ids.join(', ')}, or give the address of a former member with --url`,
     });
   }
+
   return found;
 }
 

@@ -28,11 +28,13 @@ export async function* encodeDataFolder(
       `${path} cannot be restored: ${problem ?? `its log is ${disk}`}. Use the folder of another node.`,
     );
   }
+
   if (found.hardState?.repairFrom != null) {
     warn(
       `${path} is INCOMPLETE: its node has lost log entries, and their repair has not finished. Use the folder of another node if you can, or run recover, which also reads the entries in quarantine/.`,
     );
   }
+
   let time: number = found.snapshot?.snapshot.time ?? 0;
   for (const entry of found.entries) time = entry.time;
   yield* encodeMachine(replayLog(found), time);

@@ -33,12 +33,14 @@ export async function runSnapshotCommand(
           : 'write snapshot save FILE; etcdutl has status and restore',
     });
   }
+
   const toOutput = isStandardOutputPath(path);
   if (toOutput && (globals.json || io.out.isTTY === true)) {
     throw new UsageError('a snapshot cannot share standard output with --json or a terminal', {
       next: 'name a file',
     });
   }
+
   const driver = await io.open(globals, { watch: false });
   const interrupt = installInterruptHandler();
   const progress = new ProgressBar(io.err, globals.quiet);

@@ -53,12 +53,14 @@ function toLines(data: DataDirectoryInspection, newest: readonly LogEntry[]): re
     entries.length === 0
       ? `no entry after ${offset.index}`
       : `entries ${offset.index + 1} to ${last.index}`;
+
   const state =
     snapshot === null
       ? []
       : [
           `${formatCountWithNoun(snapshot.machine.size, 'key')} at revision ${snapshot.machine.revision}`,
         ];
+
   const rows = [
     ['node', `${owner.nodeId} of cluster ${owner.clusterId}`],
     ['data', data.dir],
@@ -85,9 +87,11 @@ function toLines(data: DataDirectoryInspection, newest: readonly LogEntry[]): re
     ...data.damage.map((damage, i) => [i === 0 ? 'DAMAGE' : '', describeStorageDamage(damage)]),
     ...(data.damage.length === 0 ? [] : [['start', describeStart(data)]]),
   ];
+
   const log = newest
     .map(formatRaftLogRow)
     .map(({ index, term, text }) => [String(index), `term ${term}`, text]);
+
   return [
     ...alignTextColumns(rows),
     ...(log.length === 0 ? [] : ['', 'newest entries', ...alignTextColumns(log, [0])]),

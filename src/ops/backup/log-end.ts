@@ -34,12 +34,15 @@ export async function awaitLogEnd(
       options,
     );
     if (halted?.cause !== 'log-conflict') return true;
+
     end = {
       uncommittedEntries: Math.max(0, commitIndex - (halted.index ?? commitIndex)),
       omittedEntries: lastIndex - appliedIndex,
     };
+
     return appliedIndex >= commitIndex || null;
   };
+
   await poll(isApplied, { timeoutMs: PAGE_DEADLINE_MS, intervalMs: POLL_MS });
   return end;
 }

@@ -30,6 +30,7 @@ export async function keepNewerBackup(
     });
   });
   if (old === null || old.revision <= revision) return null;
+
   return {
     file: await keepFile(path, `revision-${old.revision}`),
     keys: old.keys,

@@ -52,6 +52,7 @@ export async function runRestoreCommand(
       next: 'leave out --replace',
     });
   }
+
   return restoreForMachines(invocation, node, out);
 }
 
@@ -67,8 +68,10 @@ async function restoreHere(invocation: CliCommandInvocation<'restore'>): Promise
       next: `to restore a folder of keys: ${formatLine('argv', 'revert', [], { prefix: path, ...invocation.globals.clusterFlags })}`,
     });
   }
+
   const ifExists = chooseIfExists(invocation);
   if (ifExists === 'refuse') await assertClusterNameFree(which);
+
   // A snapshot, or a backup of release 0.2.0, has no quota.
   const replaced = await findCluster(which).catch(() => null);
   const formerCount = ifExists === 'keep' ? replaced?.file.nodes.length : undefined;
@@ -78,6 +81,7 @@ async function restoreHere(invocation: CliCommandInvocation<'restore'>): Promise
     { ...which, ...restored.settings, count, ifExists },
     restored.seed,
   );
+
   warnOfExposedTokens(dir, io.err);
   warnOfLocalSettings(io, { dir, file });
   const lines = [
@@ -87,6 +91,7 @@ async function restoreHere(invocation: CliCommandInvocation<'restore'>): Promise
     `  start:     ${formatLine('argv', 'start', [], invocation.globals.clusterFlags)}`,
     ...(former?.fate === 'deleted' ? describeKeptPaths(listKeptPaths(dir)) : []),
   ];
+
   const cluster = { cluster: file.name, dir, clusterId: file.clusterId, nodes: file.nodes };
   const kept = former?.fate === 'kept' && { keptIn: former.home };
   await printLinesOrJson(io, globals, lines, { ...cluster, ...toJson(restored), ...kept });
@@ -130,10 +135,12 @@ async function restoreForMachines(
       next: `leave out "${args[1]}"`,
     });
   }
+
   const machines = parseMachineAddresses(nodes);
   if (machines.length > LIMITS.maxNodes) {
     throw new UsageError(`a cluster has at most ${LIMITS.maxNodes} nodes`);
   }
+
   const deployment = flags.for === null ? null : { platform: flags.for };
   const hostNames = parseHostNames(flags.hostName);
   const voters = machines.map(({ id }) => id);
@@ -147,11 +154,13 @@ async function restoreForMachines(
     fillDataDir: (dataDir, { id, clusterId }) =>
       writeInitialNodeData({ id, dataDir }, clusterId, voters, restored.seed),
   });
+
   warnOfFolderSettings(io, created.dir, restored.settings, machines.length, true);
   const lines = [
     ...describe(restored, created.clusterName),
     ...describeMachineFolders(created, machines, deployment),
   ];
+
   await printLinesOrJson(io, globals, lines, { ...created, ...toJson(restored) });
   return 0;
 }
@@ -171,6 +180,7 @@ async function load(
     ...flags,
     quota: flags.quota ?? description.quotaBytes ?? formerQuota,
   });
+
   return {
     description,
     settings,

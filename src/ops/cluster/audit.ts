@@ -39,6 +39,7 @@ export async function auditCluster(
   const answering = cluster.nodes.filter(
     ({ silence, state, unknown }) => state === 'up' && (silence ?? unknown) === undefined,
   );
+
   const credentials = new Map<NodeId, readonly CredentialFingerprint[]>();
   const hostNames = new Map<NodeId, readonly string[]>();
   const errors = new Map<NodeId, RpcError['kind']>();
@@ -61,6 +62,7 @@ export async function auditCluster(
       if (!(check instanceof RpcError)) checks.set(id, check);
     }),
   );
+
   for (const { id, state } of cluster.nodes.filter((node) => !answering.includes(node))) {
     if (cluster.dir !== null) {
       checks.set(id, await checkFromOutside(clusterFilePaths.config(cluster.dir, id), state));
@@ -68,10 +70,12 @@ export async function auditCluster(
       checks.set(id, await checkFromOutside(ownNode.configFile, state));
     }
   }
+
   for (const [id, check] of checks) {
     const missing = cluster.dir === null ? null : findMissingConfig(cluster.dir, id);
     if (missing !== null) checks.set(id, { ...check, problems: [missing] });
   }
+
   const found = {
     checks,
     credentials,
@@ -82,20 +86,24 @@ export async function auditCluster(
   if (cluster.dir !== null && (await readCurrentMemory(cluster.dir).catch(() => [])).length > 0) {
     return { ...found, hasSavedMemory: true };
   }
+
   const dir = cluster.operatorDir;
   if (dir === undefined) return found;
+
   const statuses = answering.flatMap(({ status }) => status ?? []);
   const {
     adopted,
     hostNames: wanted,
     settings,
   } = await readFolderSettings(dir, await readConnectionConfig(dir), statuses);
+
   const folder = {
     adopted,
     settings,
     hostNames: wanted,
     credentials: await readFolderCredentials(dir),
   };
+
   return { ...found, hostNames, folder };
 }
 

@@ -50,6 +50,7 @@ export function callOnce(
       onNotification: () => {},
       onClose: () => {},
     });
+
     const close = (): void => connection.close();
     signal?.addEventListener('abort', close);
     try {

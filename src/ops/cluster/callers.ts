@@ -26,6 +26,7 @@ export async function listClients(
     const missing = (reason: string): ClientList => ({ clients: [], unlisted: [{ node, reason }] });
     // Only the processes of a local cluster can be seen without asking.
     if (dir !== null && state !== 'up') return missing(`it is ${state}`);
+
     try {
       const { clients } = await client.call('node.clients', {}, { ...ASK, node });
       return { clients: clients.map((each) => ({ node, ...each })), unlisted: [] };
@@ -36,10 +37,12 @@ export async function listClients(
       );
     }
   };
+
   const lists = await Promise.all(nodes.map(ask));
   const [newest] = nodes
     .flatMap(({ status }) => status ?? [])
     .sort((one, other) => other.appliedIndex - one.appliedIndex);
+
   return {
     clients: lists.flatMap(({ clients }) => clients).sort(byName),
     unlisted: lists.flatMap(({ unlisted }) => unlisted),
@@ -78,16 +81,20 @@ export async function readUsage(
 ): Promise<KeyStorageUsageByPrefix> {
   const report = await client.usage(leader, prefix, { separators });
   if (!report.rows.some(({ writers }) => writers.some(isUnnamed))) return report;
+
   const followers = nodes.filter(
     ({ id, state, status }) => id !== leader && state === 'up' && status?.etcdApi !== undefined,
   );
+
   const answers = await Promise.all(
     followers.map(({ id }) => client.usage(id, prefix, { ...ASK, separators }).catch(() => null)),
   );
+
   const rows = Map.groupBy(
     answers.flatMap((answer) => answer?.rows ?? []),
     (row) => row.prefix,
   );
+
   const writersOf = (name: string): readonly Writer[] =>
     (rows.get(name) ?? []).flatMap(({ writers }) => writers);
   return {
@@ -107,6 +114,7 @@ function nameWriters(own: readonly Writer[], others: readonly Writer[]): readonl
   const counts = new Map(
     own.filter(({ session }) => session === null).map(({ name, writes }) => [name, writes]),
   );
+
   for (const { name, session, writes } of others) {
     if (session !== null || name === null) continue;
     // The nodes count at slightly different revisions.
@@ -114,10 +122,12 @@ function nameWriters(own: readonly Writer[], others: readonly Writer[]): readonl
     counts.set(name, (counts.get(name) ?? 0) + moved);
     unnamed -= moved;
   }
+
   counts.set(null, unnamed);
   const sessionless = [...counts].flatMap(([name, writes]) =>
     writes === 0 ? [] : { session: null, name, writes },
   );
+
   return [...own.filter(({ session }) => session !== null), ...sessionless].sort(
     (a, b) => b.writes - a.writes,
   );

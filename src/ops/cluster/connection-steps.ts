@@ -55,6 +55,7 @@ export async function diagnoseConnection(
     ['token', () => presentToken(target)],
     ['node', () => queryNode(target)],
   ];
+
   return runConnectionChecks(checks, (error) => {
     const detail = error instanceof RpcError ? error.data.detail : undefined;
     return detail ?? describeConnectError(target.url, error);
@@ -168,6 +169,7 @@ async function queryNode({ url, token, ca, timeoutMs }: ConnectionCheckTarget): 
     onNotification: () => {},
     onClose: () => {},
   });
+
   try {
     const status = parseRpcResult(
       'node.status',

@@ -39,11 +39,13 @@ export async function findEtcdAccess(which: ClusterSelector): Promise<EtcdAccess
   if (file.engine === 'etcd') {
     return { endpoints: file.nodes.map(({ port }) => `127.0.0.1:${port}`), authorityDir: null };
   }
+
   const { ports, noLogin = false } = file.options.etcdApi ?? {};
   if (ports === undefined) {
     const steps = `${cliCommandForCluster(dir, 'stop')}, then ${cliCommandForCluster(dir, 'start --etcd-api')}`;
     throw new ClusterError(`'${file.name}' does not serve etcd's API. Turn it on: ${steps}`);
   }
+
   return {
     endpoints: file.nodes.map(({ id }) => `127.0.0.1:${ports[id]}`),
     authorityDir: noLogin ? null : etcdApiFolder(dir),
@@ -65,6 +67,7 @@ async function folderAccess(dir: string): Promise<EtcdAccess> {
         : new URL(api.url).host,
     );
   }
+
   if (endpoints.length > 0) return { endpoints: [...new Set(endpoints)], authorityDir: dir };
   throw new ClusterError(
     `No node.json in ${dir} has etcdApi. Add "etcdApi": { "port": 2379 } to settings in its access.json, and run ` +
@@ -97,6 +100,7 @@ export async function etcdEnvironment({
 }: EtcdAccess): Promise<Readonly<Record<string, string>>> {
   const plain = { ETCDCTL_API: '3', ETCDCTL_ENDPOINTS: endpoints.join(',') };
   if (dir === null) return plain;
+
   const caFile = join(dir, 'ca.crt');
   const certFile = join(dir, 'etcd-admin.crt');
   const keyFile = join(dir, 'etcd-admin.key');
@@ -112,5 +116,6 @@ export async function etcdEnvironment({
     await replacePrivateFile(keyFile, issued.key, { durable: true });
     await replacePrivateFile(certFile, issued.certificate, { durable: true });
   }
+
   return { ...plain, ETCDCTL_CACERT: caFile, ETCDCTL_CERT: certFile, ETCDCTL_KEY: keyFile };
 }

@@ -126,9 +126,11 @@ export class MemberRoutes {
       this.#setRoute(id, undefined);
       return direct;
     }
+
     const relayed = enter((each) =>
       this.#dialThrough(relay, id, { ...each, timeoutMs: RELAY_HANDSHAKES * each.timeoutMs }),
     );
+
     this.#relayAttempts.set(id, relayed);
     // A call may give up long before a silent direct attempt does, so the relay's answer is noted
     // at once.
@@ -138,6 +140,7 @@ export class MemberRoutes {
         this.#setRoute(id, routeAfter(error, relay.id));
       }
     });
+
     const connection = await Promise.any([direct, relayed]).catch(async () => {
       throw this.#chooseError(
         id,
@@ -147,6 +150,7 @@ export class MemberRoutes {
         await errorOf(relayed),
       );
     });
+
     isConnected = true;
     const via = connection.relayedBy;
     this.#setRoute(
@@ -155,9 +159,11 @@ export class MemberRoutes {
         ? undefined
         : { via, directFailure: this.#options.failures.get(request.url) },
     );
+
     if (via !== undefined && this.#options.failures.has(request.url)) {
       void this.#confirmFailure(id, direct, request);
     }
+
     return connection;
   }
 
@@ -243,6 +249,7 @@ function createRace(request: NodeDialOptions): Attempt {
         if (winner === dial) request.onClose();
       },
     });
+
     winner ??= dial;
     if (winner !== dial) connection.close();
     return connection;

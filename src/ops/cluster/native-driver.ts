@@ -153,6 +153,7 @@ export class NativeDriver implements ClusterDriver {
       logRows: (node, from, limit) => this.#client.logRows(node, from, limit, { retry: false }),
       onBreach: (text) => this.#watch.breach(text),
     });
+
     const offer = (kv: KvClient): KvClient =>
       limitToReadableKeys(watch ? this.#checks.watched(kv) : kv, start.limitedToken);
     this.kv = offer(client);
@@ -178,11 +179,13 @@ export class NativeDriver implements ClusterDriver {
       dir: start.dir,
       checks: this.#checks,
     };
+
     this.#watch = new ClusterWatch({
       ...options,
       routeOf: remote?.routeOf,
       onPoll: () => void this.#endDueFaults(),
     });
+
     if (watch) this.#watch.start();
   }
 
@@ -205,11 +208,13 @@ export class NativeDriver implements ClusterDriver {
   readonly refresh = async (timeoutMs: number): Promise<void> => {
     await this.#watch.poll();
     await this.#pollAll(timeoutMs);
+
     // On a slow machine, the first call spends its time on loading code and connecting.
     if (!this.#hasPolled) {
       await this.#pollAll(2 * timeoutMs, ({ silence }) => silence === NO_ANSWER);
       await this.#pollLateRelays(timeoutMs);
     }
+
     this.#hasPolled = true;
     const { leader } = this.#statuses.status;
     const status = this.#statuses.status.nodes.find(({ id }) => id === leader)?.status ?? null;
@@ -289,6 +294,7 @@ export class NativeDriver implements ClusterDriver {
     if (this.#withoutLogCommands.has(node)) {
       return this.#client.logRows(node, from, limit, { retry: false });
     }
+
     try {
       const params = { from, limit: Math.min(limit, 256), commands: true };
       return (await this.#client.call('node.log', params, { node, retry: false })).rows;
@@ -523,6 +529,7 @@ export class NativeDriver implements ClusterDriver {
         owner !== 'cli' &&
         nodes.some((id) => this.#statuses.node(id)?.state !== 'paused'),
     );
+
     const isDue = faults.some(({ until }) => until !== null && until <= now);
     if (isOvertaken) await this.#local.faults.endOvertakenPauses().catch(() => null);
     if (isDue) await this.#local.faults.expire(now).catch(() => null);
@@ -536,6 +543,7 @@ export class NativeDriver implements ClusterDriver {
     this.#client.close();
     this.#remote?.admin.close();
     if (local === null) return;
+
     try {
       if (this.#ownsNodes) await stopAllNodes(local.dir);
       else if (local.owner !== 'cli') await local.faults.endOwner(local.owner);

@@ -84,6 +84,7 @@ export async function openLocalCluster(
     loadClientOptions(dir, file, 'client'),
     loadClientOptions(dir, file, 'admin'),
   ]);
+
   const dial = asOperator(asClient.dial, asAdmin.token);
   const clientDial = withAdminFallback(dial, asAdmin.token);
   const client = new ClusterClient({ ...asClient, dial: clientDial });
@@ -98,6 +99,7 @@ export async function openLocalCluster(
     owner,
     guard,
   };
+
   const driver = new NativeDriver({
     start: { name, dir, nodes },
     client,
@@ -106,6 +108,7 @@ export async function openLocalCluster(
     watch,
     ownsNodes,
   });
+
   // Reads which node processes run. Without this call, the first cluster status would not show it.
   await driver.poll();
   return driver;
@@ -176,6 +179,7 @@ export async function readFolderAccess(dir: string): Promise<NodeFolderAccess> {
   if (!existsSync(operatorFolderPaths.access(dir)) && existsSync(join(dir, 'node.json'))) {
     return (await import('./files/node-folder.ts')).readNodeFolderAccess(dir);
   }
+
   const { clusterName, members } = await readConnectionConfig(dir);
   const urls = members.map(({ url }) => url);
   return {
@@ -216,6 +220,7 @@ export async function readUrlAccess(
       : await (await import('./deployment/published-ports.ts')).createFolderDialer(
           options.operatorDir,
         );
+
   return { urls, token, adminToken, ca, dial, deployment };
 }
 
@@ -243,6 +248,7 @@ async function connect(
   const start =
     first === undefined ? options.ifSilent : { name: first.cluster, nodes: withOthers(found) };
   if (start === undefined) throw new NoAnswerError(describeFailures(failures, options.caFile));
+
   const clusterId = agreedCluster(found, options.operatorDir);
   const { nodes } = start;
   const { operatorDir } = options;
@@ -255,6 +261,7 @@ async function connect(
     failures: new Map(failures.map(({ reason, url }) => [url, reason])),
     members: () => driver?.status().nodes ?? nodes,
   });
+
   const { dial } = routes;
   const shared = {
     endpoints: nodes,
@@ -262,6 +269,7 @@ async function connect(
     dial: expectedLife === undefined ? dial : withOneLife(dial, expectedLife),
     ...tls,
   };
+
   const client = new ClusterClient({ ...shared, token });
   const admin = new ClusterClient({ ...shared, token: adminToken });
   driver = new NativeDriver({
@@ -290,8 +298,10 @@ async function connect(
     watch: options.watch ?? true,
     ownsNodes: false,
   });
+
   const oldUrl = await findOldMachine(driver, access, options);
   if (oldUrl === undefined) return driver;
+
   await driver.close();
   const { operatorDir: _, readsNode: _node, ...rest } = options;
   return connect({ ...access, urls: [oldUrl] }, rest);
@@ -308,13 +318,16 @@ async function findOldMachine(
   if (readsNode === undefined || driver.status().nodes.some(({ id }) => id === readsNode)) {
     return undefined;
   }
+
   const audit = await driver
     .refresh(timeoutMs)
     .then(() => driver.audit(timeoutMs))
     .catch(() => null);
+
   const machines = [...(audit?.checks?.values() ?? [])].flatMap(
     ({ oldMachines = [] }) => oldMachines,
   );
+
   const hostOf = (url: string): string => `${URL.parse(url)?.protocol}${URL.parse(url)?.hostname}`;
   // The tokens go only to a host that the user has named, or that has a certificate of the cluster.
   const isTrusted = (url: string): boolean =>
@@ -391,16 +404,19 @@ function agreedCluster(
     found.map(({ clusterId, id, url }) => ({ clusterId, url: `${id} (${url})` })),
   );
   if (mix === null) return found.find(({ clusterId }) => clusterId !== undefined)?.clusterId;
+
   const waiting = found.flatMap(({ halted }) =>
     halted?.recovery === undefined ? [] : halted.detail,
   );
   if (waiting.length > 0) {
     throw new ClusterError([`Nothing was done. ${mix}`, ...waiting].join('\n'));
   }
+
   const next =
     operatorDir === undefined
       ? 'give only the URLs of the right one.'
       : `update the folder from a NODE of the right one: ${formatLine('argv', 'sync NODE', [], { cluster: operatorDir })}`;
+
   throw new ClusterError(
     `Nothing was done. ${mix}\nStop the nodes of the abandoned cluster, and ${next}`,
   );

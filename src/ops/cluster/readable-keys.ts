@@ -51,8 +51,10 @@ async function readParts(
     const { start, end } = resolveKeyRange(rangeQueryOf({ ...query, prefix }));
     return end === null || compareKeys(start, end) < 0;
   });
+
   const [first, ...others] = query.reverse ? wanted.toReversed() : wanted;
   if (first === undefined) return read({ ...query, start: prefixes[0], end: prefixes[0] });
+
   let page = await read({ ...query, prefix: first });
   // The next stale read may reach a node that does not have this revision yet.
   const at = query.consistency === 'stale' ? {} : { revision: page.revision };
@@ -72,6 +74,7 @@ async function readParts(
     };
     page = { ...page, ...aliases, kvs, count, more: !query.countOnly && kvs.length < count };
   }
+
   return page;
 }
 
@@ -85,30 +88,36 @@ export async function readReadableUsage(
 ): Promise<KeyStorageUsageByPrefix> {
   const [first = parent, ...others] = readablePrefixes(token, parent);
   if (first === parent) return read(parent);
+
   const reports = await Promise.all([read(first), ...others.map(read)]);
   const prefixOf = prefixFinder(parent, separators);
   const groups = Map.groupBy(
     reports.flatMap(({ rows }) => rows),
     ({ prefix }) => prefixOf(prefix),
   );
+
   const rows = [...groups].map(([prefix, parts]) => {
     const byWriter = Map.groupBy(
       parts.flatMap(({ writers }) => writers),
       ({ name, session }) => session ?? name,
     );
+
     const writers = [...byWriter.values()].map((all) => ({
       session: null,
       name: null,
       ...all[0],
       writes: sum(all, 'writes'),
     }));
+
     const totals = {
       keys: sum(parts, 'keys'),
       bytes: sum(parts, 'bytes'),
       writes: sum(parts, 'writes'),
     };
+
     return { prefix, ...totals, writers: writers.sort((a, b) => b.writes - a.writes) };
   });
+
   return {
     ...reports[0],
     keys: sum(reports, 'keys'),

@@ -99,6 +99,7 @@ export function resolveSettings({
   const handedOut = pick((name) =>
     folders.some((folder) => folder[name] !== undefined) ? home : {},
   );
+
   const last = record ?? { written: handedOut, running: handedOut };
   const live = [...running.values()];
   const sourceOf = (name: SettingName): ClusterSettings => {
@@ -112,6 +113,7 @@ export function resolveSettings({
       ? ofFolders
       : home;
   };
+
   const settings = pick(sourceOf);
   return {
     settings,
@@ -138,6 +140,7 @@ export function describeResolution(
       },
     );
   });
+
   const taken = list(adopted.map((name) => describeSetting(settings, name)));
   const doctor = formatLine('argv', 'doctor', [], clusterFlags);
   const next =

@@ -53,6 +53,7 @@ export function withWriteGate(driver: ClusterDriver, gate: WriteProtection): Clu
       assertWritable(gate);
       return run(...args);
     };
+
   const protect = (kv: KvClient): KvClient =>
     kv.wrap(
       (call) => async (method, params, options) => {
@@ -64,6 +65,7 @@ export function withWriteGate(driver: ClusterDriver, gate: WriteProtection): Clu
         putBatch: kv.putBatch && gated(kv.putBatch),
       },
     );
+
   const { kvAt } = driver;
   return {
     ...driver,

@@ -53,11 +53,14 @@ export function formatCommand(
   if (isTypedAtPrompt(target, name) && !namesCluster) {
     return formatLine('prompt', command, args, flags);
   }
+
   const spec = target.commands?.find(
     (each) => each.name === name && each.surfaces.includes('argv'),
   );
+
   const words = [...(spec === undefined ? name : argvName(spec)).split(' '), ...rest];
   const selecting = spec?.cluster === 'none' || name === '--version' ? {} : clusterFlagsOf(target);
+
   // Other clusters are looked for in the home of this one.
   const cluster =
     namesCluster || name === 'ls' ? { home: clusterFlagsOf(target)['home'] } : selecting;

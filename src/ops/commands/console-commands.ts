@@ -46,6 +46,7 @@ const record = defineCommand({
           ? error
           : new Error(`cannot write ${file ?? 'the recording'}: ${describeWriteError(error)}`);
       });
+
     return {
       lines: [`saved ${path}; raftkv-tui replay ${quoteForUserShell(path)} opens it`],
       json: { saved: path },

@@ -197,6 +197,7 @@ export async function runTypedLine(
   const isRefused = readOnlyReason !== undefined && prepared.effect !== 'reads';
   const isOnKeys = prepared.spec?.group === 'keys and values';
   if (driver.debugger === undefined || !isOnKeys || isRefused) return prepared.run();
+
   try {
     return await driver.debugger.send(
       line.trim(),

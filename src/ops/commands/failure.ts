@@ -87,8 +87,10 @@ export function commandResultFromError(
   if (!(error instanceof RpcError)) {
     return failedResult('FAILED', 'definite', errorMessageOf(error), null, 1);
   }
+
   const unknown = parseUnknownOutcome(error);
   if (unknown !== null && changes) return describeUnknownOutcome(error, unknown, diagnosis);
+
   const outcome = changes ? error.outcome : 'definite';
   const message =
     error.kind === 'UNKNOWN_OUTCOME' ? 'No answer in time; nothing was changed.' : errorText(error);
@@ -96,6 +98,7 @@ export function commandResultFromError(
   const next = Object.hasOwn(ADVICE_BY_REASON, reason)
     ? (ADVICE_BY_REASON[reason] ?? null)
     : (ADVICE[error.kind] ?? null);
+
   return failedResult(
     error.kind,
     outcome,
@@ -114,9 +117,11 @@ function describeUnknownOutcome(
   if (request === 'member-change') {
     return failedResult(error.kind, 'unknown', text, CHECK_MEMBERS, 4);
   }
+
   const message = hasWarning
     ? text
     : `${text} It may have been applied, or may still be applied later.`;
+
   const advice = request === 'write-with-session' ? READ_OR_RETRY : READ_FIRST;
   return failedResult(
     error.kind,

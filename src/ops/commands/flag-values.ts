@@ -105,6 +105,7 @@ export function settleFlagValues(
 ): readonly CommandLineWord[] {
   const sorted = sortWords(known, words, kind);
   const names = sorted.names.slice(kind === 'argv' ? 1 : 0);
+
   // In `del app --prefix --prev-kv`, the last word is a flag of another tool.
   const isBare = ({ flag, value, lacksValue }: TypedFlag): boolean =>
     lacksValue ||
@@ -112,11 +113,14 @@ export function settleFlagValues(
       names.length > 0 &&
       value !== null &&
       looksLikeFlag(value, kind));
+
   const [bare, secondBare] = sorted.flags.filter(isBare);
   if (bare === undefined) return words;
+
   const [name, secondName] = names;
   if (bare.flag?.selectsKeys !== true || name === undefined) throw missingValueError(bare, words);
   if (secondBare !== undefined) throw missingValueError(secondBare, words);
+
   // The word after an unknown flag may be its value. The parser refuses that flag.
   const hasUnknownFlag = bare.value !== null || sorted.flags.some(({ flag }) => flag === null);
   if (secondName !== undefined && !hasUnknownFlag) {
@@ -125,6 +129,7 @@ export function settleFlagValues(
       next: `put the prefix right after the flag: ${bare.word.text} PREFIX`,
     });
   }
+
   const joined = { ...bare.word, text: `${bare.word.text}=${name.text}` };
   return words.filter((word) => word !== name).map((word) => (word === bare.word ? joined : word));
 }
@@ -141,6 +146,7 @@ function missingValueError(
       next: `write ${usage}`,
     });
   }
+
   return new UsageError(
     `${word.text} needs a value, but ${next.text.replace(/=.*/s, '')} follows it`,
     {

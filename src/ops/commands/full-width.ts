@@ -43,16 +43,20 @@ export function withFullWidthAdvice(
   if (failure === null || result.raw !== undefined || !FULL_WIDTH.test(String(typed))) {
     return result;
   }
+
   const { kind, message } = failure;
   if (kind !== 'USAGE' && kind !== 'FAILED') return result;
+
   const words =
     typeof typed === 'string'
       ? splitWords(typed)
       : typed.map((text) => ({ text, quoted: /\s/.test(text) }));
+
   const advice =
     words === null
       ? adviseOnUnclosed(String(typed))
       : adviseOnWords(words, message, kind === 'USAGE');
+
   return advice === null
     ? result
     : { ...result, lines: result.lines.toSpliced(1, 0, `  ${advice}`) };
@@ -85,18 +89,21 @@ function adviseOnWords(words: Words, message: string, isUsage: boolean): string 
     (text) =>
       !isData(text) && text.search(PATH_SYNTAX) >= 0 && message.includes(text.replace(/^～/, '')),
   );
+
   const onPath = path === undefined ? null : adviseOnCharacters(path.match(PATH_SYNTAX));
   // An error quotes the text that it refuses. Other failures may also quote text that was not
   // typed.
   const refused = [...message.matchAll(/"([^"]+)"|'([^']+)'/g)]
     .map(([, double, single = '']) => double ?? single)
     .filter((text) => isUsage || texts.includes(text));
+
   const advice = [
     ...words.map(({ text, quoted }) => (quoted || !isUsage ? null : adviseOnSyntax(text))),
     ...refused.map((text) =>
       isData(text) || kinds.get(text) === 'file' ? null : adviseOnArgument(text),
     ),
   ];
+
   return advice.find((each) => each !== null) ?? onPath;
 }
 
@@ -106,13 +113,16 @@ function findArgumentKinds(words: readonly string[]): ReadonlyMap<string, string
   const at = specs.findIndex((each) => each !== null);
   const spec = specs[at];
   if (spec == null) return new Map();
+
   const switches = listFlags(spec.flags).flatMap(({ name, kind }) =>
     kind === null ? `--${name}` : [],
   );
+
   const takesValue = (word = ''): boolean => /^--[^=]+$/.test(word) && !switches.includes(word);
   const positional = words.filter(
     (word, i) => i > at && !word.startsWith('--') && !takesValue(words[i - 1]),
   );
+
   return new Map(positional.map((word, i) => [word, paramAt(spec, i)?.kind ?? 'surplus']));
 }
 

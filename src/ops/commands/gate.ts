@@ -86,6 +86,7 @@ export function prepareCommand(
     if (consequence !== null && consequence.level > 0) return consequence;
     const rule = confirmationRule(spec, effect, driver, where);
     if (rule === null) return null;
+
     try {
       const review = await spec.review?.(context, args);
       reviewed = review?.run;
@@ -241,6 +242,7 @@ export async function runAction(
   const atPrompt = changed
     ? `To restore the link: undo. To end the fault: ${heal}`
     : `To end it: undo, or ${heal}`;
+
   const end = target.surface === 'argv' ? `To end it: ${heal}` : atPrompt;
   const id = done.fault === null || action.type === 'undo' ? '' : `: fault ${done.fault}. ${end}`;
   return {

@@ -52,6 +52,7 @@ export function nodeSettings({
   if (!etcdApi && (etcdPort !== null || etcdNoLogin)) {
     throw new UsageError(`${etcdNoLogin ? '--etcd-no-login' : '--etcd-port'} needs --etcd-api`);
   }
+
   return {
     ...(heartbeatMs !== null && { heartbeatMs }),
     ...(electionMs !== null && { electionMs }),

@@ -82,6 +82,7 @@ export function splitArguments(
       );
     }
   }
+
   const missing = findMissingArgument(spec, positional, given);
   if (missing !== null) {
     throw new UsageError(missing, {
@@ -90,6 +91,7 @@ export function splitArguments(
       next: hintOf(spec),
     });
   }
+
   return { positional, given };
 }
 
@@ -197,6 +199,7 @@ function takeFlag(
     }
     return { key: flag.key, text: '' };
   }
+
   const value = equals >= 0 ? { ...word, text: word.text.slice(equals + 1) } : takeNext();
   assert(value !== undefined, 'settleFlagValues has refused a flag without a value');
   return { key: flag.key, text: value.text, column: value.start };

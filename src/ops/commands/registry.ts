@@ -94,12 +94,14 @@ export function rejectCliOnlyCommand(
 ): void {
   const spec = findCommand(name, COMMAND_REGISTRY);
   if (spec === null || spec.isHidden === true) return;
+
   const format = (words: CommandWords, rest: readonly string[] = []): string =>
     formatCommand(
       { surface: 'argv', commands: COMMAND_REGISTRY, clusterFlags: clusterFlagsOf(target) },
       words,
       rest,
     );
+
   const line = formatLine('prompt', command, args);
   const [place, next] = {
     argv: ['on the command line', format(command, args)],
@@ -109,5 +111,6 @@ export function rejectCliOnlyCommand(
       `open ${format(spec.needs === 'virtual-time' ? 'debug' : 'attach')}, then type :${line}`,
     ],
   }[spec.surfaces[0] ?? 'argv'];
+
   throw new UsageError(`${spec.name} works ${place}, not here`, { next: next ?? null });
 }

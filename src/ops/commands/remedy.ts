@@ -78,6 +78,7 @@ export function findingJson(
     machine: step.type === 'manual' ? (step.machine ?? null) : null,
     when: step.when ?? null,
   }));
+
   return {
     id: kind,
     severity,
@@ -127,26 +128,32 @@ export async function diagnoseFailure(
   const { driver, signal, wall } = context;
   const explains = error instanceof RpcError ? EXPLAINS[error.kind] : undefined;
   if (explains === undefined || signal.aborted) return null;
+
   // A script with many failing lines asks the nodes at most twice a second.
   const isFresh = driver
     .status()
     .nodes.some(({ seenAt }) => seenAt !== null && performance.now() - seenAt < HINT_REFRESH_MS);
+
   if (!isFresh) await driver.refresh(HINT_REFRESH_MS).catch(() => {});
   const finding = listProblems(readDiagnosisContext(driver, wall)).find(explains);
   if (finding === undefined) return null;
+
   const halted =
     finding.causes?.flatMap(({ kind, nodes }) => (kind === 'halted' ? nodes : [])) ?? [];
   if (halted.length === 0) {
     return `${describeFinding(finding)} Next: ${formatRemedy(finding.remedy, context)}`;
   }
+
   // These remedies can lose writes, so the operator should see the evidence first.
   const next = `Next: ${formatRemedy([runCommand('doctor')], context)}`;
   if (driver.status().nodes.some(({ status }) => status?.halted?.recovery === 'left-cluster')) {
     return `${describeFinding(finding)} A restore or a recovery has not finished. ${next}`;
   }
+
   const cause =
     halted.length === 1
       ? 'does not serve because of its disk'
       : 'do not serve because of their disks';
+
   return `${describeFinding(finding)} ${joinWithConjunction(halted)} ${cause}. ${next}`;
 }

@@ -157,6 +157,7 @@ export function formatClusterStatus(cluster: ClusterStatus): readonly string[] {
       at?.lastIndex,
       lacksMetrics(node) ? undefined : node.status?.keys,
     ];
+
     return [
       node.id,
       roleWord(node, cluster.dir !== null),
@@ -165,6 +166,7 @@ export function formatClusterStatus(cluster: ClusterStatus): readonly string[] {
       node.url,
     ];
   });
+
   const faults = cluster.faults.map((fault) => `fault ${fault.id}: ${fault.label}`);
   const versions = describeVersions(cluster);
   return [

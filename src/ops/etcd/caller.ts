@@ -113,6 +113,7 @@ export class EtcdCaller {
       if (!mayRetry) break;
       await deadline.sleep(RETRY_DELAY_MS);
     } while (retries.remainingMs > RETRY_DELAY_MS);
+
     throw finalError(last, deadline);
   }
 

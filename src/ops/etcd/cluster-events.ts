@@ -71,11 +71,13 @@ export class EtcdClusterEvents {
         );
       }
     }
+
     for (const { id } of before.nodes) {
       if (!after.nodes.some((node) => node.id === id)) {
         events.push(note(null, 'warn', `${id} is no longer a member`));
       }
     }
+
     return [...events, ...this.#elections(after, now)];
   }
 
@@ -90,8 +92,10 @@ export class EtcdClusterEvents {
       this.#leaderSince = now;
       this.#leader = after.leader;
     }
+
     const pending = this.#pending;
     if (pending === null) return [];
+
     const former = after.nodes.find(({ id }) => id === pending.former);
     const isKnown =
       former === undefined || former.state !== 'up' || (former.seenAt ?? 0) > pending.since;
@@ -102,9 +106,11 @@ export class EtcdClusterEvents {
     ) {
       return [];
     }
+
     this.#pending = null;
     const node = after.nodes.find(({ id }) => id === pending.leader);
     if (node === undefined) return [];
+
     // A leader that cannot be asked is known from its followers.
     const status = { role: 'leader', leader: node.id, term: after.term } as const;
     // etcd elected the first leader before this driver connected, so the time of that election is
@@ -128,17 +134,21 @@ export class EtcdClusterEvents {
     if (node === undefined) return `${former} has left the cluster`;
     if (node.unknown !== undefined) return `the previous leader ${former} cannot be queried`;
     if (node.state !== 'up') return `${former} does not answer`;
+
     const syncMs = node.status?.sync.p99Ms ?? 0;
     if (syncMs > SLOW_SYNC_MS) {
       return `${former} led, and its disk takes ${Math.round(syncMs)} ms for a sync`;
     }
+
     const uptimeMs = node.status?.uptimeMs ?? 0;
     const startedAt = (node.seenAt ?? 0) - uptimeMs;
     if (uptimeMs > 0 && uptimeMs < YOUNG_MS && startedAt > formerSince) {
       return `${former} was started again`;
     }
+
     const hasMissedElection = (node.seenAt ?? 0) > since && (node.status?.term ?? term) < term;
     if (hasMissedElection) return `the previous leader ${former} seems to be cut off`;
+
     return `the previous leader ${former} still runs, so its messages were lost or late, or it transferred leadership`;
   }
 
@@ -164,6 +174,7 @@ export class EtcdClusterEvents {
     const raft: RaftEvent = { type: 'role', role, term, leader, reason: reason ?? '' };
     const base = this.#words.describe(id, 0, raft, null);
     if (base === null) return [];
+
     const because = role === 'leader' && raft.reason !== '' ? ` (${raft.reason})` : '';
     const event = {
       node: id,
@@ -172,6 +183,7 @@ export class EtcdClusterEvents {
       text: `${base.text}${because}`,
       fault: null,
     };
+
     return [reason === null ? event : { ...event, raft }];
   }
 }
@@ -193,8 +205,10 @@ function presenceEvents(old: ObservedNode, now: ObservedNode): readonly Unnumber
   ) {
     return [];
   }
+
   const base = { node: now.id, kind: 'process', fault: null } as const;
   if (now.state === 'up') return [{ ...base, severity: 'info', text: 'answers again' }];
+
   return [
     {
       ...base,

@@ -110,6 +110,7 @@ export class EtcdClusterObserver {
     if (options.findProcess === null) {
       for (const { id } of caller.members) this.store.updateNode(id, { unknown: NOT_POLLED });
     }
+
     this.#showMembers();
     this.#compared = this.store.status;
     this.store.onChange(() => this.#compare());
@@ -199,6 +200,7 @@ export class EtcdClusterObserver {
       this.#reports.delete(id);
       this.#silences.delete(id);
     }
+
     for (const { id } of members) {
       if (this.#monitors.has(id)) continue;
       const monitor = new EtcdMemberMonitor({
@@ -218,12 +220,14 @@ export class EtcdClusterObserver {
     const member = this.#member(id);
     if (member === null) return;
     if (member.url === '') throw new EtcdCallError(member.unusable ?? '', { wasSent: false });
+
     const { caller } = this.#options;
     if (caller.transport.describe(member.url) === null) {
       await caller.transport.connect(member, {
         timeoutMs: Math.max(timeoutMs, FIRST_CONNECTION_MS),
       });
     }
+
     const response = await this.#query(member, question, timeoutMs);
     const certificateEndsAt = caller.transport.describe(member.url)?.certificateEndsAt ?? null;
     this.#reports.set(id, {
@@ -232,6 +236,7 @@ export class EtcdClusterObserver {
       ...response,
       certificateEndsAt,
     });
+
     caller.noteAnswer(member.url);
     await this.#update(member);
   }
@@ -250,6 +255,7 @@ export class EtcdClusterObserver {
         return { metrics: parseEtcdMetrics(page), earlierMetrics: old?.metrics ?? null };
       }
     }
+
     // Where the page is missing, the status replaces it until the member has been away.
     if (question === 'raft' && (old?.raft !== null || this.#silences.has(member.id))) {
       const raft = parseRaftPage(
@@ -257,6 +263,7 @@ export class EtcdClusterObserver {
       );
       if (raft?.id === member.memberId) return { raft };
     }
+
     // Some releases report their status only to administrators.
     const status = await transport.call(member, 'Status', {}, { timeoutMs }).catch(nullIfRefused);
     if (
@@ -266,6 +273,7 @@ export class EtcdClusterObserver {
     ) {
       throw new EtcdCallError('another member answers there', { wasSent: false });
     }
+
     return { status, ...(question === 'raft' && { raft: null }) };
   }
 
@@ -277,6 +285,7 @@ export class EtcdClusterObserver {
       cluster: name,
       wall: Date.now(),
     });
+
     this.#silences.delete(member.id);
     this.store.updateNode(member.id, {
       ...found,
@@ -287,10 +296,12 @@ export class EtcdClusterObserver {
       unknown: status === null ? 'it reports its status only to administrators' : undefined,
       database: getEtcdMemberDatabaseSize(report),
     });
+
     // Each member reports the alarms of all. The report with the highest index counts.
     const [newest] = this.#statuses().sort(
       (one, other) => Number(other.raftIndex) - Number(one.raftIndex),
     );
+
     if (newest !== undefined) this.#alarms = alarmsInStatus(newest);
     this.#showMembers();
   }
@@ -341,6 +352,7 @@ export class EtcdClusterObserver {
     const wasReached =
       this.#options.caller.transport.endpoints.includes(url) || this.store.node(id)?.seenAt != null;
     if (wasReached || name === '') return { state, silence: reason, unknown: undefined };
+
     const links = [...this.#reports].flatMap(([other, { metrics }]) =>
       metrics?.activePeers == null || this.#silences.has(other)
         ? []
@@ -355,6 +367,7 @@ export class EtcdClusterObserver {
       };
     }
     if (state === 'paused') return { state, silence: reason, unknown: undefined };
+
     const witnesses = joinWithConjunction(links.map(({ other }) => other));
     return { state: 'down', silence: `it is not connected to ${witnesses}`, unknown: undefined };
   }
@@ -375,9 +388,11 @@ export class EtcdClusterObserver {
         ...(silence !== undefined && silence.reason !== '' && this.#silentState(member, silence)),
       });
     }
+
     const formerAlarms = this.#alarms.filter(
       (alarm) => !members.some(({ memberId }) => memberId === alarm.memberId),
     );
+
     this.store.updateDatabases({ formerAlarms });
   }
 

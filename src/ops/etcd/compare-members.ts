@@ -35,11 +35,13 @@ export async function compareMembers(
     queried.length < 2
       ? { groups: [], skipped: [] }
       : await compareWithRetries(caller, queried, signal);
+
   const answered = queried.filter((node) => !skipped.some((each) => each.node === node));
   const alone =
     answered.length === 1
       ? answered.map((node) => ({ node, reason: 'no other member could be asked' }))
       : [];
+
   return {
     groups,
     skipped: [...[...silent].map(([node, reason]) => ({ node, reason })), ...skipped, ...alone],
@@ -83,6 +85,7 @@ async function compareOnce(
     );
     return responses;
   }
+
   const revisionOf = async (node: NodeId): Promise<number> => {
     const options = { node, signal, deadlineMs: READ_MS, needsLeader: true };
     return Number(
@@ -90,6 +93,7 @@ async function compareOnce(
         ?.revision,
     );
   };
+
   const first = await queryAll(revisionOf);
   const second = await queryAll(revisionOf);
   const newest = Math.max(...first.values());
@@ -99,10 +103,12 @@ async function compareOnce(
       ? { revision: own, hash: null, compacted: null }
       : hashAt(caller, node, newest, signal);
   });
+
   const bases = [...hashes.values()].flatMap(({ revision, compacted }) =>
     compacted === null ? [] : `${revision} ${compacted}`,
   );
   if (new Set(bases).size > 1) return null;
+
   const groups = Map.groupBy(
     nodes.filter((node) => hashes.has(node)),
     (node) => {
@@ -112,6 +118,7 @@ async function compareOnce(
         : `hash ${hash} at revision ${revision}`;
     },
   );
+
   return {
     groups: [...groups]
       .map(([data, same]) => ({ nodes: same, data }))

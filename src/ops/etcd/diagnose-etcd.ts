@@ -44,6 +44,7 @@ export async function diagnoseEtcdConnection(
     ['login', () => describeLogin(transport, target)],
     ['node', () => describeMember(transport, target)],
   ];
+
   try {
     return await runConnectionChecks(checks, (error) => {
       if (error instanceof Error && 'code' in error) return describeConnectionFailure(url, error);

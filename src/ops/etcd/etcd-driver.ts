@@ -89,6 +89,7 @@ export class EtcdDriver implements ClusterDriver {
       ...maintenanceHandlers({ caller, observer: this.#observer }),
       ...local?.handlers,
     };
+
     this.actionGroups = groupsOf(this.#handlers);
     this.faultLimits = local === null ? undefined : ETCD_FAULT_LIMITS;
     this.detach = local === null ? undefined : () => local.detach();
@@ -97,8 +98,10 @@ export class EtcdDriver implements ClusterDriver {
       backupNote: BACKUP_NOTE,
       stream: (signal) => streamSnapshot(caller, signal),
     };
+
     const onBreach = (text: string): void =>
       this.#observer.emit({ node: null, kind: 'note', severity: 'error', text, fault: null });
+
     // etcd shows no log, so only the linearizability of this program's calls is checked.
     const checks = watch ? new LiveChecks({ logRows: async () => [], onBreach }) : undefined;
     this.#checks = checks;
@@ -106,6 +109,7 @@ export class EtcdDriver implements ClusterDriver {
       status: () => ({ ...checks.status(), promises: [] }),
       onChange: (listener) => checks.onChange(listener),
     };
+
     const kv = etcdClient(caller);
     this.kv = checks?.watched(kv, false) ?? kv;
     if (watch) this.#observer.start();
@@ -117,17 +121,20 @@ export class EtcdDriver implements ClusterDriver {
   readonly poll = async (): Promise<void> => {
     const { findProcess, local } = this.#options;
     if (local === null || findProcess === null) return;
+
     const revived = (wasMissing: boolean): string | null =>
       wasMissing ? 'the proxy between the members had ended, and was started again' : null;
     const text = await local.reviveProxy().then(revived, errorMessageOf);
     if (text !== null) {
       this.#observer.emit({ node: null, kind: 'note', severity: 'warn', text, fault: null });
     }
+
     const { store } = this.#observer;
     const [{ faults, endedFaults }, ...found] = await Promise.all([
       local.poll(),
       ...store.status.nodes.map(async ({ id }) => ({ id, process: await findProcess(id) })),
     ]);
+
     store.updateFaults(faults, endedFaults);
     for (const { id, process } of found) if (process !== null) store.updateNode(id, process);
   };
@@ -177,15 +184,18 @@ export class EtcdDriver implements ClusterDriver {
     this.#refuseStrangers(action);
     const refusal = this.faultLimits?.explainAction(action) ?? null;
     if (refusal !== null) throw new ClusterError(`${refusal}.`);
+
     const result = await runHandler(this.#handlers, action, options);
     if (result === undefined) {
       const command = action.type === 'campaign' ? 'elect' : action.type;
       throw new ClusterError(explainMissingCapability(command, groupOf(action)));
     }
+
     const notes =
       action.type === 'remove-member'
         ? ((await this.#options.local?.retire(action.node)) ?? [])
         : [];
+
     await this.poll();
     return notes.length === 0 ? result : { ...result, notes };
   };

@@ -149,6 +149,7 @@ export async function openLocalEtcdCluster(
     guard: kept,
     ownsNodes,
   });
+
   const findProcess: EtcdMemberProcessFinder = async (id) => {
     if (!own.has(id)) return null;
     const found = await findNodeProcess(dir, id);
@@ -157,6 +158,7 @@ export async function openLocalEtcdCluster(
       exitReason: found.state === 'down' ? await findEtcdExitReason(dir, id) : undefined,
     };
   };
+
   const driver = new EtcdDriver({
     name: file.name,
     dir,
@@ -166,6 +168,7 @@ export async function openLocalEtcdCluster(
     local,
     watch,
   });
+
   await driver.poll();
   return driver;
 }
@@ -215,13 +218,16 @@ class LocalEtcdMembers implements LocalEtcdMemberController {
         `Link faults need a proxy in front of each member, and an older release started ${direct.join(', ')} without one. Restart with: ${restart}`,
       );
     }
+
     const ownUrls = listLocalMembers(file).flatMap(({ id, peerUrls }) =>
       own.has(id) ? peerUrls : [],
     );
+
     const foreign = caller.members.find(({ peerUrls }) =>
       peerUrls.some((url) => !ownUrls.includes(url)),
     );
     if (foreign === undefined) return;
+
     const remove = cliCommandForCluster(dir, `member remove ${foreign.id}`);
     throw new ClusterError(
       `Link faults need a proxy in front of each member, and ${foreign.id} at ${foreign.peerUrls.join(', ')} has none. Remove it with: ${remove}`,
@@ -233,6 +239,7 @@ class LocalEtcdMembers implements LocalEtcdMemberController {
       action.type !== 'rot' && action.type !== 'stall',
       'the driver refuses the faults that etcd cannot have',
     );
+
     if (!isLastingFaultAction(action)) return this.#faults.repair(action);
     const { dir, guard } = this.#options;
     await guard?.stand();
@@ -240,6 +247,7 @@ class LocalEtcdMembers implements LocalEtcdMemberController {
     if (result.fault !== null && action.forMs !== null) {
       await spawnFaultExpiryGuard(dir, result.fault, Date.now() + action.forMs);
     }
+
     return result;
   }
 

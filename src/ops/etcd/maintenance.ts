@@ -92,6 +92,7 @@ async function disarm(context: MaintenanceContext): Promise<string> {
       `${type} of ${caller.members.find((member) => member.memberId === memberId)?.id ?? memberId}`,
     );
   }
+
   await observer.refresh(LEADER_MS);
   return done.length === 0 ? 'there is no alarm' : `disarmed ${done.join(', ')}`;
 }
@@ -102,12 +103,14 @@ async function moveLeader(context: MaintenanceContext, to: NodeId): Promise<stri
   const leader = await findLeader(context);
   if (leader === to) throw new ClusterError(`${to} is already the leader.`);
   if (target.isLearner) throw new ClusterError(`${to} is a learner: it cannot become leader.`);
+
   const { unknown } = observer.store.node(leader) ?? {};
   if (unknown !== undefined && observer.store.node(leader)?.state !== 'up') {
     throw new ClusterError(
       `Only the leader ${leader} can transfer its leadership, and it cannot be asked (${unknown}). Add it to --endpoints.`,
     );
   }
+
   observer.events.noteTransfer(to);
   await change(context, 'MoveLeader', { targetID: fromHex(target.memberId) }, { node: leader });
   return `asked ${leader} to transfer leadership to ${to}`;
@@ -158,6 +161,7 @@ async function defragment(context: MaintenanceContext, nodes: readonly NodeId[])
   const answers = async (node: NodeId): Promise<boolean> =>
     !interruptible.cancelled &&
     (await interruptible.within(observer.refreshMember(node, CHECK_MS))) === true;
+
   if (observer.store.status.leader === null) await interruptible.within(observer.refresh(CHECK_MS));
   const { leader } = observer.store.status;
   const order = nodes.toSorted((one, other) => Number(one === leader) - Number(other === leader));
@@ -167,6 +171,7 @@ async function defragment(context: MaintenanceContext, nodes: readonly NodeId[])
     const count = `Defragmented only ${done.length} of ${nodes.length} members: ${done.join(', ')}`;
     return `${[done.length === 0 ? 'No member was defragmented' : count, ...problems, ...more].join('. ')}.`;
   };
+
   for (const [at, node] of order.entries()) {
     // A member may have stopped while an earlier one was defragmented.
     const isReady = observer.store.node(node)?.state === 'up' && (await answers(node));
@@ -214,6 +219,7 @@ async function defragment(context: MaintenanceContext, nodes: readonly NodeId[])
       },
     );
   }
+
   if (problems.length > 0) throw new ClusterError(summary());
   return `defragmented ${done.join(', ')}`;
 }
@@ -257,6 +263,7 @@ async function changeMembers(
     }
     throw error;
   });
+
   // The only endpoint may be the member that was removed.
   await context.observer.readMembers(LEADER_MS / 5).catch(() => undefined);
   return result;
@@ -306,11 +313,13 @@ async function addMember(
 ): Promise<MemberChangeResult> {
   const { address } = action;
   if (address === null) throw new ClusterError(await askForAddress(context, action.node));
+
   const url = peerUrl(context, address);
   const name = action.node ?? 'NAME';
   const peers = context.caller.members.flatMap((each) =>
     each.peerUrls.map((peer) => `${each.name || each.id}=${peer}`),
   );
+
   // etcd refuses to listen on a host name.
   const canListen = isIP(address.host) !== 0 || address.host === 'localhost';
   const start = [
@@ -319,6 +328,7 @@ async function addMember(
     ...(isLocal(context) ? [await localClientFlags(address.port)] : []),
     `--initial-advertise-peer-urls ${url} --initial-cluster ${[...peers, `${name}=${url}`].join(',')}`,
   ].join(' ');
+
   const { member } = await change(context, 'MemberAdd', { peerURLs: [url], isLearner: true });
   const id = toHex(member?.ID ?? 0);
   return {

@@ -88,6 +88,7 @@ export class EtcdMemberMonitor {
       if (this.#dueAt[question] > timers.now()) continue;
       if (!(await this.#query(question, TIMEOUT_MS))) break;
     }
+
     if (this.#isStopped) return;
     const wait = Math.min(...Object.values(this.#dueAt)) - timers.now();
     this.#cancel = timers.after(

@@ -75,6 +75,7 @@ export function convertEtcdMemberStatus(
 ): MemberStatus | null {
   const raft = raftPartOf(member, members, report);
   if (raft === null) return null;
+
   const { certificateEndsAt, metrics, status } = report;
   const voters = members.filter(({ isLearner }) => !isLearner).map(({ id }) => id);
   const learners = members.filter(({ isLearner }) => isLearner).map(({ id }) => id);
@@ -139,6 +140,7 @@ function raftPartOf(
     };
   }
   if (status === null) return null;
+
   const commitIndex = asLogIndex(Number(status.raftIndex));
   return {
     role: toHex(status.leader) === member.memberId ? 'leader' : 'follower',
@@ -161,6 +163,7 @@ function peersOf(
   return Object.entries(progress).flatMap(([hex, { match, next, state }]) => {
     const id = names.get(hex);
     if (id === undefined || hex === self) return [];
+
     return [
       {
         id,
@@ -221,6 +224,7 @@ export function getEtcdMemberDatabaseSize({
     };
   }
   if (metrics === null) return undefined;
+
   return {
     usedBytes: metrics.databaseUsedBytes,
     allocatedBytes: metrics.databaseBytes,

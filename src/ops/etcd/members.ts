@@ -40,6 +40,7 @@ export async function describeMembers(
     ...endpoints.keys(),
     ...listed.flatMap(({ clientURLs, peerURLs }) => [...clientURLs, ...peerURLs]),
   ];
+
   const hosts = [...new Set(urls.map(hostOf))];
   const verdicts = await Promise.all(hosts.map(isLoopback));
   const isLocal = (url: string): boolean => verdicts[hosts.indexOf(hostOf(url))] === true;
@@ -53,6 +54,7 @@ export async function describeMembers(
       isLearner: member.isLearner,
     }),
   );
+
   return members.sort((one, other) => one.id.localeCompare(other.id, 'en', { numeric: true }));
 }
 
@@ -81,6 +83,7 @@ function shortNames(listed: readonly Member[]): readonly string[] {
     );
     return plainName(isDistinct ? hostPart(name) : name) || toHex(ID);
   });
+
   const lastWords = (length: number) => (name: string) =>
     name.slice(-length - 1).replace(/^(?:.*?[-_]+(?=[^-_])|.)/, '');
   const firstWords = (name: string): string =>
@@ -88,6 +91,7 @@ function shortNames(listed: readonly Member[]): readonly string[] {
   const attempts = [lastWords(MAX_ID_LENGTH / 2), lastWords(MAX_ID_LENGTH), firstWords].map((cut) =>
     whole.map((name) => (name.length <= MAX_ID_LENGTH ? name : cut(name))),
   );
+
   const names = attempts.find((each) => new Set(each).size === each.length) ?? attempts[0] ?? [];
   return names.map((name, at) =>
     names.indexOf(name) === names.lastIndexOf(name)
@@ -141,6 +145,7 @@ function addressOf(
       return `it advertises ${url}, which may be another machine's loopback address`;
     }
     if (url.startsWith('https:')) return null;
+
     const leavesTunnel = hasLogin && !isLocal(url) && given.every(isLocal);
     return leavesTunnel || given.some((each) => each.startsWith('https:'))
       ? `it advertises ${url}, without TLS`

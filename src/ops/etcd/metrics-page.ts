@@ -57,10 +57,12 @@ export function parseEtcdMetrics(page: string): EtcdMetrics {
       single.set(name, value);
     }
   }
+
   const number = (name: string): number => single.get(name) ?? 0;
   const means = [...sums].map(
     ([to, sum]) => [to, (1_000 * sum) / Math.max(1, counts.get(to) ?? 0)] as const,
   );
+
   return {
     keys: number('etcd_debugging_mvcc_keys_total'),
     revision: number('etcd_debugging_mvcc_current_revision'),
@@ -107,5 +109,6 @@ export function estimateHistogramQuantileMs(
     from = bound;
     below = upTo;
   }
+
   return 0;
 }

@@ -37,6 +37,7 @@ export async function openEtcdCluster(
     [...new Set(urls.map((url) => url.replace(/\/+$/, '')))],
     credentials,
   );
+
   try {
     const { header, members } = await listMembers(transport);
     const caller = new EtcdCaller(transport, await describeListedMembers(transport, members));
@@ -63,6 +64,7 @@ async function listMembers(transport: EtcdTransport): Promise<MemberListResponse
       call.catch((error: unknown) => failures.set(endpoints[at] ?? '', error)),
     ),
   );
+
   const first = await Promise.any(calls).catch(() => null);
   await new ClientDeadline(LATE_MS).within(all);
   done.abort();
@@ -72,14 +74,17 @@ async function listMembers(transport: EtcdTransport): Promise<MemberListResponse
     throw new ClusterError(`The endpoints belong to different clusters. ${mixed}.`);
   }
   if (first !== null) return first;
+
   const refusal = [...failures.values()]
     .filter(isRefusal)
     .map((error) => classifyEtcdFailure(error, false).error);
+
   const denial = refusal.find(({ kind }) => kind === 'UNAUTHENTICATED');
   if (denial !== undefined) throw denial;
   if ([...failures.values()].some(lacksLeader)) {
     throw new RpcError('NO_QUORUM', { detail: reasons.join('; ') });
   }
+
   throw new NoAnswerError(`No etcd member answers: ${reasons.join('; ')}. ${ADVICE}`);
 }
 

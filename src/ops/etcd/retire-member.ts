@@ -33,6 +33,7 @@ export async function retireMember(dir: string, node: NodeId): Promise<string | 
     const file = await readClusterConfig(dir);
     const nodes = file?.nodes.filter(({ id }) => id !== node) ?? [];
     if (file === null || nodes.length === 0 || nodes.length === file.nodes.length) return null;
+
     await writeLedger(dir, removeNodesFromLedger(await readLedger(dir), [node], ['kill', 'pause']));
     await stopNode(dir, node);
     await writeClusterConfig(dir, { ...file, nodes });
@@ -40,6 +41,7 @@ export async function retireMember(dir: string, node: NodeId): Promise<string | 
     if (existsSync(clusterFilePaths.node(dir, node))) {
       await rename(clusterFilePaths.node(dir, node), movedTo);
     }
+
     await syncProxy(dir);
     return movedTo;
   });

@@ -19,6 +19,7 @@ export async function* streamSnapshot(
   const status = await caller.transport
     .call(address, 'Status', {}, { timeoutMs: FIRST_PART_MS, signal })
     .catch(() => null);
+
   const source = { node: caller.nameAt(address.url), mayBeStale: status?.leader === 0 };
   const hash = createHash('sha256');
   let tail: Buffer = Buffer.alloc(0);
@@ -37,6 +38,7 @@ export async function* streamSnapshot(
   } catch (error) {
     throw classifyEtcdFailure(error, false).error;
   }
+
   if (signal.aborted) throw new ClusterError('interrupted: no snapshot was saved');
   if (!hash.digest().equals(tail)) {
     throw new ClusterError(`The snapshot from ${address.url} does not match its checksum.`);

@@ -38,9 +38,11 @@ export function judgeStop(
   const leaderless = cluster.nodes
     .filter(({ status }) => leader !== null && status?.leader !== leader)
     .map(({ id }) => id);
+
   const risky = cluster.nodes
     .filter((node) => describeRisk(cluster, node) !== null)
     .map(({ id }) => id);
+
   const lossy = listLossyLinks(cluster).map(({ ends }) => ends);
   const working = withoutNodes(now, [...ids, ...leaderless, ...listLacking(cluster, neededIndex)]);
   const cuts = new Set([...now.cuts, ...lossy.map((pair) => pair.join('>'))]);
@@ -48,6 +50,7 @@ export function judgeStop(
   const others = cluster.nodes.filter(
     ({ id }) => !ids.includes(id) && now.quorums.flat().includes(id),
   );
+
   const remaining = others.map(({ id }) => id).filter((id) => after.running.has(id));
   const describe = (node: ObservedNode): string =>
     (working.running.has(node.id) && describeRisk(cluster, node)) || describeUnfit(node, cluster);
@@ -59,12 +62,14 @@ export function judgeStop(
       .filter((pair) => pair.every((id) => remaining.includes(id)))
       .map((pair) => `The network loses packets between ${list(pair)}.`),
   ];
+
   const quorum = majority(now.voters.length);
   const verdict = { remaining, quorum, reasons };
   const [otherLife] = findOtherLives(cluster);
   const ofWrongLife = cluster.nodes
     .map(({ id }) => id)
     .filter((id) => otherLife?.nodes.includes(id));
+
   const isRealStoreUnaffected =
     ids.every((id) => ofWrongLife.includes(id)) && hasQuorum(withoutNodes(now, ofWrongLife));
   if (otherLife !== undefined && !isRealStoreUnaffected) {
@@ -77,10 +82,12 @@ export function judgeStop(
   if (leader === null) {
     return { ...verdict, canStop: false, text: `Do not stop ${list(ids)}: there is no leader.` };
   }
+
   const needed =
     now.quorums.length > 1
       ? 'the change of members needs a majority of both the old and the new voters'
       : `the quorum is ${quorum} of ${now.voters.length}`;
+
   const unasked = others.filter(isOnlyHeard).map(({ id }) => id);
   if (!hasQuorum(after) && unasked.length > 0 && remaining.length + unasked.length >= quorum) {
     const text = `Do not stop ${list(ids)}: it is unknown whether ${list(unasked)} could take writes, and ${needed}.`;
@@ -98,10 +105,12 @@ export function judgeStop(
       : `${left} could take writes`;
     return { ...verdict, canStop: false, text: `Do not stop ${list(ids)}: ${why}, and ${needed}.` };
   }
+
   const stay = `${list(remaining)} ${remaining.length === 1 ? 'keeps' : 'keep'} the quorum, and the cluster then ${formatTolerated(countTolerated(after))}`;
   const election = ids.includes(leader)
     ? ` ${leader} leads, so writes pause while another node takes over.`
     : '';
+
   return { ...verdict, canStop: true, text: `${list(ids)} can stop: ${stay}.${election}` };
 }
 

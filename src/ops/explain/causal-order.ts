@@ -35,6 +35,7 @@ export function orderByCause<Entry extends TimedEvent>(
   const index = indexEvents(entries.map(({ event }) => event));
   const waiting = new Map(entries.map((entry) => [entry.event, entry]));
   const placed = new Map<ClusterEvent, Entry>();
+
   /** Places an event after its causes, and returns its new time. */
   const place = (event: ClusterEvent): number => {
     const entry = waiting.get(event);
@@ -47,6 +48,7 @@ export function orderByCause<Entry extends TimedEvent>(
     placed.set(event, time === entry.time ? entry : { ...entry, time });
     return time;
   };
+
   for (const { event } of entries) place(event);
   return [...placed.values()].sort((a, b) => a.time - b.time);
 }
@@ -119,6 +121,7 @@ function indexEvents(events: readonly ClusterEvent[]): EventIndex {
       predecessors.set(event, ownEvents[position - 1]);
     }
   }
+
   return {
     raftEventsByNode,
     predecessors,
@@ -142,6 +145,7 @@ function listCauses(index: EventIndex, event: ClusterEvent): readonly ClusterEve
     return index.disruptions.filter(({ kind, time }) => kind === 'fault' && time === event.time);
   }
   if (event.raft === undefined) return [];
+
   const causes = [
     index.predecessors.get(event),
     findLoss(index.disruptions, event),
@@ -150,6 +154,7 @@ function listCauses(index: EventIndex, event: ClusterEvent): readonly ClusterEve
     findVictoryBeforeRefusal(index, event),
     ...(isVictory(event) ? listBallotsBefore(index, event) : [findCauseInOtherNode(index, event)]),
   ];
+
   return causes.filter((cause) => cause != null);
 }
 

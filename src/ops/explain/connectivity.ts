@@ -101,6 +101,7 @@ export function connectivityAfterAction(
       cuts: new Set([...before.cuts, ...listLinksCutByFault(action, before.all)]),
     };
   }
+
   switch (action.type) {
     case 'restart':
     case 'resume':
@@ -169,15 +170,18 @@ function afterHeal(
         fault.formerAction ? [{ ...fault, action: fault.formerAction }] : [],
       )
     : [];
+
   const left = [...status.faults.filter((fault) => !healed.includes(fault)), ...former];
   const held = new Set([
     ...listNodesWithBlockingFault(left),
     ...left.filter(({ kind }) => stopsProcesses(kind)).flatMap(({ nodes }) => nodes),
   ]);
+
   const back = healed
     .filter(({ kind }) => kind === 'disk' || stopsProcesses(kind))
     .flatMap(({ nodes }) => nodes)
     .filter((id) => !held.has(id));
+
   return {
     ...before,
     running: new Set([...before.running, ...back]),
@@ -252,6 +256,7 @@ export function withoutUnready(
       progress.lastIndex - Math.max(peer.matchIndex, status.durableIndex) <= CLOSE_ENTRIES
     );
   };
+
   const ready = nodes.filter(isReady).map(({ id }) => id);
   return { ...state, running: new Set([...state.running].filter((id) => ready.includes(id))) };
 }

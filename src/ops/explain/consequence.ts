@@ -141,6 +141,7 @@ function predictLoss(
   if (nodes.every((id) => !before.running.has(id))) {
     return { level: 0, text: describeIdleNodes(status, before, nodes) };
   }
+
   const after = connectivityAfterAction(before, status, action);
   const { text, stops } = compare(status, before, after);
   const forecast = forecastImpact(status, after, noticeOf(action));
@@ -245,6 +246,7 @@ function predictSplit(
   if (new Set(action.groups.flat()).size < action.groups.flat().length) {
     return predictOverlap(status, action, before, after);
   }
+
   const working = action.groups.find((group) =>
     group.some((id) => countReachableVotes(id, after) >= quorum),
   );
@@ -255,10 +257,12 @@ function predictSplit(
       text: `no side has a quorum: ${stops ? 'writes stop' : text}${forDuration(action.forMs)}`,
     };
   }
+
   const leaderOutside = status.leader !== null && !working.includes(status.leader);
   const election = leaderOutside
     ? `; ${status.leader} leads on the other side: ${formatElectionForecast(forecastImpact(status, after, 'silence'))}`
     : '';
+
   return {
     level: 0,
     text: `${list(working)} ${working.length === 1 ? 'keeps' : 'keep'} a majority${election}${forDuration(action.forMs)}`,
@@ -286,6 +290,7 @@ function predictOverlap(
       text: `no node reaches a majority: ${stops ? 'writes stop' : text}${lasts}`,
     };
   }
+
   const who = able.length === after.all.length ? 'each node' : list(able);
   const reach = `${who} ${able.length > 1 && able.length < after.all.length ? 'reach' : 'reaches'} a majority, ${quorum} of ${after.voters.length}`;
   if (leader === null) return { level: 0, text: `${reach}${lasts}` };
@@ -295,9 +300,11 @@ function predictOverlap(
       text: `${reach}; ${leader} does not: ${formatElectionForecast(forecastImpact(status, after, 'silence'))}${lasts}`,
     };
   }
+
   const apart = after.all.filter(
     (id) => after.running.has(id) && !mutuallyReachableNodes(leader, after).includes(id),
   );
+
   const cutOff = apart.length === 0 ? '' : `; ${leader} does not reach ${list(apart)}`;
   return { level: 0, text: `${reach}${cutOff}${lasts}` };
 }
@@ -327,6 +334,7 @@ function predictLink(
     action.delayMs[1] > 0 ? `${spanText(action.delayMs)} ms delay` : '',
     action.duplicate > 0 ? `${percent(action.duplicate)} arrive twice` : '',
   ].filter((part) => part !== '');
+
   const { stops } = compare(status, before, after);
   const quorum = majority(listVoters(status).length);
   const { leader } = status;
@@ -334,12 +342,14 @@ function predictLink(
     leader !== null &&
     countReachableVotes(leader, before) >= quorum &&
     countReachableVotes(leader, after) < quorum;
+
   let end = '';
   if (stops) {
     end = '; no quorum: writes stop';
   } else if (losesLeader) {
     end = `; ${leader} loses its quorum: ${formatElectionForecast(forecastImpact(status, after, 'silence'))}`;
   }
+
   return {
     level: stops ? 1 : 0,
     text: `${path}: ${effects.join(', ')}${end}${forDuration(action.forMs)}`,
@@ -453,6 +463,7 @@ function predictHeal(
       ? newestActiveFault(status)
       : status.faults.filter((f) => action.fault === null || f.id === action.fault);
   if (selected.length === 0) return { level: 0, text: 'no fault is active' };
+
   const before = computeConnectivity(status);
   const [first] = selected;
   const back =
@@ -475,6 +486,7 @@ function predictTransfer(status: ClusterStatus, to: NodeId): ActionConsequence {
   if (!computeConnectivity(status).running.has(to)) {
     return { level: 0, text: `${to} is ${describeIdleState(status, to)}: it cannot become leader` };
   }
+
   return {
     level: 0,
     text: `${to} becomes leader as soon as its log is up to date; writes wait until then`,
@@ -495,6 +507,7 @@ function predictCampaign(status: ClusterStatus, node: NodeId): ActionConsequence
   if (status.leader === null) {
     return { level: 0, text: `${node} asks for pre-votes, then for votes` };
   }
+
   return {
     level: 0,
     text: `${node} asks for pre-votes; nodes that follow ${status.leader} refuse`,

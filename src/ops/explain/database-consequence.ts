@@ -56,14 +56,17 @@ function predictDefragment(
   if (selected.length === 0) {
     return { level: 0, text: `${nodes.join(', ')}: no answer, so nothing can be defragmented` };
   }
+
   const freed = selected.reduce(
     (sum, { database }) =>
       sum + (database === undefined ? 0 : database.allocatedBytes - database.usedBytes),
     0,
   );
+
   const order = selected
     .map(({ id }) => id)
     .toSorted((one, other) => Number(one === status.leader) - Number(other === status.leader));
+
   const max = Math.max(0, ...selected.map(secondsOf));
   const each = `${order.join(', then ')}: each stops answering for about ${max < 1 ? 'a second' : `${Math.ceil(max)} s`}`;
   const { running } = observeMargin(status);
@@ -74,15 +77,18 @@ function predictDefragment(
     left < quorum
       ? `; writes stop meanwhile, with only ${left} of ${voters.length} voters left`
       : '';
+
   const harm = `${each}${stops}`;
   const skipped = nodes
     .filter((id) => !order.includes(id))
     .map((id) => `; ${id} is skipped, since it cannot be asked`);
+
   // etcd counts the space that a compaction has freed only after its next write.
   const gain =
     freed === 0
       ? 'etcd reports no unused space yet'
       : `this frees at least ${formatByteSize(freed)}`;
+
   const text = `${harm}${skipped.join('')}; ${gain}`;
   return { level: stops === '' && nodes.length === 1 ? 0 : 1, text, harm };
 }
@@ -99,13 +105,16 @@ function predictDisarm({ databases, nodes }: ClusterStatus): DatabaseConsequence
   if (armed.length + (databases?.formerAlarms?.length ?? 0) === 0) {
     return { level: 0, text: 'no alarm is known' };
   }
+
   const full = armed.filter(
     ({ database }) =>
       database?.quotaBytes != null && database.allocatedBytes >= database.quotaBytes,
   );
+
   const again =
     full.length === 0
       ? ''
       : `; ${full.map(({ id }) => id).join(', ')} is still full: compact and defragment first`;
+
   return { level: full.length === 0 ? 0 : 1, text: `writes are accepted again${again}` };
 }

@@ -41,16 +41,20 @@ function findDifferentData({ databases, nodes }: ClusterStatus): readonly Findin
       nodes: group.nodes.filter((id) => nodes.some((node) => node.id === id)),
     }))
     .filter((group) => group.nodes.length > 0);
+
   const [largest, ...others] = groups;
   if (largest === undefined || others.length === 0) return [];
+
   const differing = others.flatMap((group) => group.nodes);
   const text = `The data of ${joinWithConjunction(differing)} differ from those of ${joinWithConjunction(largest.nodes)}.`;
   const evidence = groups.map((group) => `${joinWithConjunction(group.nodes)}: ${group.data}.`);
+
   // A majority can be wrong too, so the operator decides.
   const remedy = [
     byHand('save each member with snapshot save, and find out which data are right'),
     byHand('remove each wrong member, and add it again with an empty data folder'),
   ];
+
   return [{ kind: 'diverged', severity: 'error', nodes: differing, text, evidence, remedy }];
 }
 
@@ -105,6 +109,7 @@ function findNearQuota(nodes: readonly ObservedNode[]): readonly Finding[] {
     if (database?.quotaBytes == null || alarms.includes('no-space')) return [];
     const { allocatedBytes, quotaBytes, usedBytes } = database;
     if (allocatedBytes < ETCD_QUOTA_WARNING_RATIO * quotaBytes) return [];
+
     const sizes = `${formatByteSize(allocatedBytes)} of ${formatByteSize(quotaBytes)}, ${formatByteSize(usedBytes)} in use`;
     const percent = Math.floor((100 * allocatedBytes) / quotaBytes);
     const defragment = runCommand('defragment', id);
@@ -112,6 +117,7 @@ function findNearQuota(nodes: readonly ObservedNode[]): readonly Finding[] {
     const remedy = isFree
       ? [defragment]
       : [runCommand('compact'), defragment, byHand('or raise --quota-backend-bytes')];
+
     const text = `The database of ${id} has reached ${percent} % of its quota (${sizes}). At 100 % the cluster refuses writes.`;
     return [{ kind: 'quota-near', severity: 'warn', nodes: [id], text, evidence: [], remedy }];
   });
@@ -126,10 +132,12 @@ function findFragmented(nodes: readonly ObservedNode[]): readonly Finding[] {
     return !isNear && database.usedBytes < FRAGMENTED * database.allocatedBytes;
   });
   if (found.length === 0) return [];
+
   const freed = found.reduce(
     (sum, { database }) => sum + (database?.allocatedBytes ?? 0) - (database?.usedBytes ?? 0),
     0,
   );
+
   const ids = found.map(({ id }) => id);
   const text = `Less than half of the database of ${joinWithConjunction(ids)} is in use: ${formatByteSize(freed)} can be freed.`;
   return [

@@ -44,6 +44,7 @@ export class ElectionRecord {
     this.requests = events
       .filter((event) => isRaftEventOfType(event, 'election'))
       .filter((event) => this.isBefore(event, election.victory));
+
     this.candidacies = this.requests.filter(isCandidacy);
     this.replies = events.filter((event) => isRaftEventOfType(event, 'vote-received'));
     this.#processEvents = events.filter(({ kind }) => kind === 'process');

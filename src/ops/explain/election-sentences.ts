@@ -257,6 +257,7 @@ function explainVote(claim: Claim<'vote'>, { quorum, earlier }: Context): string
     return `The vote that ${voter} sent before it stopped arrives, so ${result}.`;
   }
   if (hasStatedVotingRule(earlier.at(-1))) return `${vote} by the same rule, so ${result}.`;
+
   const isFirstVote = earlier.every(({ kind }) => kind !== 'vote');
   return isFirstVote ? `${vote}: ${rule}.` : `${vote}: ${rule}. Now ${result}.`;
 }
@@ -283,6 +284,7 @@ function explainRefusal(
   if (rule === 'leader-is-alive' && winner !== undefined) {
     return `${voter === winner ? 'it is the leader' : 'it already has a leader'}, and a working leader is not replaced`;
   }
+
   // A candidate counts only answers from its own term, so the voter cannot be in a newer one.
   if (rule === 'older-term' && !isPreVote) {
     return 'it answers a late request from an earlier term, which is out of date';
@@ -290,20 +292,24 @@ function explainRefusal(
   if (rule === 'already-voted' && votedFor !== null) {
     return `it has voted for ${votedFor === voter ? 'itself' : votedFor}, and a node has one vote per term`;
   }
+
   return (rule && REFUSAL_RULES[rule])?.clause ?? 'it gives no reason';
 }
 
 function describeFailedTerm(claim: Claim<'failed-term'>, { quorum }: Context): StepDescription {
   const { term, tallies, isSplit, nextCandidate } = claim;
   const candidates = tallies.map(({ candidate }) => candidate);
+
   // Further votes may have been cast, and still be on their way.
   const verb = isSplit ? 'has received' : 'has';
   const counts = joinWithConjunction(
     tallies.map((tally) => `${tally.candidate} ${verb} ${countVotes(tally)}`),
   );
+
   const cause = isSplit
     ? `The votes of term ${term} are split`
     : `Too few votes of term ${term} have arrived in time`;
+
   const nextMove = candidates.includes(nextCandidate) ? 'tries again' : 'tries next';
   return {
     type: 'note',
@@ -325,6 +331,7 @@ function describeMoreFailedTerms({
       text: `Term ${firstTerm} has no winner either.`,
     };
   }
+
   const range = `${firstTerm} to ${lastTerm}`;
   return {
     type: 'note',

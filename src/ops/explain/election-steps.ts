@@ -94,6 +94,7 @@ function findCause({ election: { loss, former } }: ElectionRecord): readonly Ste
   if (raft?.type === 'transfer') {
     return [{ event: loss, claim: { kind: 'transfer', leader: node, successor: raft.to } }];
   }
+
   return [
     {
       event: loss,
@@ -114,10 +115,13 @@ function findProcessChanges(record: ElectionRecord): readonly Step[] {
 function claimProcessChange(record: ElectionRecord, event: ClusterEvent): Claim | null {
   const { node } = event;
   if (node === null) return null;
+
   const stop = parseProcessStop(event);
   if (stop !== null) return { kind: 'stop', node, how: stop };
+
   const how = parseProcessReturn(event);
   if (how === null) return null;
+
   const hasStoppedMeanwhile = record.findStop(node, event) !== null;
   // The first start of a cluster is not a return, and neither is the first connection of this
   // program.
@@ -161,6 +165,7 @@ function findStepDown(record: ElectionRecord): readonly Step[] {
     ({ node, raft }) => node === former?.leader && raft.term === former.term,
   );
   if (event === undefined || !record.isBefore(event, record.candidacies[0])) return [];
+
   // A leader that has restarted, or that has campaigned since, is not the leader any longer.
   const earlier = record.listEventsOf(event.node, event);
   if (
@@ -168,6 +173,7 @@ function findStepDown(record: ElectionRecord): readonly Step[] {
   ) {
     return [];
   }
+
   return [{ event, claim: { kind: 'step-down', leader: event.node, reason: event.raft.reason } }];
 }
 
@@ -249,18 +255,22 @@ function findFailedPreVote(record: ElectionRecord): readonly Step[] {
   if (!first?.raft.preVote || !second?.raft.preVote || second.raft.term !== first.raft.term) {
     return [];
   }
+
   const failure: Step = {
     event: second,
     claim: { kind: 'failed-pre-vote', ...countUntil(record, first, second) },
   };
+
   const reply = record.listReplies(first.node, second).find(({ raft }) => raft.granted);
   if (reply === undefined || hasVoterStopped(record, reply)) return [failure];
+
   const claim: Claim = {
     kind: 'pre-vote',
     voter: reply.raft.from,
     candidate: reply.node,
     term: reply.raft.term,
   };
+
   return [{ event: reply, claim }, failure];
 }
 
@@ -283,6 +293,7 @@ function listRequestsOfFirstNode({ requests }: ElectionRecord): readonly Request
 function findFirstPreVote({ election, requests, quorum }: ElectionRecord): readonly Step[] {
   const [event] = requests;
   if (!event?.raft.preVote || quorum === 1) return [];
+
   return [
     {
       event,
@@ -349,14 +360,17 @@ function findRefusals(record: ElectionRecord): readonly Step[] {
   const refusals = record.replies.filter(
     (reply) => !reply.raft.granted && !hasVoterStopped(record, reply),
   );
+
   const ofPreVotes = refusals.filter(
     (reply) => reply.raft.preVote && record.isBefore(reply, record.election.victory),
   );
+
   const ofVotes = keepShownTerms(record, refusals).filter(({ raft }) => !raft.preVote);
   const groups = [
     ...Map.groupBy(ofPreVotes, ({ raft }) => raft.refusal).values(),
     ...Map.groupBy(ofVotes, ({ raft }) => `${raft.term} ${raft.refusal}`).values(),
   ];
+
   return groups
     .flatMap((group) => group.slice(0, 1))
     .map((event) => ({ event, claim: claimRefusal(record, event) }));
@@ -390,12 +404,14 @@ function findEndOfCampaign(record: ElectionRecord, request: Request): readonly S
     (each) => each.node === request.node && record.isBefore(request, each),
   );
   if (event?.raft.term !== term) return [];
+
   const between = record
     .listEventsOf(request.node, event)
     .filter((each) => record.isBefore(request, each));
   // A node that has stopped in between has a step that says so.
   if (between.some(({ kind }) => kind === 'process')) return [];
   if (preVote) return [{ event, claim: { kind: 'withdrawal', candidate: request.node, term } }];
+
   // A rival that has not heard of the victory asks for pre-votes again. The answers to that are not
   // votes of this term.
   const retry = between.find(({ raft }) => raft?.type === 'election');
@@ -435,6 +451,7 @@ function findFollowers({
   const reports = roleChanges.filter(({ node, raft }) => node !== leader && raft.leader === leader);
   const event = reports.at(-1);
   if (event === undefined) return [];
+
   const hasRival = requests.some(({ node }) => node !== leader);
   return [
     {

@@ -76,6 +76,7 @@ export function listElections(events: readonly ClusterEvent[]): readonly Electio
     }
     former = updateLeadership(former, event);
   }
+
   const undecided = findUndecidedElection(sinceLastVictory, former);
   return undecided === null ? elections : [...elections, undecided];
 }

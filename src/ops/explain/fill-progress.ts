@@ -18,6 +18,7 @@ export function describeFillProgress(cluster: ClusterStatus, id: string): string
     return `${percent} % of the snapshot (${formatByteSize(receivedBytes)} of ${formatByteSize(totalBytes)})`;
   }
   if (peer.state === 'snapshot') return 'a part of the snapshot';
+
   return peer.matchIndex === 0 || peer.matchIndex >= leader.lastIndex
     ? null
     : `entry ${formatWithCommas(peer.matchIndex)} of ${formatWithCommas(leader.lastIndex)}`;

@@ -39,22 +39,27 @@ export function listFindings(context: DiagnosisContext): readonly Finding[] {
   // the right one.
   const lives = findOtherLives(status);
   if (lives.length > 0) return lives;
+
   // Nodes that all wait to join also refuse each other, which is only a symptom.
   const empty = findEmptyMembers(status);
   if (empty !== null) return [empty];
+
   const credentials = findCredentialProblems(status, audit, context.wall);
   const refused = credentials.flatMap(({ nodes }) => nodes);
   const known = [...findHalts(status, audit), ...findReportedByPeers(status)];
+
   // A member that is down beside its copy, or was refilled long ago, still needs its own finding.
   const isExplained = (id: string): boolean =>
     known.some(({ kind, nodes }) => kind !== 'old-disk' && nodes.includes(id)) &&
     status.nodes.some((node) => node.id === id && (node.state === 'up' || isInOldCluster(node)));
+
   const displaced = findDisplacedNodes(status);
   const unreachable = findUnreachableNodes(context, [
     ...refused,
     ...displaced.flatMap(({ nodes }) => nodes),
     ...status.nodes.map(({ id }) => id).filter(isExplained),
   ]);
+
   const observed = [
     ...credentials,
     ...known,
@@ -77,9 +82,11 @@ export function listFindings(context: DiagnosisContext): readonly Finding[] {
     ...findEtcdDatabaseProblems(status),
     ...findUpkeep(context),
   ];
+
   const examined = addStartProblems(status, audit, observed).map((finding) =>
     addAddresses(status, audit, finding),
   );
+
   const causes = rankFindings(examined.map((finding) => attributeToFaults(finding, context)));
   const outage = findOutage(status, causes, audit);
   return outage === null ? causes : rankFindings([outage, ...causes]);

@@ -127,10 +127,12 @@ export function forecastImpact(
       writes: maxVotersReachableByLeader(before) < quorum ? 'stay stopped' : 'stop',
     };
   }
+
   const leads = leader !== null && works(leader, before);
   if (leads && works(leader, after)) {
     return { ...forecast, election: unsure ? null : false, writes: 'go on' };
   }
+
   const winners = after.all.filter((id) => works(id, after) && isCurrent(status, id));
   return { ...forecast, winners, election: leads ? true : null, writes: 'pause' };
 }
@@ -186,6 +188,7 @@ export function formatFaultForecast(forecast: FaultForecast): string {
     return `${lost}${formatElectionForecast(forecast)}, writes pause meanwhile`;
   }
   if (forecast.writes === 'pause') return `${lost}writes continue once there is a leader`;
+
   return forecast.election === null
     ? `${lost}writes continue; an election is possible`
     : `${lost}no election, writes continue`;

@@ -108,6 +108,7 @@ export function findLessonFaqEntries(text: string): readonly LessonFaqEntry[] {
     .split(/[^\p{L}\p{N}]+/u)
     .filter((word) => word !== '' && !FILLERS.has(word));
   if (wanted.length === 0) return [];
+
   const scored = LESSON_FAQ_ENTRIES.flatMap((each) => {
     const all =
       `${each.question.en} ${each.question.zh} ${each.words} ${each.lesson}`.toLowerCase();
@@ -117,6 +118,7 @@ export function findLessonFaqEntries(text: string): readonly LessonFaqEntry[] {
     ).length;
     return [{ each, score: wordMatches + (all.includes(wanted.join(' ')) ? 1 : 0) }];
   });
+
   const best = scored.toSorted((a, b) => b.score - a.score).map(({ each }) => each);
   return best.filter(({ lesson }, i) => best.findIndex((other) => other.lesson === lesson) === i);
 }

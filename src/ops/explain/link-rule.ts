@@ -73,6 +73,7 @@ export function formatLinkImpairment({
     duplicate > 0 ? `--duplicate ${percent(duplicate)}` : '',
   ].filter((part) => part !== '');
   if (parts.length === 0) return '';
+
   return [
     ...parts,
     ...(only === undefined ? [] : [`--only ${only}`]),

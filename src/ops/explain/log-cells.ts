@@ -79,11 +79,13 @@ export function logMatrixCellAt(
     return acknowledgedCell(node, index, logs) ?? { state: 'absent', term: 0 };
   }
   if (index <= status.compactedIndex) return { state: 'compacted', term: 0 };
+
   const term = termAt(node, index, logs);
   if (index <= status.commitIndex) {
     return term === 0 ? { state: 'unknown', term } : { state: 'committed', term };
   }
   if (index >= knownTermsOf(logs).of(node).doomedFrom) return { state: 'doomed', term };
+
   return { state: term === 0 ? 'unknown' : 'logged', term };
 }
 
@@ -146,15 +148,18 @@ function knownTermsOf({
   ) {
     return cached;
   }
+
   const reported = new Map(
     cluster.nodes.map((node) => [node.id, reportedSpans(node, loaded.get(node.id) ?? [])]),
   );
+
   const committed = joinSpans([
     ...(history ?? []).map(spanOf),
     ...cluster.nodes.flatMap(({ id, status }) =>
       upTo(reported.get(id) ?? [], status?.commitIndex ?? 0),
     ),
   ]);
+
   const nodes = new Map<NodeId, NodeKnowledge>();
   const of = ({ id, status }: ObservedNode): NodeKnowledge => {
     const commit = status?.commitIndex ?? 0;
@@ -167,6 +172,7 @@ function knownTermsOf({
     nodes.set(id, known);
     return known;
   };
+
   const knowledge = { loaded, ...(history && { history }), of };
   KNOWLEDGE.set(cluster, knowledge);
   return knowledge;
@@ -241,10 +247,12 @@ export function listLogBorders(logs: ClusterStatusWithLogEntries): readonly numb
       doomedFrom - 1,
       ...peers.map(({ matchIndex }) => matchIndex),
     ];
+
     return [...ends, ...spans.flatMap(({ first, last }) => [first - 1, last])].map(
       (end) => end + 1,
     );
   });
+
   return [...new Set([1, ...borders])].filter(Number.isFinite).sort((a, b) => a - b);
 }
 
@@ -284,16 +292,19 @@ function knownDurableIndex(node: ObservedNode, cluster: ClusterStatus): number {
 export function countLaggingEntries(node: ObservedNode, cluster: ClusterStatus): number {
   const leader = findLeaderNode(cluster)?.status;
   if (leader == null) return 0;
+
   // A node that does not report may have acknowledged entries after its last status.
   const isReporting =
     node.state === 'up' &&
     node.status !== null &&
     node.unknown === undefined &&
     node.silence === undefined;
+
   const match = isReporting ? 0 : (leader.peers.find(({ id }) => id === node.id)?.matchIndex ?? 0);
   // A new leader of etcd has a match index of 0 for a member that it has not reached, whatever that
   // member has.
   if (cluster.polling !== undefined && node.status === null && match === 0) return 0;
+
   return Math.max(0, leader.commitIndex - Math.max(match, knownDurableIndex(node, cluster)));
 }
 
@@ -365,6 +376,7 @@ export function findLogDivergence(
   if (node.status === null || from > node.status.lastIndex || from <= node.status.commitIndex) {
     return null;
   }
+
   return {
     from,
     count: node.status.lastIndex - from + 1,

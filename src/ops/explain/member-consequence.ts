@@ -64,11 +64,14 @@ function predictRemoval(status: ClusterStatus, node: NodeId): MemberChangeConseq
       `${node} is the only voter, so it can leave only once another member has a vote`,
     );
   }
+
   const remaining = voters.filter((id) => id !== node);
   if (status.leader !== node) return withQuorum(status, remaining, `${node} leaves`);
+
   const handover = doesClusterReportLogEntries(status)
     ? 'transfers leadership first'
     : 'leaves, so writes pause for an election';
+
   return withQuorum(status, remaining, `${node} leads and ${handover}`);
 }
 
@@ -103,6 +106,7 @@ function withQuorum(
   const quorum = majority(after.length);
   const text = `${what}; then ${countVoters(status, after)}`;
   if (up >= quorum) return harmless(text);
+
   const unknown = status.nodes.filter(
     (node) => node.unknown !== undefined && after.includes(node.id) && !running.has(node.id),
   );
@@ -110,6 +114,7 @@ function withQuorum(
     const names = joinWithConjunction(unknown.map(({ id }) => id));
     return { stopsWrites: true, text: `${text}; ${names} cannot be asked, so writes may stop` };
   }
+
   return {
     stopsWrites: true,
     text: `${text}; only ${up} of them ${up === 1 ? 'works' : 'work'}, so writes stop`,
@@ -125,6 +130,7 @@ function countVoters(status: ClusterStatus, voters: readonly NodeId[]): string {
     voters,
     quorums: [voters],
   };
+
   const had = Math.max(0, countTolerated(now));
   const has = Math.max(0, countTolerated(after));
   const count = `${formatCountWithNoun(voters.length, 'voter')}, quorum ${majority(voters.length)}`;

@@ -161,10 +161,13 @@ function parseOlderCommand(text: string): LoggedCommand {
       ...(lease !== undefined && { hasLease: true }),
     };
   }
+
   const [, cutKey, start] = /^put (\S+) "(.*…)$/s.exec(text) ?? [];
   if (cutKey !== undefined) return { type: 'put', text, key: cutKey, value: start, isCut: true };
+
   const [, deleted] = /^delete (\S+)$/.exec(text) ?? [];
   if (deleted !== undefined) return { type: 'delete', text, key: deleted };
+
   const [, swapped, expect, to] = /^cas (\S+) (?:absent|"(.*)") -> "(.*)"$/.exec(text) ?? [];
   return swapped === undefined
     ? { type: 'other', text }

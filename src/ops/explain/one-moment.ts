@@ -32,12 +32,14 @@ function alignWith(own: MemberStatus, other: MemberStatus): MemberStatus {
     return own;
   }
   if (own.leader === other.id && hasNotWon(other, own.term)) return beforeElection(own, other);
+
   // Only the leader of a term creates its entries. A member of etcd does not report the term of its
   // last entry.
   const isFed =
     own.tail.first === 0
       ? own.leader === other.id && own.term === other.term
       : own.lastTerm === other.term;
+
   return other.role === 'leader' && isFed ? behindLeader(own, other) : own;
 }
 

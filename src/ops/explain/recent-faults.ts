@@ -146,16 +146,19 @@ export function attributeToFaults(finding: Finding, moment: Moment): Finding {
   if (faults.length > 0) {
     return { ...finding, faults, remedy: faults.map(({ id }) => runCommand('heal', String(id))) };
   }
+
   const ended = findEndedCause(moment, finding);
   if (ended === undefined) {
     return finding.kind === 'slow-disk' ? adviseNewMeasurement(finding, moment) : finding;
   }
+
   const evidence = [...finding.evidence, 'That fault explains it, and needs no healing.'];
   const excused = { ...finding, endedFault: ended, evidence, remedy: [] };
   const node = moment.status.nodes.find(({ id }) => finding.nodes.includes(id));
   if (finding.kind === 'slow-disk' && hasFastSyncs(node)) return { ...excused, severity: 'info' };
   if (finding.kind !== 'node-down' || node === undefined) return excused;
   if (ended.kind === 'pause') return node.state === 'paused' ? excused : finding;
+
   return awaitsStart(node, ended, moment.wall)
     ? { ...finding, text: `${node.id} is about to start.`, remedy: [], isPassing: true }
     : finding;
@@ -177,6 +180,7 @@ function adviseNewMeasurement(finding: Finding, { status, wall }: Moment): Findi
     (each) => each.until > startedAt && lingersMs(each, finding) >= 0,
   );
   if (fault === undefined) return finding;
+
   return {
     ...finding,
     evidence: [
@@ -240,6 +244,7 @@ export function isReconnecting({ status, wall }: Moment, from: NodeId, to: NodeI
   if (status.faults.some((fault) => isOnLink(status, fault, from, to))) return false;
   const ends = [from, to].flatMap((id) => findObservedNode(status, id) ?? []);
   if (isLocal(status) && ends.some(isStarting)) return true;
+
   return (status.endedFaults ?? []).some((fault) => {
     const [effect] = effectsOf(fault);
     if (effect === 'link') {
@@ -284,6 +289,7 @@ export function explainsElection(
       fault.since < at + 1_000 &&
       at < (fault.until ?? at) + ELECTION_MS,
   );
+
   const voters = listVoters(status);
   const spared = voters.filter((id) => faults.every(({ nodes }) => !nodes.includes(id)));
   const canDepose = (fault: ActiveFault): boolean =>
@@ -292,6 +298,7 @@ export function explainsElection(
     fault.nodes.includes(winner) ||
     verbOf(fault) === 'rot' ||
     spared.length < majority(voters.length);
+
   return faults.some((fault) => (isNear(fault.since) || isNear(fault.until)) && canDepose(fault));
 }
 
@@ -310,6 +317,7 @@ export function applyRecentFaults(status: ClusterStatus, wall: number): ClusterS
         ended?.verb === 'start' && status.faults.every(({ nodes }) => !nodes.includes(node.id));
       return isFirstStart && awaitsStart(node, ended, wall) ? { ...node, state: 'up' } : node;
     }
+
     const isKilled = status.faults.some(
       (fault) => fault.nodes.includes(node.id) && effectsOf(fault).includes('down'),
     );
@@ -319,13 +327,16 @@ export function applyRecentFaults(status: ClusterStatus, wall: number): ClusterS
     if (findStall({ status, wall }, node.id)) {
       return { ...node, state: 'paused', silence: undefined, unknown: undefined };
     }
+
     const isSlowStart =
       node.status === null &&
       node.silence !== undefined &&
       findEndedCause({ status, wall }, { kind: 'unknown', nodes: [node.id] });
+
     return isSlowStart ? { ...node, silence: undefined, unknown: undefined } : node;
   });
   if (nodes.every((node, i) => node === status.nodes[i])) return status;
+
   return {
     ...status,
     nodes,

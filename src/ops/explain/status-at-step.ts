@@ -86,6 +86,7 @@ function advanceRole(
       status = applyOwnReply(status, node, raft);
     }
   }
+
   // A status that already shows the result has more details.
   return status.votes === null && hasSameRole(status, recorded) ? recorded : status;
 }
@@ -197,11 +198,13 @@ function findSender(raft: RaftEvent | undefined): NodeId | null {
 function applyContact(own: MemberStatus, { node, raft }: ClusterEvent): MemberStatus {
   const sender = findSender(raft);
   if (sender === null || (node !== own.id && sender !== own.id)) return own;
+
   const peer = node === own.id ? sender : node;
   const broken = own.links.find(
     (link) => link.peer === peer && (!link.connected || isPeerSilent(link)),
   );
   if (broken === undefined) return own;
+
   const working = {
     ...broken,
     connected: true,
@@ -209,6 +212,7 @@ function applyContact(own: MemberStatus, { node, raft }: ClusterEvent): MemberSt
     failure: undefined,
     failureKind: undefined,
   };
+
   return { ...own, links: own.links.map((link) => (link === broken ? working : link)) };
 }
 
@@ -257,6 +261,7 @@ export function beforeFirstElection(cluster: ClusterStatus, time: number): Clust
     snapshotIndex: zero,
     compactedIndex: zero,
   };
+
   const progress = {
     commitIndex: zero,
     appliedIndex: zero,
@@ -265,6 +270,7 @@ export function beforeFirstElection(cluster: ClusterStatus, time: number): Clust
     keys: 0,
     sessions: 0,
   };
+
   const nodes = cluster.nodes.map((node) => ({
     ...node,
     seenAt: time,
@@ -274,6 +280,7 @@ export function beforeFirstElection(cluster: ClusterStatus, time: number): Clust
       ...progress,
     },
   }));
+
   return { ...cluster, nodes, leader: null, term, faults: [], endedFaults: [] };
 }
 

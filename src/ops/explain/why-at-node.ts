@@ -25,9 +25,11 @@ function findMinority(
     ...observed,
     cuts: new Set([...observed.cuts, ...computeConnectivity(status).cuts]),
   };
+
   const reached = mutuallyReachableNodes(id, links).filter((other) =>
     links.voters.includes(other),
   ).length;
+
   const needed = majority(links.voters.length);
   const noun = links.voters.length === links.all.length ? 'nodes' : 'voters';
   const isInMinority = links.running.has(id) && reached < needed;
@@ -48,6 +50,7 @@ export function explainFailureAt(
     return { cause: `${id} is ${node.state === 'down' ? 'not running' : 'paused'}`, next: null };
   }
   if (!isReporting(node)) return null;
+
   const minority = findMinority(status, id);
   if (minority !== null) {
     return {
@@ -57,10 +60,12 @@ export function explainFailureAt(
     };
   }
   if (node.status.role === 'leader') return null;
+
   const { leader } = node.status;
   if (leader === null) {
     return { cause: `${id} knows no leader`, next: 'try again after the election' };
   }
+
   return { cause: `${id} is not the leader`, next: `write at ${leader}, or leave out at` };
 }
 

@@ -42,6 +42,7 @@ export function explainElectionWin(
     (event) => event.node === leader && event.raft.role === 'leader' && event.raft.term === term,
   );
   if (won === null) return [];
+
   const candidacy = findNewestRaftEvent(
     context,
     'election',
@@ -51,6 +52,7 @@ export function explainElectionWin(
       event.raft.term === term &&
       event.time <= won.time,
   );
+
   const votes = context.events.filter(
     (event): event is ClusterEventOfRaftType<'vote-received'> =>
       isRaftEventOfType(event, 'vote-received') &&
@@ -58,17 +60,20 @@ export function explainElectionWin(
       !event.raft.preVote &&
       event.raft.term === term,
   );
+
   const voters = describeVoters(context, votes);
   const took =
     candidacy === null
       ? ''
       : `, ${formatRoundedTime(won.time - candidacy.time)} after it started the election`;
+
   const description =
     won.raft.reason === '' ? [] : [`The cause: ${formatElectionReason(won.raft.reason, leader)}.`];
   const cause =
     candidacy === null
       ? description
       : [...endOfLeadership(context, term, candidacy), explainCandidacy(context, candidacy)];
+
   return [
     ...cause,
     `${leader} won term ${term} ${formatEventTime(context, won.time)}${took}: ${voters}.`,
@@ -117,20 +122,24 @@ function explainCandidacy(
       event.raft.preVote &&
       event.raft.term === candidacy.raft.term,
   );
+
   const reason =
     election !== undefined && isRaftEventOfType(election, 'election')
       ? election.raft.reason
       : candidacy.raft.reason;
+
   const started = `${candidacy.node} started an election at ${formatPastTime(candidacy.time, context.wall)}`;
   const { kind } = parseElectionReason(reason);
   // Both `start` and `elect` ask a node to campaign, and the node reports the same reason.
   if (kind === 'requested' && candidacy.raft.term === 1) {
     return `${started}: the cluster was new, and had no leader yet.`;
   }
+
   const cause =
     kind === 'vote-timeout'
       ? `it knew of no winner in term ${candidacy.raft.term - 1}`
       : formatElectionReason(reason, candidacy.node);
+
   return `${started}${cause === '' ? '' : `: ${cause}`}.`;
 }
 
@@ -145,14 +154,17 @@ function endOfLeadership(
     .filter((event) => isRaftEventOfType(event, 'role'))
     .filter(({ raft, time }) => raft.leader !== null && raft.term < term && time <= candidacy.time)
     .toSorted((a, b) => b.raft.term - a.raft.term || a.time - b.time);
+
   const leader = before?.raft.leader ?? null;
   if (before === undefined || leader === null) return [];
+
   const previous = describeFormerLeader(leader, before.raft.term, term);
   const end = context.events.findLast(
     (event) =>
       event.time >= before.time && event.time <= candidacy.time && endsLeadership(event, leader),
   );
   if (end === undefined) return [previous];
+
   const description = end.node === null ? end.text : `${end.node} ${end.text}`;
   return [
     `${previous} This happened ${formatRoundedTime(candidacy.time - end.time)} before the election: ${description}.`,

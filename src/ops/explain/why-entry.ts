@@ -26,6 +26,7 @@ export function explainLogEntry(context: ExplanationContext, index: number): rea
   if (index > newest) {
     return [`There is no entry ${index} yet: the newest in any log is ${newest}.`];
   }
+
   const leader = findLeaderNode(cluster);
   const judge = leader ?? findBestInformedNode(cluster, index);
   const at = (node: ObservedNode): LogMatrixCell =>
@@ -41,11 +42,13 @@ export function explainLogEntry(context: ExplanationContext, index: number): rea
     return [`Entry ${index} is committed, and part of the snapshot of ${judge.id}.`];
   }
   if (own.term === 0) return explainOldEntry(cluster, index);
+
   const { disks, writing } = findNodesWithLogEntry(
     cluster,
     index,
     (node) => at(node).term === own.term,
   );
+
   const needed = majority(listVoters(cluster).length);
   const where = `on ${joinWithConjunction(disks)}`;
   const voterCopies = listVoters(cluster).filter((id) => disks.includes(id)).length;
@@ -53,15 +56,18 @@ export function explainLogEntry(context: ExplanationContext, index: number): rea
   const committed = cluster.nodes.some(
     (node) => at(node).state === 'committed' && at(node).term === own.term,
   );
+
   const copies = enough ? 'which is a majority' : `${voterCopies} of the ${needed} that are needed`;
   const name = `Entry ${index} of term ${own.term}`;
   const verdict = committed
     ? `${name} is committed: ${disks.length === 0 ? 'no node reports it on its disk now' : `it is ${where}`}, and ${needed} of ${listVoters(cluster).length} are enough.`
     : `${name} is not committed${enough ? ' yet, although' : ':'} ${disks.length === 0 ? `it is not yet on any disk, and ${needed} are needed` : `it is ${where}, ${copies}`}.`;
+
   const fate =
     own.state === 'doomed'
       ? WILL_BE_DELETED
       : explainPendingCommit(cluster, { index, term: own.term }, at, enough);
+
   const waits = committed ? [] : [fate];
   const unwritten =
     writing.length === 0
@@ -69,6 +75,7 @@ export function explainLogEntry(context: ExplanationContext, index: number): rea
       : [
           `${joinWithConjunction(writing)} ${writing.length === 1 ? 'is' : 'are'} still writing it to disk.`,
         ];
+
   return [
     verdict,
     ...unwritten,
@@ -119,6 +126,7 @@ export function explainPendingCommit(
     return `It is from an older term, T${term}: it commits together with the first entry of T${leader.status.term}.`;
   }
   if (enough) return `It is committed as soon as ${leader.id} has the replies.`;
+
   // A node can have the entry on its disk before the leader has its reply.
   const { disks } = findNodesWithLogEntry(status, index, (node) => at(node).term === term);
   const lacking = listVoters(status).filter((id) => !disks.includes(id));
@@ -126,6 +134,7 @@ export function explainPendingCommit(
     .filter(({ id, matchIndex }) => matchIndex < index && lacking.includes(id))
     .map(({ id }) => id);
   if (missing.length === 0) return `Waiting for ${leader.id}.`;
+
   const stopped = status.nodes.filter(({ id, state }) => missing.includes(id) && state !== 'up');
   const awaited = missing.filter((id) => !stopped.some((node) => node.id === id));
   const down = stopped.map(({ id, state }) => `${id} (${state})`);

@@ -49,6 +49,7 @@ export function explainClusterEventCause(
   if (event.kind === 'process' || (isRaftEventOfType(event, 'role') && event.severity === 'warn')) {
     return faultBefore(context, event);
   }
+
   return [];
 }
 
@@ -62,6 +63,7 @@ function faultBefore({ events }: ExplanationContext, event: ClusterEvent): reado
       !isClientFaultEvent(each) &&
       isNear(each),
   );
+
   return cause === undefined
     ? []
     : [`${formatRoundedTime(event.time - cause.time)} before: ${cause.text}.`];

@@ -49,6 +49,7 @@ function explainLeader(context: ExplanationContext, leader: ObservedNode): reado
       ({ id, status }) =>
         `${id} still acts as leader of term ${status?.term ?? 0}; without a majority it cannot commit anything.`,
     );
+
   return [
     `${leader.id} leads term ${cluster.term}.`,
     ...(election.length === 0 ? ['Its election is not among the recorded events.'] : election),
@@ -62,12 +63,14 @@ function explainSupport(cluster: ClusterStatus, leader: ObservedNode): string {
   const voters = listVoters(cluster);
   if (others.length === 0) return 'It is the only node, so it needs no followers.';
   if (voters.length === 1) return 'It is the only voter, so it needs no followers.';
+
   const followers = others
     .filter(
       ({ id, state, status }) =>
         voters.includes(id) && state === 'up' && status?.leader === leader.id,
     )
     .map(({ id }) => id);
+
   const quorum = majority(voters.length);
   const share = `${followers.length + 1} of ${voters.length} nodes`;
   if (followers.length + 1 >= quorum) {
@@ -81,6 +84,7 @@ function explainSupport(cluster: ClusterStatus, leader: ObservedNode): string {
   ) {
     return 'Not all of its followers can be asked from here. It would step down without a majority.';
   }
+
   return `Only ${share} follow it and ${quorum} are needed: it will step down.`;
 }
 
@@ -109,6 +113,7 @@ function explainNoLeader(context: ExplanationContext): readonly string[] {
       ...before,
     ];
   }
+
   // The finding about such nodes says what they wait for.
   const waiting = status.nodes.filter(
     (node) => links.running.has(node.id) && node.status?.repairing === true,
@@ -116,6 +121,7 @@ function explainNoLeader(context: ExplanationContext): readonly string[] {
   if (reach - waiting.length < quorum) {
     return ['There is no leader: too few nodes may vote.', ...before];
   }
+
   const hung = findHungMajority(status);
   if (hung !== null) {
     return [
@@ -123,6 +129,7 @@ function explainNoLeader(context: ExplanationContext): readonly string[] {
       ...before,
     ];
   }
+
   return [
     `There is no leader now, although ${reach} of ${listVoters(status).length} nodes could elect one.`,
     ...explainCandidates(context),
@@ -136,6 +143,7 @@ function explainAbsentVoters(context: ExplanationContext): readonly string[] {
   return status.nodes.flatMap((node) => {
     const stopped = explainStoppedNode(context, node);
     if (stopped !== null) return [`${node.id} cannot take part: ${stopped}.`];
+
     const partners = mutuallyReachableNodes(node.id, links).filter((id) => id !== node.id);
     if (
       !links.voters.includes(node.id) ||
@@ -143,9 +151,11 @@ function explainAbsentVoters(context: ExplanationContext): readonly string[] {
     ) {
       return [];
     }
+
     const cutting = activeFaultsOnNode(status, node.id).filter(
       ({ action, kind }) => kind !== 'kill' && kind !== 'pause' && !isClientFaultAction(action),
     );
+
     const why = cutting.length === 0 ? '' : `: ${formatFaultList(cutting)}`;
     return [
       `${node.id} reaches ${partners.length === 0 ? 'no other node' : `only ${joinWithConjunction(partners)}`}${why}.`,

@@ -240,6 +240,7 @@ export function explainOutcome({
     return `${to} has not reported it: it is in flight, was lost, or was not traced there.`;
   }
   if (end.type === 'dropped') return `Dropped: ${lookUp(DROPS, end.reason) ?? end.reason}.`;
+
   const context = {
     from,
     to,
@@ -247,6 +248,7 @@ export function explainOutcome({
     receiver: end.receiver,
     vote: kind.startsWith('pre-') ? 'pre-vote' : 'vote',
   };
+
   return lookUp(VERDICTS, end.verdict)?.[2](context) ?? `${to} reports: ${end.verdict}.`;
 }
 

@@ -48,6 +48,7 @@ type Line = string | Cause;
 export function explainNodeState(context: ExplanationContext, id: NodeId): readonly string[] {
   const node = findObservedNode(context.status, id);
   if (node === null) return [`There is no node ${id} in this cluster.`];
+
   const stopped = explainStoppedNode(context, node);
   if (stopped !== null) {
     return [...whyStopped(context, node, stopped), ...divergenceLines(context, node)];
@@ -58,18 +59,22 @@ export function explainNodeState(context: ExplanationContext, id: NodeId): reado
     ];
   }
   if (node.status === null) return [`${id} runs but has not answered yet.`];
+
   // The finding about its data says more than its role.
   if (hasWithdrawn(node.status)) return [];
   if (context.status.leader === id) {
     return [...explainLeadership(context), ...faultLines(context, id, [])];
   }
+
   const isLearner = node.status.role === 'learner';
   const learner = isLearner
     ? [`${id} is a learner: it copies the log, but has no vote and does not count for the quorum.`]
     : [];
+
   const role = whyRole(context, node, node.status).map(
     (line): Cause => (typeof line === 'string' ? { text: line } : line),
   );
+
   const lines = [...learner, ...role.map(({ text }) => text)];
   const named = role.flatMap((line) => line.faults ?? []);
   return [
@@ -115,6 +120,7 @@ function whyStopped(
   const leader = findLeaderNode(status);
   const matchIndex = leader?.status?.peers.find(({ id }) => id === node.id)?.matchIndex ?? 0;
   const behind = countLaggingEntries(node, status);
+
   // Describes the log entries that a stopped node lacks. If it has not reported since this console
   // started, it may already have most of them on disk, so their number is left out.
   const missed =
@@ -122,14 +128,17 @@ function whyStopped(
       ? 'what it missed'
       : `the ${behind === 1 ? 'entry' : formatCountWithNoun(behind, 'entry', 'entries')} it missed`;
   if (node.unknown !== undefined) return [`${node.id}: ${stopped}.`];
+
   const lacks =
     behind > 0 && leader !== null
       ? `${leader.id} sends it ${missed}`
       : 'it continues where it left off';
+
   const successor =
     leader !== null && leader.id !== node.id && node.status?.role === 'leader'
       ? [`${leader.id} leads now. To see how it won, run: why leader`]
       : [];
+
   return [
     `${node.id}: ${stopped}.`,
     `When it ${node.silence === undefined ? 'runs' : 'answers'} again, ${lacks}.`,
@@ -163,10 +172,12 @@ function whyCampaigning(
 ): readonly Line[] {
   const { status: cluster } = context;
   const events = listEventsWithoutLeader(context.events, node.id);
+
   // The rounds of a former process do not count.
   const own = events.slice(
     events.findLastIndex(({ action, kind }) => kind === 'process' && action === 'restart') + 1,
   );
+
   const elections = own.filter((event) => isRaftEventOfType(event, 'election'));
   // The first attempt has the cause, and a vote continues the attempt of its pre-vote.
   const [election] = elections;
@@ -177,8 +188,10 @@ function whyCampaigning(
     election !== undefined && loss !== null && loss.silenceMs > 0
       ? `no heartbeat from ${loss.leader} for ${formatRoundedTime(context.wall - election.time + loss.silenceMs)}`
       : reasonOf(election?.raft.reason, node.id);
+
   const leader = findLeaderNode(cluster);
   const blocked = leader === null ? null : explainBlockedLink(context, leader.id, node.id);
+
   // A node that is cut off has not learned of a change of the members.
   const quorum = majority(status.configuration.voters.length || listVoters(cluster).length);
   const granted = new Set([...(status.votes?.granted ?? []), node.id]).size;
@@ -189,6 +202,7 @@ function whyCampaigning(
         state === 'down' && unknown === undefined && status.configuration.voters.includes(id),
     )
     .map(({ id }) => id);
+
   return [
     pre
       ? `${node.id} asks for pre-votes for term ${status.term + 1}${often}: ${reason}.`
@@ -228,6 +242,7 @@ function explainRefusedAttempt(
   ) {
     return [];
   }
+
   const refusals = explainVoteRefusals(findVoteRepliesToCandidate(context, id));
   return refusals.length === 0
     ? []
@@ -255,15 +270,18 @@ function whyFollowing(
       `${node.id} follows ${status.leader} in term ${status.term}: it does not know yet that ${leader.id} leads term ${cluster.term}.`,
     ];
   }
+
   const since = findNewestRaftEvent(
     context,
     'role',
     (event) => event.node === node.id && event.raft.role === 'follower',
   );
+
   const from = since === null ? '' : `, since ${formatPastTime(since.time, context.wall)}`;
   const follows = `${node.id} follows ${leader.id} in term ${status.term}${from}.`;
   // The leader reports no progress if it cannot be asked, or is a member of etcd without pages.
   if (!leader.status?.peers.length) return [follows];
+
   const lag = countLaggingEntries(node, cluster);
   if (lag <= 0) {
     return [
@@ -273,20 +291,24 @@ function whyFollowing(
         : `Its log has all that ${leader.id} knows to be committed; ${leader.id} has not received a reply yet.`,
     ];
   }
+
   const missing = lacksSnapshot(node, cluster)
     ? 'the snapshot'
     : formatCountWithNoun(lag, 'committed entry', 'committed entries');
+
   // The lag counts what is not on disk. A node knows an entry to be committed only if it has that
   // entry.
   const unsynced = lacksSnapshot(node, cluster)
     ? 0
     : lag - Math.max(0, leader.status.commitIndex - status.commitIndex);
+
   const partly =
     unsynced > 0 ? ` on disk, and has ${formatWithCommas(unsynced)} of them in memory` : '';
   const fact =
     unsynced === lag
       ? `It has ${missing} in memory, but not yet on disk`
       : `It lacks ${missing}${partly}`;
+
   return [follows, because(fact, explainReplicationLag(context, leader, node))];
 }
 
@@ -301,10 +323,12 @@ function isHeard(leader: ObservedNode, node: ObservedNode): boolean {
 function divergenceLines({ status }: ExplanationContext, node: ObservedNode): readonly string[] {
   const gone = findLogDivergence(node, status);
   if (gone === null) return [];
+
   const them =
     gone.count === 1
       ? `Entry ${gone.from}`
       : `Entries ${gone.from} to ${gone.from + gone.count - 1}`;
+
   return [
     `${them} of its log, of ${gone.terms.length === 1 ? 'term' : 'terms'} ${joinWithConjunction(gone.terms.map(String))}, ${gone.count === 1 ? 'conflicts' : 'conflict'} with committed entries and will be deleted (Raft §5.3).`,
     ...(gone.mayBeMore

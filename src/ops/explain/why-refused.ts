@@ -29,6 +29,7 @@ export function explainRefusedRequest(context: ExplanationContext): readonly str
       'No request has been refused in this session. Only the shell and the console remember the latest refusal.',
     ];
   }
+
   const about = `${failure.line.slice(0, 80)}: ${failure.message} (${formatEventTime(context, failure.time)})`;
   const reason = REASONS[failure.kind];
   if (
@@ -38,12 +39,15 @@ export function explainRefusedRequest(context: ExplanationContext): readonly str
   ) {
     return reason === undefined ? [about] : [about, reason];
   }
+
   const definite =
     reason ??
     'No leader with a majority was found in time, so nothing was proposed and nothing was changed.';
+
   const well = !listFindings({ ...context, now: context.wall }).some(isOutage);
   const now = well
     ? [`Now ${status.leader ?? 'a node'} leads term ${status.term}: the request would succeed.`]
     : explainLeadership(context);
+
   return [about, definite, ...now];
 }

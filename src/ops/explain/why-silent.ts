@@ -36,22 +36,28 @@ export function explainStoppedNode(context: ExplanationContext, node: ObservedNo
   if (node.silence !== undefined) {
     return `${node.state === 'down' ? 'it is down' : 'it does not answer'}: ${node.silence}`;
   }
+
   const stall = node.state === 'paused' ? findStall(context, node.id) : undefined;
   if (stall !== undefined) return `its process is blocked: ${stall.label}`;
+
   const failed = findFailedOperation(context.status, node);
   const causes = listActiveCauses(context.status, { kind: 'node-down', nodes: [node.id] });
   if (failed !== null) return `it is down after a failed ${failed}: ${formatFaultList(causes)}`;
+
   const fault = causes.find(({ kind }) =>
     node.state === 'paused' ? kind === 'pause' : kind === 'kill' || kind === 'power-loss',
   );
+
   const end = context.events.findLast(
     (event) => event.kind === 'process' && event.node === node.id,
   );
+
   const what = node.state === 'down' ? 'it is down' : 'its process is paused';
   if (fault === undefined && node.exitReason !== undefined) {
     return `${what}: ${node.exitReason.replace(/\.$/, '')}`;
   }
   if (fault !== undefined) return `${what}: ${formatFaultList([fault])}`;
+
   return end === undefined ? what : `${what}: ${end.text} ${formatEventTime(context, end.time)}`;
 }
 
@@ -66,6 +72,7 @@ export function explainBlockedLink(
 ): Cause | null {
   const cutting = faultsBlockingLink(context.status, from, to);
   if (cutting.length > 0) return blame(`nothing from ${from} reaches ${to}`, cutting);
+
   const link = findObservedNode(context.status, from)?.status?.links.find(
     ({ peer }) => peer === to,
   );
@@ -75,6 +82,7 @@ export function explainBlockedLink(
       text: `${from} has no connection to ${to}${link.failure === undefined ? '' : `: ${link.failure}`}`,
     };
   }
+
   return observeConnectivity(context.status).cuts.has(`${from}>${to}`)
     ? { text: `nothing from ${from} reaches ${to}` }
     : null;
@@ -103,6 +111,7 @@ export function explainReplicationLag(
 ): Cause {
   const stopped = explainStoppedNode(context, node);
   if (stopped !== null) return { text: stopped };
+
   const blocked =
     explainBlockedLink(context, leader.id, node.id) ??
     explainBlockedLink(context, node.id, leader.id);
@@ -113,8 +122,10 @@ export function explainReplicationLag(
     };
   }
   if (node.status?.repairing) return { text: `${leader.id} is restoring its log` };
+
   const disk = listActiveCauses(context.status, { kind: 'disk-stalled', nodes: [node.id] });
   if (disk.length > 0) return blame('its disk has a fault', disk);
+
   const slow = context.status.faults.filter(
     ({ kind, nodes }) => kind === 'link' && nodes.includes(node.id) && nodes.includes(leader.id),
   );
@@ -124,9 +135,11 @@ export function explainReplicationLag(
       text: `its disk is slow: an fsync takes up to ${Math.round(node.status?.sync.p99Ms ?? 0)} ms`,
     };
   }
+
   const peer = leader.status?.peers.find(({ id }) => id === node.id);
   if (peer?.state === 'probe') {
     return { text: `${leader.id} is still searching for the last entry that both logs have` };
   }
+
   return { text: `${leader.id} waits for its acknowledgement` };
 }

@@ -31,6 +31,7 @@ export async function runNodeCheck(
   const isDataUsable = !found.some(
     (problem) => problem.topic === 'data' && (isFailure(problem) || isUnfinished(problem)),
   );
+
   const stored = loaded !== null && isDataUsable ? await checkStoredData(loaded) : [];
   const names = await resolveNames(loaded?.config.members.map(({ url }) => url) ?? [], TIMEOUT_MS);
   const unresolved = names
@@ -42,16 +43,19 @@ export async function runNodeCheck(
         text: `this machine cannot resolve ${host} (${error})`,
       }),
     );
+
   const problems = [...found, ...stored, ...unresolved];
   const isComplete =
     !found.some(isUnfinished) && names.every(({ error }) => error !== describeTimeout(TIMEOUT_MS));
   const verdict =
     VERDICTS.find(({ level }) => problems.some((problem) => problem.level === level)) ??
     (isComplete ? PASSED : UNFINISHED);
+
   const lines = problems.flatMap(({ level, remedy, text }) => [
     `${level}: ${text}`,
     ...(remedy === undefined ? [] : [`   -> ${remedy}`]),
   ]);
+
   await printLinesOrJson(
     io,
     globals,
@@ -62,5 +66,6 @@ export async function runNodeCheck(
       names,
     },
   );
+
   return verdict.exit;
 }

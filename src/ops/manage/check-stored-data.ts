@@ -79,10 +79,12 @@ function describeDamage(damage: StorageDamage, dataDir: string): string {
   if (stats.size === 0) return `${file} is empty`;
   if (isCutShort(damage, stats.size)) return `${file} is cut short`;
   if (offset !== null) return `${file} at byte ${offset} of ${stats.size}: ${detail}`;
+
   // A segment is blamed as a whole only for a gap before it.
   if (isSegment(file)) {
     return `a snapshot in ${join(dataDir, 'snap')} or a segment before ${file} is missing: ${detail}`;
   }
+
   return `${file}: ${detail}`;
 }
 

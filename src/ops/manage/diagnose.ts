@@ -26,6 +26,7 @@ export async function runConnectionDiagnosis(
     const next = 'attach wss://HOST:PORT --token-file FILE --ca FILE --diagnose';
     throw new UsageError('--diagnose needs the URL of a node and a token', { next });
   }
+
   const token = readTokenFile(tokenFile);
   const ca = caFile === null ? null : editedText(await readFile(caFile));
   return report({ globals, io }, urls, (url) =>

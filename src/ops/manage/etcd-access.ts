@@ -43,24 +43,28 @@ export async function runCertificate({
       next: 'raftkv-tui certificate billing',
     });
   }
+
   const { authorityDir, endpoints } = await findEtcdAccess(clusterSelectionFromOptions(globals));
   if (authorityDir === null) {
     throw new ClusterError(
       `'${globals.cluster}' needs no login. Its endpoints: ${endpoints.join(',')}`,
     );
   }
+
   const out = resolve(flags.out ?? name);
   const files = {
     caFile: join(out, 'ca.crt'),
     certFile: join(out, `${name}.crt`),
     keyFile: join(out, `${name}.key`),
   };
+
   const taken = Object.values(files).find((file) => existsSync(file));
   if (taken !== undefined) {
     throw new ClusterError(
       `${taken} already exists and will not be overwritten. Name another folder with --out.`,
     );
   }
+
   const { ca, certificate, key } = await issueEtcdCertificate(authorityDir, name, flags.admin);
   await mkdir(out, { recursive: true, mode: 0o700 });
   await createPrivateFile(files.caFile, ca);
@@ -73,11 +77,13 @@ export async function runCertificate({
     ETCDCTL_CERT: files.certFile,
     ETCDCTL_KEY: files.keyFile,
   };
+
   const lines = [
     `wrote a certificate for ${name}, with the role ${role}, to ${out}`,
     // etcdctl refuses a flag whose variable is set, as after `env`.
     `  ${USER_SHELL.runWith(variables, 'etcdctl endpoint health')}`,
   ];
+
   await printLinesOrJson(io, globals, lines, { name, role, endpoints, ...files });
   return 0;
 }

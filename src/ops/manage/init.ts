@@ -47,12 +47,14 @@ export async function runInitCommand({
   const { image, out } = flags;
   refuseMisplacedFlags(flags);
   if (out === null) throw new UsageError('init needs --out DIR', { next: EXAMPLE });
+
   const clusterName = flags.name ?? basename(resolve(out));
   const placement = placeNodes(flags, clusterName);
   const { deployment, machines } = placement;
   if (machines.length > LIMITS.maxNodes) {
     throw new UsageError(`a cluster has at most ${LIMITS.maxNodes} nodes`);
   }
+
   const created = await createMachineFolders({
     ...placement,
     out,
@@ -61,6 +63,7 @@ export async function runInitCommand({
     ...(image !== null && { image }),
     hasManualRollout: flags.manualRollout,
   });
+
   warnOfFolderSettings(io, created.dir, nodeSettings(flags), machines.length, true);
   if (machines.length % 2 === 0 && !globals.quiet) {
     const fewer = machines.length - 1;
@@ -68,12 +71,14 @@ export async function runInitCommand({
       `${machines.length} nodes tolerate only as many failures as ${fewer}: an odd number is better\n`,
     );
   }
+
   await printLinesOrJson(
     io,
     globals,
     describeMachineFolders(created, machines, deployment, image ?? undefined),
     created,
   );
+
   return 0;
 }
 
@@ -93,12 +98,14 @@ function refuseMisplacedFlags({
   if (namespace !== null && platform !== 'kubernetes') {
     throw new UsageError('--namespace needs --for kubernetes');
   }
+
   if (platform === null || platform === 'systemd') {
     if (image !== null) throw new UsageError('--image needs --for compose or --for kubernetes');
     if (node.length === 0) {
       throw new UsageError('init needs a --node for each machine', { next: EXAMPLE });
     }
   }
+
   if (image !== null && !/^[\w./:@-]+$/.test(image)) {
     throw new UsageError(`--image cannot be "${image}"`);
   }
@@ -125,6 +132,7 @@ function placeNodes(flags: InitFlags, name: string): Placement {
       hostNames: [...new Set([...serviceNames(set), ...hostNames])],
     };
   }
+
   return {
     deployment:
       flags.for === null

@@ -13,12 +13,14 @@ export async function runListClustersCommand({
     const up = nodes.filter((node) => node.state !== 'down').length;
     return [name, problem === null ? `${up}/${nodes.length} up` : 'damaged', problem ?? dir];
   });
+
   const lines =
     rows.length === 0
       ? [
           `no clusters yet; start one with: ${formatLine('argv', 'start', [], globals.clusterFlags)}`,
         ]
       : alignTextColumns([['CLUSTER', 'NODES', 'FOLDER'], ...rows]);
+
   await printLinesOrJson(io, globals, lines, {
     clusters: clusters.map(({ name, dir, nodes, createdAt, problem }) => ({
       name,
@@ -28,5 +30,6 @@ export async function runListClustersCommand({
       nodes: nodes.map(({ id, url, pid, state }) => ({ id, url, pid, state })),
     })),
   });
+
   return 0;
 }

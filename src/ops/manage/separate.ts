@@ -12,11 +12,13 @@ export async function runSeparateCommand(invocation: CliCommandInvocation): Prom
     ...file.nodes.map(({ id, url }) => `  ${id}  ${url}`),
     `  start:  ${formatLine('argv', 'start', [], invocation.globals.clusterFlags)}`,
   ];
+
   await printLinesOrJson(io, globals, lines, {
     cluster: file.name,
     dir,
     clusterId: file.clusterId,
     nodes: file.nodes,
   });
+
   return 0;
 }

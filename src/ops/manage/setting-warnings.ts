@@ -90,11 +90,13 @@ function warnOfIgnoredSettings(
     (name) => (wanted[name] ?? own[name]) !== own[name],
   );
   if (ignored.length === 0) return null;
+
   const describe = (name: FixedSetting): string => {
     const value = own[name];
     if (typeof value !== 'number') return `--${FLAG_NAMES[name]} not set`;
     return `--${FLAG_NAMES[name]} ${name === 'quotaBytes' ? formatByteSize(value) : value}`;
   };
+
   const flags = `${list(ignored.map((name) => `--${FLAG_NAMES[name]}`))} ${ignored.length === 1 ? 'is' : 'are'} ignored`;
   const line = repeatLine(
     'start',
@@ -107,11 +109,13 @@ function warnOfIgnoredSettings(
       cluster: basename(findUnusedClusterDir(dir)),
     },
   );
+
   const cause = `because '${file.name}' exists and keeps its settings (${ignored.map(describe).join('; ')})`;
   warn(
     invocation.io,
     `${flags}, ${cause}. To get what you asked for, start another cluster: ${line}`,
   );
+
   return `${flags}: '${file.name}' exists. Use another --cluster NAME.`;
 }
 

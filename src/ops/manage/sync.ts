@@ -27,6 +27,7 @@ export async function runSync({
   if (flags.offline && args.length > 0) {
     throw new UsageError('--offline asks no node', { next: 'leave out the node' });
   }
+
   const { urls } = globals;
   if (flags.offline && urls.length > 0) {
     throw new UsageError('--offline asks no node', { next: 'leave out --url' });
@@ -36,6 +37,7 @@ export async function runSync({
       next: 'write --url wss://HOST:PORT',
     });
   }
+
   const contact = args[0] === undefined ? null : parseContact(args[0]);
   const progress = new StatusLine(io.err, globals.quiet || globals.json);
   const live = flags.offline
@@ -43,6 +45,7 @@ export async function runSync({
     : await readLiveAccess(dir, contact, urls, (text) => progress.show(text)).finally(() =>
         progress.end(),
       );
+
   const learners =
     live.statuses.find(({ role }) => role === 'leader')?.configuration.learners ?? [];
   const { access, notes, write } = await planFolderUpdate(dir, live.access, {
@@ -50,6 +53,7 @@ export async function runSync({
     statuses: live.statuses,
     learners,
   });
+
   await write();
   warnOfFolderSettings(io, dir, access.settings, access.members.length, flags.offline);
   const { runningClusterId } = live;
@@ -60,12 +64,14 @@ export async function runSync({
     ...access.members.map(({ id, url }) => `  ${id}  ${url}`),
     ...notes,
   ];
+
   await printLinesOrJson(io, globals, lines, {
     ...access,
     runningClusterId,
     dir: resolve(dir),
     notes,
   });
+
   return 0;
 }
 
@@ -81,6 +87,7 @@ export async function runRenew({
     await readConnectionConfig(dir),
     options,
   );
+
   await write();
   const byHand = "copy ca.crt, node.crt and node.key from each node's folder to its machine";
   const lines = [
@@ -91,6 +98,7 @@ export async function runRenew({
     'Restart nodes that serve one at a time, each only after can-stop NODE succeeds.',
     'Give ca.crt to the clients before their copy expires.',
   ];
+
   await printLinesOrJson(io, globals, lines, { ...access, dir: resolve(dir) });
   return 0;
 }

@@ -69,6 +69,7 @@ export async function runToken(invocation: Invocation): Promise<number> {
       next: EXAMPLE,
     });
   }
+
   return (action === 'add' ? add : remove)(invocation, await locate(globals), name);
 }
 
@@ -113,18 +114,21 @@ async function list(
     fingerprint: fingerprintTokens([token])[0]?.fingerprint ?? '',
     rules: token.limits?.rules ?? null,
   }));
+
   const rows = tokens.map((each) => [
     each.name,
     each.role,
     each.fingerprint,
     each.rules ? describeRules(each.rules) : 'all',
   ]);
+
   await printLinesOrJson(
     io,
     globals,
     alignTextColumns([['NAME', 'ROLE', 'FINGERPRINT', 'KEYS'], ...rows], []),
     { tokens },
   );
+
   return 0;
 }
 
@@ -140,20 +144,24 @@ async function add(
   if (isLimited && role !== 'client') {
     throw new UsageError('only a client token can have rules', { next: 'leave out --role' });
   }
+
   const { out } = flags;
   if (out !== null && existsSync(out)) {
     throw new ClusterError(`${out} already exists and will not be overwritten.`);
   }
+
   await withClusterFolderLock(cluster.dir, async () => {
     if ((await findTokens(cluster.dir, name, null)).length > 0) {
       throw new ClusterError(
         `There is already a token "${name}". Choose another name, or remove that token first.`,
       );
     }
+
     const file = await loadTokenFile(cluster.dir, isLimited ? 'limited' : role);
     const rest = isLimited
       ? `${createAccessToken().trim()} ${quoteWordIfNeeded(name)} ${formatRulesForFile(rules)}`
       : name;
+
     if (out !== null) await createPrivateFile(out, `${token}\n`);
     await saveTokenFile(file, `${file.text.replace(/[^\n]$/, '$&\n')}${token} ${rest}\n`).catch(
       async (error: unknown) => {
@@ -162,6 +170,7 @@ async function add(
       },
     );
   });
+
   const notes = [...(await deliverNewToken(cluster, token)), ...warnOfRules(cluster, rules)];
   const summary = `added the ${role} token "${name}", which may ${isLimited ? describeRules(rules) : 'read and write all keys'}`;
   const json = {
@@ -171,17 +180,20 @@ async function add(
     ...(out === null ? { token } : { file: out }),
     notes,
   };
+
   if (out !== null) warnOfExposedTokens(out, io.err);
   // Standard output has only the token, so that a script can capture it.
   if (out === null && !globals.json && !globals.quiet) {
     io.err.write(`${[summary, ...notes].map(escapeForTerminal).join('\n')}\n`);
   }
+
   await printLinesOrJson(
     io,
     globals,
     out === null ? [token] : [summary, `wrote it to ${out}`, ...notes],
     json,
   );
+
   return 0;
 }
 
@@ -207,6 +219,7 @@ async function remove(
     if (found === undefined) {
       throw new ClusterError(`There is no token "${name}". The command token ls lists them.`);
     }
+
     const { file } = found;
     if (other !== undefined) {
       throw new ClusterError(
@@ -218,12 +231,15 @@ async function remove(
         `Nodes and commands log in with "${name}". First move another token to the top of ${file.path}.`,
       );
     }
+
     const kept = file.text
       .split('\n')
       .filter((line) => parseFirstAccessToken(line) !== found.token);
+
     await saveTokenFile(file, kept.join('\n'));
     return found;
   });
+
   const { role } = removed;
   const notes = await deliverTokenChange(cluster, removed, false);
   await printLinesOrJson(io, globals, [`removed the ${role} token "${name}"`, ...notes], {
@@ -231,6 +247,7 @@ async function remove(
     role,
     notes,
   });
+
   return 0;
 }
 
@@ -255,16 +272,20 @@ async function deliverTokenChange(
       `The nodes do not know this yet. Next (with --offline if they are not running): ${formatLine('argv', 'sync', [], { cluster: dir })}`,
     ];
   }
+
   const running = (await findMemberProcesses(dir, file)).filter(
     ({ state }) => state === 'up' || state === 'paused',
   );
+
   const admin = await createLocalClusterClient(dir, file, 'admin').catch(() => null);
   const hasLoaded = async (id: string, url: string): Promise<boolean> =>
     (await (admin === null ? isKnown(url, token.token) : isListed(admin, id, url, token))) ===
     isAdded;
+
   const loaded = await Promise.all(
     running.map(({ id, url }) => poll(() => hasLoaded(id, url), { timeoutMs: RELOAD_TIMEOUT_MS })),
   ).finally(() => admin?.close());
+
   const late = running.filter((_, at) => loaded[at] === null).map(({ id }) => id);
   return late.length === 0
     ? []

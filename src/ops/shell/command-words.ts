@@ -12,6 +12,7 @@ export function listMatches({ source }: RegExp): readonly string[] {
   const tokens = source
     .replaceAll(/[$^]/g, '')
     .replaceAll(/\[(\w+)\]/g, (_, letters) => `(${[...letters].join('|')})`);
+
   let at = 0;
   const readGroup = (): readonly string[] => {
     const finished: string[] = [];
@@ -29,8 +30,10 @@ export function listMatches({ source }: RegExp): readonly string[] {
       }
       words = words.flatMap((word) => endings.map((ending) => word + ending));
     }
+
     return [...finished, ...words];
   };
+
   return readGroup();
 }
 

@@ -70,14 +70,17 @@ export function commonCompletionPrefix(
 ): string | null {
   const [first, ...others] = completion.candidates.map((candidate) => candidate.text);
   if (first === undefined) return null;
+
   let length = first.length;
   for (const other of others) {
     while (!other.startsWith(first.slice(0, length))) length -= 1;
   }
+
   // The prefix must not end inside a surrogate pair or an escape sequence.
   const common = first
     .slice(0, length)
     .replace(first.startsWith('"') ? /\p{Cs}$|\\+(x.?|u[^}]*)?$/u : /\p{Cs}$/u, '');
+
   const typed = line.slice(completion.from, completion.to);
   return common.length > typed.length ? common : null;
 }
@@ -116,16 +119,20 @@ export function remainingArgumentsHint(line: string, surface: CommandSurface = '
     if (place.flag === FORM) return OUTPUT_FORMATS.join('|');
     return flag === undefined ? '' : flagValuePlaceholder(flag);
   }
+
   const params = place.spec.params.slice(place.position).map((param) => {
     const name = param.name.toUpperCase();
     return param.required ? name : `[${name}]`;
   });
+
   const used = new Set(
     place.words.filter((word) => !word.quoted).map((word) => word.text.split('=')[0]),
   );
+
   const flags = listFlags(place.spec.flags)
     .filter((flag) => !used.has(`--${flag.name}`))
     .map((flag) => `[--${flag.name}]`);
+
   return [...params, ...flags].join(' ');
 }
 
@@ -137,6 +144,7 @@ function positionOf(
 ): Position | null {
   const words = splitUnfinished(before);
   if (words === null) return null;
+
   const last = words.at(-1);
   const touching = !behind && last !== undefined && last.end === before.length;
   const done = touching ? words.slice(0, -1) : words;
@@ -148,10 +156,12 @@ function positionOf(
     counted[0]?.text === 'at' && counted.length > 1
       ? counted.slice(counted[2]?.text === '--isolate' ? 3 : 2)
       : counted;
+
   const verb = command[0]?.text === 'fault' ? command.slice(1) : command;
   const name = verb[0];
   const base = { repeated, words: verb, typed, from, flag: null, position: 0, flagsEnded: false };
   if (name === undefined) return { ...base, spec: null };
+
   const spec = findCommandOrEquivalent(name.text, specs);
   return spec === null ? null : { ...base, spec, ...progress(spec, verb.slice(1)) };
 }
@@ -212,6 +222,7 @@ function progress(
       position += 1;
     }
   }
+
   return { flag, position, flagsEnded };
 }
 
@@ -246,6 +257,7 @@ function candidatesAt(
       ),
     );
   }
+
   const param = spec.params[place.position];
   return param === undefined ? Promise.resolve([]) : valuesAt(param, typed, driver);
 }
@@ -274,14 +286,17 @@ function commandCandidates(
     place.typed,
   );
   if (own.length > 0) return own;
+
   const aliases = offered.flatMap(({ name, aliases }) =>
     aliases.map((text) => ({ text, summary: `The same as ${name}.` })),
   );
+
   const known = new Set(aliases.map(({ text }) => text));
   const foreign = REDIS_ETCD_COMMAND_NAMES.filter((text) => !known.has(text)).map((text) => ({
     text,
     summary: '',
   }));
+
   return withPrefix([...aliases, ...foreign], place.typed);
 }
 
@@ -309,6 +324,7 @@ async function valuesOf(
     return [...nodesFor(typed, driver), ...withPrefix(wordsOf(PARTITION_LAYOUT_KEYWORDS), typed)];
   }
   if (kind === 'node' || kind === 'node-set') return nodesFor(typed, driver);
+
   return [];
 }
 

@@ -98,5 +98,6 @@ export function respellEtcdctlFlags(
     }
     respelled.push(...meaning.map((text) => ({ ...word, text })));
   }
+
   return isChanged ? respelled : words;
 }

@@ -15,6 +15,7 @@ export function formatCommandList(specs: readonly CommandSpec[]): readonly strin
       .map((spec) => `  ${spec.name.padEnd(width)}${spec.summary}`),
     '',
   ]);
+
   return [
     ...lines,
     'help COMMAND explains a command. Nodes: n2, n1,n3, leader, followers, random, minority, all, !leader.',
@@ -28,6 +29,7 @@ export function formatCommandHelp(spec: CommandSpec): readonly string[] {
     ...spec.params.map((param) => [param.name.toUpperCase(), param.summary] as const),
     ...listFlags(spec.flags).map((flag) => [formatFlag(flag), flag.summary] as const),
   ];
+
   const aliases = spec.aliases.length === 0 ? [] : [`also: ${spec.aliases.join(', ')}`];
   return [
     formatCommandUsage(spec),

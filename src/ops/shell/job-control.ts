@@ -28,15 +28,18 @@ export async function suspendProcessGroup(): Promise<boolean> {
       clearTimeout(timer);
       resolve(true);
     };
+
     const giveUp = (): void => {
       process.off('SIGCONT', onContinue);
       resolve(false);
     };
+
     // If the process was stopped, the first timeout expires at once when it is resumed. The second
     // one then leaves time to handle SIGCONT.
     let timer = setTimeout(() => {
       timer = setTimeout(giveUp, STOP_MS);
     }, STOP_MS);
+
     process.once('SIGCONT', onContinue);
     process.kill(0, 'SIGTSTP');
   });

@@ -31,11 +31,13 @@ export async function completeKey(
     const at = key.slice(typed.length).search(/[/:]/);
     return at < 0 ? null : key.slice(0, typed.length + at + 1);
   };
+
   const found = new Map<string, CompletionCandidate>();
   const add = (key: string): void => {
     const text = quoteWordIfNeeded(folderOf(key) ?? key);
     found.set(text, { text, summary: '', ...(folderOf(key) !== null && { isFolder: true }) });
   };
+
   try {
     let start: string | null = typed;
     for (

@@ -95,15 +95,19 @@ export function applyLineEditorInput(
       insert(state, fitPasteToCommand(state.text.slice(0, state.cursor), key.text)),
     );
   }
+
   const moved =
     key.name === 'up' || key.name === 'down'
       ? moveByLines(state, key.name === 'up' ? -1 : 1)
       : state;
   if (moved !== state) return withoutEffect(moved);
+
   const recalled = recallKey(state, key.name, history);
   if (recalled !== null) return withoutEffect(recalled);
+
   const effect = effectOf(state, key.name);
   if (effect !== null) return { state, effect };
+
   const edit = EDITS[key.name];
   return withoutEffect(edit === undefined ? state : edit(state));
 }
@@ -189,6 +193,7 @@ function moveByLines(state: LineEditorState, count: number): LineEditorState {
         ? lineAround(text, Math.max(0, start - 1)).start
         : text.indexOf('\n', start) + 1 || start;
   }
+
   if (start === from) return state;
   const column = measureTextWidth(text.slice(from, cursor).replace(/\p{Cc}/gu, WIDE_SPACE));
   const line = text.slice(start, lineAround(text, start).end).replace(/\p{Cc}/gu, WIDE_SPACE);
@@ -316,6 +321,7 @@ function recallKey(
   if (state.recalled === 0) {
     return { ...state, text: state.draft, cursor: state.draft.length, recalled: null };
   }
+
   return recall(state, state.recalled - 1, history);
 }
 
@@ -344,8 +350,10 @@ function editSearch(
   if (key.type !== 'key') {
     return withoutEffect(seek(state, search.query + stripControls(key.text), 0, history));
   }
+
   const query = editAtEnd(search.query, key);
   if (query !== null) return withoutEffect(seek(state, query, 0, history));
+
   switch (key.name) {
     case 'ctrl-r':
     case 'up':
@@ -388,6 +396,7 @@ function seek(
       };
     }
   }
+
   return {
     ...state,
     search: { query, found: query === '' ? null : (state.search?.found ?? null), before },

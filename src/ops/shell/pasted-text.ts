@@ -40,11 +40,13 @@ export function fitPasteToCommand(before: string, pasted: string): string {
     }
     return text;
   }
+
   const trimmed = text.replace(/[\r\n]+$/, '');
   const isArgument = /\S[ \t]+$/.test(before);
   if (!isArgument || !(splitCommands(trimmed).length > 1 || hasStrayQuotes(trimmed))) {
     return trimmed;
   }
+
   return quoteConsoleShellWord(trimmed.includes('\n') ? text : trimmed);
 }
 
@@ -79,6 +81,7 @@ export function splitCommands(text: string): readonly string[] {
     commands.push(isComplete ? command.replace(/\r?\n$/, '') : text.slice(start));
     start = end;
   }
+
   return commands.filter((command) => command.trim() !== '');
 }
 

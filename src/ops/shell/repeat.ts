@@ -21,6 +21,7 @@ export function parseRepeatCount(
 ): { times: number; count: CommandLineWord; rest: readonly CommandLineWord[] } | null {
   const [count, ...rest] = words;
   if (count === undefined || count.quoted || !/^\d+$/.test(count.text)) return null;
+
   const times = Number(count.text);
   if (times < 1 || times > MAX_COMMAND_REPEATS) {
     const next = `write a number from 1 to ${MAX_COMMAND_REPEATS}; for more, use bench`;
@@ -30,6 +31,7 @@ export function parseRepeatCount(
     });
   }
   if (rest.length > 0) return { times, count, rest };
+
   throw new UsageError(`which command should run ${times} times?`, {
     column: count.end,
     next: `write ${times} put KEY VALUE`,
@@ -109,6 +111,7 @@ function numberResult(
           ...others.map((line) => ' '.repeat(label.length) + line),
           ...(remark === '' ? [] : [remark]),
         ];
+
   const raw = result.raw ?? formatForPipe(result);
   return { ...result, lines, raw: raw === '' || raw.endsWith('\n') ? raw : `${raw}\n` };
 }

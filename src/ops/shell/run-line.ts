@@ -87,6 +87,7 @@ function parseLine(line: string, context: CommandContext): ParsedLine {
     const problem = errorResult(line, withNextStep(error, adviseHelp(line, surface)));
     return { ok: false, problem: format === 'json' ? asJsonLine(problem) : problem };
   };
+
   try {
     const words = splitCommandLine(line);
     const [first] = words;
@@ -125,6 +126,7 @@ function parseWords(
   if (node === null) refuseGuessedNode(typed, specs);
   refuseGuessedArgument(name, rest, base);
   if (spec === null) throw unavailableError([name, ...rest], base);
+
   const emit = createResultEmitter(base.emit, format);
   const context = { ...base, ...(emit === undefined ? {} : { emit }), commands: COMMAND_REGISTRY };
   const args = parseCommandArguments(spec, rest);
@@ -133,6 +135,7 @@ function parseWords(
       node === null
         ? prepareCommand(spec, args, context)
         : prepareCommandAt(node, spec, args, context);
+
     if (repeated !== null) assertCommandRepeatable(spec, repeated.count);
     const runAll =
       repeated === null ? once.run : () => runCommandRepeatedly(repeated.times, context, once.run);
@@ -145,6 +148,7 @@ function parseWords(
         ),
     };
   };
+
   return { refresh: () => refreshFor(spec, args, context.driver, node?.name), prepare };
 }
 
@@ -160,15 +164,18 @@ function refuseGuessedNode(words: readonly CommandLineWord[], specs: readonly Co
   ) {
     return;
   }
+
   // In `put b @n4`, the word is a value.
   if (words[0] === name && acceptsWords(spec, words.slice(1))) return;
   const line = [
     spec.name,
     ...rest.map(({ text, quoted }) => (quoted ? quoteConsoleShellWord(text) : text)),
   ].join(' ');
+
   const message = guess.word.text.startsWith('@')
     ? `"${guess.word.text}" does not choose a node`
     : `${spec.name} has no flag --node`;
+
   throw new UsageError(message, {
     column: guess.word.start,
     next: `to ask one node, write at ${guess.node} ${line}`,
@@ -215,6 +222,7 @@ function withoutGroup(
   const [first, second] = words;
   if (first === undefined) throw new UsageError('the line is empty');
   if (first.text !== 'fault') return [first, ...words.slice(1)];
+
   const faults = specs.filter((spec) => spec.group === 'faults');
   if (second === undefined) {
     throw new UsageError('which fault?', {
@@ -222,11 +230,13 @@ function withoutGroup(
       next: `one of ${faults.map((spec) => spec.name).join(', ')}`,
     });
   }
+
   // The caller explains a fault that this cluster lacks.
   const allFaults = COMMAND_REGISTRY.filter((spec) => spec.group === 'faults');
   if (findCommand(second.text, allFaults) === null) {
     throw unknownCommandError(second.text, faults, second.start);
   }
+
   return [second, ...words.slice(2)];
 }
 
@@ -251,6 +261,7 @@ function unavailableError(
       next: 'to take back a change to keys, use revert',
     });
   }
+
   const limit = spec && driver.faultLimits?.explainKind(spec.name);
   if (limit) return new UsageError(limit, { next: OTHER_COMMANDS });
   if (spec !== null) {
@@ -258,8 +269,10 @@ function unavailableError(
       next: OTHER_COMMANDS,
     });
   }
+
   const line = words.map((word) => (word.quoted ? word.text : expandHome(word.text)));
   const other = findCommand(text, COMMAND_REGISTRY);
+
   // The shell reads `-d` as an argument, but the command line as a flag.
   const hasShortFlag = words.some((word) => /^-[a-z]/i.test(word.text));
   // A command in capitals, such as `CONFIG GET`, has the arguments of redis-cli.
@@ -271,6 +284,7 @@ function unavailableError(
   } else {
     rejectCliOnlyCommand(context, text, `help ${other.name}`);
   }
+
   return unknownCommandError(
     text,
     listAvailableCommands(surface, capabilitiesOf(driver)),
@@ -293,6 +307,7 @@ function helpResult(
       prose: true,
     };
   }
+
   const spec = findCommand(about.text === 'fault' ? (words[2]?.text ?? '') : about.text, specs);
   if (spec === null) {
     if (findCommand(about.text, PROGRAM_COMMANDS) !== null) {
@@ -304,6 +319,7 @@ function helpResult(
     }
     throw unknownCommandError(about.text, specs, about.start);
   }
+
   return {
     lines: formatCommandHelp(spec),
     json: { help: formatCommandHelp(spec) },
@@ -337,6 +353,7 @@ function extractOutputFormatFlag(
   const at = words.findIndex(
     ({ text, quoted }) => !quoted && (text === '-w' || text === '--write-out'),
   );
+
   const end = words.findIndex(({ text, quoted }) => !quoted && text === '--');
   const format = words[at + 1];
   if (at < 0 || (end >= 0 && end < at)) return { words, format: output?.format() ?? 'simple' };
@@ -347,5 +364,6 @@ function extractOutputFormatFlag(
       next: `write -w ${OUTPUT_FORMATS.join(', -w ')}; for the literal text, quote "-w"`,
     });
   }
+
   return { words: [...words.slice(0, at), ...words.slice(at + 2)], format: format.text };
 }

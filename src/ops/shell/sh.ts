@@ -30,6 +30,7 @@ export async function runClusterShellCommand(
     io.input.isTTY === true &&
     io.out.isTTY === true &&
     io.env['TERM'] !== 'dumb';
+
   const driver = await io.open(globals, { watch: interactive });
   try {
     await driver.refresh(1_000);

@@ -129,9 +129,11 @@ export class ShellSession {
     const ends = this.#driver.ownsNodes?.()
       ? 'stops the nodes'
       : 'heals the faults that were set here';
+
     this.#write(
       `${styleDimText(`help lists all commands. Ctrl-D quits and ${ends}.`, this.#color)}\n`,
     );
+
     this.#open = true;
     this.#flushPending();
     this.#draw();
@@ -198,6 +200,7 @@ export class ShellSession {
       key,
       this.#history.lines,
     );
+
     this.#line = state;
     if (effect === 'submit') {
       void this.#submit();
@@ -280,6 +283,7 @@ export class ShellSession {
         break;
       }
     }
+
     this.#line = clearEditorLine(this.#line);
     this.#flushPending();
     this.#draw();
@@ -350,6 +354,7 @@ export class ShellSession {
     if (this.#running?.signal.aborted) return Promise.resolve(false);
     for (const line of details) this.#write(`${escapeForTerminal(line)}\n`);
     if (level === 2) return this.#confirmByName(text);
+
     this.#write(`${escapeForTerminal(text)}. Continue? y/N `);
     return new Promise((resolve) => {
       this.#answer = (key) => {
@@ -377,6 +382,7 @@ export class ShellSession {
             '\b \b'.repeat(stringWidth(escapeForTerminal(deleted))) + escapeForTerminal(added),
           );
         }
+
         this.#answer = null;
         this.#write('\n');
         resolve(key.type === 'key' && key.name === 'enter' && typed === name);
@@ -393,6 +399,7 @@ export class ShellSession {
     const lines = formatForTerminal(result).flatMap((line) =>
       breaks(line) ? wrapWithHangingIndent(line, cells, '') : [line],
     );
+
     for (const line of lines) this.#write(`${line}\n`);
     if (result.trailer !== undefined) {
       this.#write(styleDimText(`${escapeForTerminal(result.trailer)}\n`, this.#color));
@@ -404,6 +411,7 @@ export class ShellSession {
     const found = await completeCommandLine(text, cursor, this.#driver);
     // The user has typed more meanwhile, so the found completions are outdated.
     if (this.#line.text !== text || this.#line.cursor !== cursor || this.#running !== null) return;
+
     const insert = completedWord(found, text);
     if (insert !== null) {
       const joined = text.slice(0, found.from) + insert + text.slice(found.to);
@@ -422,6 +430,7 @@ export class ShellSession {
         this.#write(styleDimText(`${hint}\n`, this.#color));
       }
     }
+
     this.#draw();
   }
 
@@ -459,6 +468,7 @@ export class ShellSession {
           left,
         )
       : '';
+
     const ghost = fitLineAroundCursor(grey, 0, left).shown;
     this.#write(
       `\r\x1b[K${this.#shownPrompt}${shown}${styleDimText(ghost, this.#color)}\r\x1b[${promptCells + cursorCell}C`,

@@ -85,6 +85,7 @@ export function arrangeWordsInColumns(
       .map((word) => word + ' '.repeat(Math.max(0, width - stringWidth(word))));
     rows.push(row.join('').trimEnd());
   }
+
   if (isPart) return [...rows, 'and more'];
   const left = shown.length - maxRows * perRow;
   return left > 0 ? [...rows, `and ${left} more`] : rows;

@@ -61,6 +61,7 @@ export function translateRedisEtcdSyntax(
 ): readonly CommandLineWord[] {
   const [first] = typed;
   if (first === undefined || first.quoted) return typed;
+
   const name = first.text.toLowerCase();
   const own = findCommand(name, specs);
   const words = own === null ? typed : respellEtcdctlFlags(own, typed);
@@ -69,12 +70,15 @@ export function translateRedisEtcdSyntax(
     ? TRANSLATIONS[name]?.(rest, first)
     : undefined;
   if (translated !== undefined && translated !== null) return translated;
+
   const argument = rest.find(({ text }) => !text.startsWith('-'));
   const next = own === null ? answerCommandGuess(name, argument?.text, target) : null;
   if (next === null) return words;
+
   const what = Object.hasOwn(TRANSLATIONS, name)
     ? `such form of "${first.text}"`
     : `command "${first.text}"`;
+
   throw new UsageError(`there is no ${what}`, { column: first.start, next });
 }
 
@@ -169,6 +173,7 @@ function delOf(
   const [key, second] = names;
   // The word after an unknown flag may be its value. The parser refuses that flag.
   if (key === undefined || flags.some((each) => each.flag === null || each.lacksValue)) return null;
+
   // In `del -r app/`, the first word is not meant as a key.
   if (second !== undefined && names.some(({ text }) => /^-[a-z]+$/i.test(text))) return null;
   if (second !== undefined) {
@@ -179,8 +184,10 @@ function delOf(
       next: 'write one del for each key, or del --from A --to B',
     });
   }
+
   const fromKey = flags.find(({ word }) => word.text === '--from-key')?.word;
   if (fromKey === undefined) return null;
+
   return [
     first,
     replaceWord(fromKey, `--from=${key.text}`),
@@ -211,10 +218,12 @@ function putOfSet(
       next: 'to replace only a value that exists, write cas KEY OLD NEW',
     });
   }
+
   const parsed = /^(nx ?)?(?:(ex|px) (\d+) ?)?(nx)?$/i.exec(
     options.map(({ text }) => text).join(' '),
   );
   if (parsed === null) return null;
+
   const [, before, unit, time, after] = parsed;
   const isNew = before !== undefined || after !== undefined;
   if (unit === undefined) {
@@ -230,6 +239,7 @@ function putOfSet(
       replaceWord(option, ttl),
     ];
   }
+
   throw new UsageError(
     'a conditional create and a time to live cannot be combined in one command',
     {
@@ -250,6 +260,7 @@ function putOfSetex(
       next: 'write put KEY VALUE --ttl 30s',
     });
   }
+
   return [
     replaceWord(first, 'put'),
     key,
@@ -321,10 +332,12 @@ function rangeOfGet(
       ? [replaceWord(first, 'range'), ...typed.map(inOurs)]
       : null;
   }
+
   // etcdctl's switches may be written `--prefix=true`.
   const flags = typed
     .filter(({ text }) => !/^--.*=false$/.test(text))
     .map((word) => ({ ...word, text: word.text.replace(/=true$/, '') }));
+
   const has = (flag: string): boolean => flags.some(({ text, quoted }) => !quoted && text === flag);
   const others = flags.filter(({ text }) => text !== '--prefix' && text !== '--from-key');
   if (has('--prefix') || has('--from-key')) {
@@ -346,6 +359,7 @@ function rangeOfGet(
     const after = end ?? { ...key, text: smallestKeyAfter(key.text), quoted: true };
     return [replaceWord(first, 'range'), key, after, ...others.map(inOurs)];
   }
+
   const remaining = others.filter(({ text }) => !IDLE_FLAGS.includes(text));
   return remaining.length === typed.length ? null : [first, key, ...remaining];
 }
@@ -393,6 +407,7 @@ function scanOf(
     if (option === 'match') words.push(...plainPrefix(value));
     else words.push(replaceWord(name, '--limit'), value);
   }
+
   return words;
 }
 

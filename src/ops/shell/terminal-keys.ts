@@ -24,6 +24,7 @@ export function listenForTerminalKeys(
       paste.push(key.sequence ?? '');
     }
   };
+
   emitKeypressEvents(input);
   input.on('keypress', onKeypress);
   return () => void input.off('keypress', onKeypress);

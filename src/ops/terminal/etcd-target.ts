@@ -64,6 +64,7 @@ export function completeEtcdUrls(
   const hasTls =
     Boolean(caFile ?? etcd?.certFile ?? (env['ETCDCTL_CACERT'] || env['ETCDCTL_CERT'])) ||
     skipsTlsVerification(etcd, env);
+
   return urls.map((given) => {
     if (/^wss?:/.test(given)) return given;
     // The URL is not quoted, since it holds a password.
@@ -72,8 +73,10 @@ export function completeEtcdUrls(
         next: 'give --user NAME --password-file FILE',
       });
     }
+
     const url = HOST_AND_PORT.test(given) ? `${hasTls ? 'https' : 'http'}://${given}` : given;
     if (isEtcdUrl(url) && URL.canParse(url)) return url;
+
     throw new UsageError(`${given} is not an endpoint`, {
       next: 'write HOST:PORT, http://HOST:PORT or https://HOST:PORT',
     });
@@ -99,6 +102,7 @@ export async function readEtcdCredentials(
       },
     );
   }
+
   const secret =
     password ??
     (await readPassword(options?.passwordFile ?? null)) ??
@@ -109,6 +113,7 @@ export async function readEtcdCredentials(
       next: 'give --password-file FILE, or set ETCDCTL_PASSWORD',
     });
   }
+
   return {
     ca,
     cert,

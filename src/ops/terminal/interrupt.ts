@@ -32,10 +32,12 @@ export function installInterruptHandler(): InterruptHandler {
     controller.abort();
     resolve(signal);
   };
+
   for (const signal of SIGNALS) process.on(signal, onSignal);
   const done = (): void => {
     for (const signal of SIGNALS) process.off(signal, onSignal);
   };
+
   return { signal: controller.signal, interrupted, done };
 }
 

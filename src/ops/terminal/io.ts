@@ -129,6 +129,7 @@ async function openUnprotected(
   if (isPath(target.cluster)) {
     return connectByFolder(target.cluster, { watch, mayBeSilent, readsNode });
   }
+
   const home = target.home === null ? {} : { home: target.home };
   const { isInNodeFolder } = await import('../cluster/files/find-cluster.ts');
   if (
@@ -138,6 +139,7 @@ async function openUnprotected(
   ) {
     return connectByFolder('.', { watch, mayBeSilent, readsNode });
   }
+
   const { openAnyLocalCluster } = await import('./open-local.ts');
   return openAnyLocalCluster(target.cluster, {
     ...home,
@@ -157,6 +159,7 @@ async function openEtcdUrls(
       next: 'name the members of one cluster: http:// and https:// are etcd',
     });
   }
+
   const { openEtcdCluster } = await import('../etcd/open-etcd.ts');
   return openEtcdCluster(urls, {
     watch,

@@ -27,6 +27,7 @@ export async function printCommandResult(
   if (result.json === null && result.lines.length === 0 && result.exit === 0) {
     return result.programExit ?? 0;
   }
+
   if (style.json) {
     await writeWithBackpressure(io.out, formatAsJson(result));
   } else if (isFailedCommandResult(result)) {
@@ -42,6 +43,7 @@ export async function printCommandResult(
       io.err.write(`raftkv-tui: ${escapeForTerminal(result.notice)}\n`);
     }
   }
+
   return result.exit;
 }
 
@@ -54,11 +56,13 @@ export async function printPartialResult(
   if (notice !== undefined && !isForPeople && style.quiet !== true) {
     io.err.write(`raftkv-tui: ${escapeForTerminal(notice)}\n`);
   }
+
   if (style.json) {
     return json === null
       ? undefined
       : writeWithBackpressure(io.out, `${stringifyTerminalSafeJson(json)}\n`);
   }
+
   await writeWithBackpressure(
     io.out,
     isForPeople ? lines.map((line) => `${escapeForTerminal(line)}\n`).join('') : toOutputBytes(raw),

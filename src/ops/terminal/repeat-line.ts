@@ -21,6 +21,7 @@ export function repeatLine(
   if (args.length > 1 || args.some((arg) => /^-./s.test(arg))) {
     return formatLine('argv', [command, ...kept].join(' '), args, changes);
   }
+
   return formatLine(
     'argv',
     [formatLine('argv', command, args).replace(/^\S+ /, ''), ...kept].join(' '),

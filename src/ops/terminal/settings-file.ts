@@ -125,6 +125,7 @@ export function readUserSettings(env: Environment): UserSettings {
       warning: `the preferences are ignored, because ${errorMessageOf(error)}`,
     };
   }
+
   const damage = findJsonFileProblem(path, content);
   if (damage !== null || content.trim() === '') {
     const isHarmless = damage === null || !/"(cluster|home)"/.test(content);
@@ -133,13 +134,16 @@ export function readUserSettings(env: Environment): UserSettings {
     const readOnly = content.includes('"read-only"') ? { readOnly: () => true } : {};
     return { keys: new Map(), ...readOnly, ...(isHarmless ? {} : { problem: damage }) };
   }
+
   const parsed: unknown = JSON.parse(content);
   if (typeof parsed !== 'object' || parsed === null) return { keys: new Map() };
+
   const found = new Map<string, unknown>(Object.entries(parsed));
   const text = (name: string): string | undefined => {
     const value = found.get(name);
     return typeof value === 'string' ? value : undefined;
   };
+
   const theme = text('theme');
   const cluster = text('cluster');
   const home = text('home');
@@ -151,6 +155,7 @@ export function readUserSettings(env: Environment): UserSettings {
         .split(',')
         .map((name) => name.trim())
     : undefined;
+
   const ascii = found.get('ascii');
   const wrong = ['cluster', 'home'].find((name) => found.has(name) && text(name) === undefined);
   return {

@@ -19,6 +19,7 @@ export async function readStdinValue(input: AsyncIterable<unknown>): Promise<str
     }
     chunks.push(piece);
   }
+
   return bytesToText(Buffer.concat(chunks));
 }
 
@@ -40,6 +41,7 @@ export async function* readLines(
     terminal: false,
     ...(signal && { signal }),
   });
+
   let pending = 0;
   let isValid = true;
   const decoder = new TextDecoder('utf-8', { fatal: true });
@@ -52,15 +54,18 @@ export async function* readLines(
       if (chunk === undefined) lines.write('\ufffd');
     }
   };
+
   const count = (chunk: Buffer | string): void => {
     validate(chunk);
     pending += chunk.length;
     if (pending > MAX_COMMAND_BYTES) lines.close();
   };
+
   input.prependListener('data', count).prependListener('end', validate);
   lines.on('line', () => {
     if (pending <= MAX_COMMAND_BYTES) pending = 0;
   });
+
   try {
     let number = 0;
     for await (const line of lines) {
@@ -72,6 +77,7 @@ export async function* readLines(
     input.off('data', count).off('end', validate);
     lines.close();
   }
+
   if (pending > MAX_COMMAND_BYTES) {
     throw tooLarge(`a line of standard input has more than ${MAX_COMMAND_BYTES} bytes`);
   }
@@ -106,6 +112,7 @@ export async function readStdinTransaction({
   const prompt = (): void => {
     if (input.isTTY === true) err.write(`${TRANSACTION_PARTS[parts.length - 1]}\n`);
   };
+
   prompt();
   let length = 0;
   for await (const line of readLines(input)) {
@@ -125,6 +132,7 @@ export async function readStdinTransaction({
       prompt();
     }
   }
+
   const [comparisons = [], success = [], failure = []] = parts;
   return [...comparisons, 'then', ...success, 'else', ...failure];
 }

@@ -60,6 +60,7 @@ export function checkpointPath(
     stats.mtimeMs,
     clusterName,
   ].join('\0');
+
   return join(
     folder,
     `import-${createHash('sha256').update(identity).digest('hex').slice(0, 16)}.json`,

@@ -69,6 +69,7 @@ export async function dryRun(
   } finally {
     progress.end();
   }
+
   const { stoppedBy, bad, duplicates } = tally;
   const complete = stoppedBy === null && !signal.aborted;
   tally.end(complete);
@@ -78,6 +79,7 @@ export async function dryRun(
   const figures = Object.entries({ ...counts, duplicated: duplicates, bad }).map(
     ([name, count]) => `${formatWithCommas(count)} ${name}`,
   );
+
   const lines = [
     `read as ${format} (${encoding}); a dry run writes nothing`,
     ...first.map(
@@ -86,6 +88,7 @@ export async function dryRun(
     `${formatCountWithNoun(tally.read, 'record')}: ${figures.join(', ')}`,
     ...tally.lines(),
   ];
+
   const shown = first.map(({ key, value, change }) => ({ key, ...encodeWireValue(value), change }));
   const warnings = warnOfMissingSlash(invocation, tally);
   await printLinesOrJson(io, globals, lines, {
@@ -99,18 +102,21 @@ export async function dryRun(
     first: shown,
     ...(warnings.length > 0 && { warnings }),
   });
+
   printWarnings(invocation, warnings);
   if (start.records > 0) {
     io.err.write(
       `the import would continue after line ${formatWithCommas(start.line)}; these counts are those of --restart\n`,
     );
   }
+
   if (complete) return 0;
   const skip = tally.canSkip ? '; --skip-bad skips bad records' : '';
   const why =
     stoppedBy === null
       ? 'interrupted'
       : `the import would stop at ${describeBad(stoppedBy)}${skip}`;
+
   io.err.write(`raftkv-tui: ${escapeForTerminal(why)}\n`);
   return 1;
 }

@@ -86,6 +86,7 @@ function textOf({ key, value }: KeyValue, format: string): string {
     );
   }
   if (!isNonUtf8ByteText(value)) return value;
+
   throw new UsageError(
     `the value of ${quoteConsoleShellWord(key)} is not text (${describeStoredBinaryValue(value)}), and ${format} holds only text`,
     {
@@ -148,6 +149,7 @@ function protectedRow(
       },
     );
   }
+
   return `${cellOf(key.cell)},${cellOf(value.cell)},${`${key.mark} ${value.mark}`.trim()}\n`;
 }
 

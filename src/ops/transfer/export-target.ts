@@ -58,6 +58,7 @@ export async function openExportTarget(
       discard: done,
     };
   }
+
   try {
     const stats = statSync(path, { throwIfNoEntry: false }) ?? null;
     if (stats === null || stats.isFile()) return await fileTarget(resolveLinks(path), stats);
@@ -90,6 +91,7 @@ function resolveLinks(path: string): string {
   } catch (error) {
     if (systemErrorCodeOf(error) !== 'ENOENT') throw error;
   }
+
   try {
     return resolveLinks(resolve(dirname(path), readlinkSync(path)));
   } catch (error) {
@@ -109,6 +111,7 @@ async function fileTarget(path: string, old: Stats | null): Promise<ExportTarget
     await file.close().catch(() => {});
     await removeFile(draft);
   };
+
   return {
     write: (data) => file.appendFile(data),
     // Windows cannot truncate a file that is open for appending.
@@ -159,6 +162,7 @@ function pipeTarget(pipe: Socket, signal: AbortSignal): ExportTarget {
   signal.addEventListener('abort', () => setTimeout(() => pipe.destroy(), LAST_WRITE_MS).unref(), {
     once: true,
   });
+
   // Error events of the export's pipe are ignored: each write reports its own error.
   pipe.on('error', () => {});
   const settled = (send: (done: (error?: Error | null) => void) => void): Promise<void> =>
@@ -173,6 +177,7 @@ function pipeTarget(pipe: Socket, signal: AbortSignal): ExportTarget {
           : resolve(),
       );
     });
+
   return {
     write: (data) => settled((done) => pipe.write(data, done)),
     restart: null,

@@ -58,6 +58,7 @@ export async function runExportCommand(
       next: 'name a file',
     });
   }
+
   const driver = await io.open(globals, { watch: false });
   warnIfStopped(invocation, driver);
   const interrupt = installInterruptHandler();
@@ -145,6 +146,7 @@ async function writeNewFile(
   if (lstatSync(path, { throwIfNoEntry: false }) !== undefined) {
     throw new UsageError(`${path} exists`, { next: 'choose another name' });
   }
+
   async function* pages(): ReturnType<Pages> {
     for (let at = 0; at < kvs.length; at += LIMITS.rangeRows) {
       yield {
@@ -155,6 +157,7 @@ async function writeNewFile(
       };
     }
   }
+
   const target = await openExportFile(path);
   try {
     await writePages({ format, target, skipsLeased: false }, pages, true, null);
@@ -304,6 +307,7 @@ async function writePages(
     ).length;
     progress?.update({ done: keys + skipped, total, count: keys, noun: 'keys' });
   }
+
   await target.write(keys === 0 ? shape.head + shape.tail : shape.tail);
   return { keys, leased, firstLeased, skipped, oversized, revision: isPinned ? revision : null };
 }

@@ -23,10 +23,12 @@ export async function unpackIfGzipped(source: AsyncGenerator<Buffer>): Promise<U
     if (next.done === true) break;
     head = Buffer.concat([head, next.value]);
   }
+
   async function* whole(): AsyncGenerator<Buffer> {
     yield head;
     yield* source;
   }
+
   const isGzipped = identifyCompression(head)?.name === 'gzip';
   return { isGzipped, chunks: isGzipped ? gunzip(whole()) : whole() };
 }

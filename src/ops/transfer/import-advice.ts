@@ -22,11 +22,13 @@ export function formatAdvice(
     typeof advice === 'string'
       ? advice
       : importOutputOf(advice.converter, flagWords.includes('--prune'));
+
   const readsFileItself = template.includes('import FILE');
   const path = file?.path ?? (readsFileItself ? '-' : 'FILE');
   const flags = flagWords
     .filter((word) => readsFileItself || !word.startsWith('--encoding='))
     .filter((word) => word !== '--dry-run' || !template.endsWith(word));
+
   const needsUnpacking = isGzipped && !readsFileItself && template.includes('FILE');
   const input = quoteForUserShell(needsUnpacking ? `unpacked-${unpackedName(path)}` : path);
   const words: Readonly<Record<string, string>> = {
@@ -34,6 +36,7 @@ export function formatAdvice(
     OUTPUT: quoteForUserShell(`converted-${unpackedName(path)}`),
     ' FLAGS': flags.map((word) => ` ${word}`).join(''),
   };
+
   const line = template.replace(/FILE|OUTPUT| FLAGS/g, (found) => words[found] ?? found);
   return needsUnpacking
     ? `run gzip -dc < ${quoteForUserShell(path)} > ${input}, and if that succeeds, ${line}`

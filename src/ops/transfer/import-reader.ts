@@ -72,12 +72,14 @@ export function readOptions(flags: ProgramFlags['import']): ReadOptions {
       next: 'write one character, or tab',
     });
   }
+
   const columns = { key: flags.keyColumn, value: flags.valueColumn };
   if (headerRows === 0 && hasNames(columns)) {
     throw new UsageError('--key-column and --value-column need a header', {
       next: 'remove --header-rows 0',
     });
   }
+
   const encoding = flags.encoding === null ? null : encodingName(flags.encoding);
   const prefix = flags.fullKeys ? '' : (flags.prefix ?? '');
   return {
@@ -124,6 +126,7 @@ export async function openReader(
   if (binary !== null) {
     throw new UsageError(`${name} is not text: it is ${binary[0]}`, { next: advise(binary[1]) });
   }
+
   const sample = { text: new TextDecoder(encoding).decode(head, { stream: true }), isComplete };
   const baseName = source.isGzipped ? unpackedName(path) : basename(path);
   const format = given ?? detectFormat({ name, baseName }, sample, advise);
@@ -134,12 +137,14 @@ export async function openReader(
   const warning =
     (guessesUtf8 ? findInvalidUtf8(head, isComplete) : null) ?? parser.warning ?? null;
   const { raw, columns, separator, prefix, headerRows } = options;
+
   // Without these two flags, the settings equal those that 0.2.0 stores.
   const extra = prefix === '' && headerRows === null ? [] : [prefix, headerRows];
   // Release 0.3.0 counted such a header as a record, so its checkpoints do not apply.
   if (parser.hasPlainHeader === true && headerRows === null && !hasNames(columns)) {
     extra.push('header');
   }
+
   if (options.flatten) extra.push('flatten');
   if (options.document !== null) extra.push(`document ${options.document}`);
   return {
@@ -165,6 +170,7 @@ function refuseUnusedOptions(format: ImportFormat, options: ReadOptions): void {
     [headerRows !== null, ['csv', 'tsv'], '--header-rows is for CSV and TSV'],
     [separator !== null, ['csv'], '--separator is for CSV'],
   ];
+
   const violated = rules.find(([isGiven, formats]) => isGiven && !formats.includes(format));
   if (violated !== undefined) {
     throw new UsageError(violated[2], {
@@ -199,6 +205,7 @@ async function openParser(
       lineEnd,
       markBytes,
     );
+
   switch (format) {
     case 'backup':
       return { batches: (await import('./formats/backup.ts')).readBackup(source.bytes(0)) };

@@ -34,6 +34,7 @@ export async function loadImportResumeState(
   if (checkpoint === null) return FROM_START;
   const found = readImportCheckpoint(checkpoint);
   if (found === null || found.records === 0) return FROM_START;
+
   const after = `after line ${formatWithCommas(found.line)}`;
   if (found.reading === null ? !isPlain : found.reading !== settings) {
     return {
@@ -47,6 +48,7 @@ export async function loadImportResumeState(
       remark: `the cluster lacks the keys of the import that stopped ${after}: starting from the beginning`,
     };
   }
+
   const { offset, line, records, witness } = found;
   return {
     start: { offset, line, records },

@@ -56,6 +56,7 @@ export async function openImportSource(
   const stop = (): void => {
     stream.destroy();
   };
+
   // An interrupt by the user ends the import's wait for a process that writes to the pipe.
   signal.addEventListener('abort', stop, { once: true });
   const file = stats?.isFile() === true ? { path, stats } : null;
@@ -65,6 +66,7 @@ export async function openImportSource(
       ? new Error(`${error.message}, so nothing was written`)
       : unreadable(path, error);
   };
+
   const unpacked = await unpackIfGzipped(untilDestroyed(stream, signal)).catch(refuse);
   // To gzip, an interrupted stream looks like a file that is cut off.
   const chunks = untilDestroyed(unpacked.chunks, signal);
@@ -81,6 +83,7 @@ export async function openImportSource(
       yield next.value;
     }
   }
+
   return {
     file,
     isGzipped: unpacked.isGzipped,

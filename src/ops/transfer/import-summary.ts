@@ -37,6 +37,7 @@ export async function printImportSummary(
     `${summary}${tally.bad === 0 ? '' : `, ${formatWithCommas(tally.bad)} bad`}`,
     ...tally.lines(),
   ];
+
   const warnings = warnOfMissingSlash(invocation, tally);
   await printLinesOrJson(io, globals, lines, {
     imported,
@@ -52,6 +53,7 @@ export async function printImportSummary(
     }),
     ...(warnings.length > 0 && { warnings }),
   });
+
   printWarnings(invocation, warnings);
   if (!complete) io.err.write(`${escapeForTerminal(stopText(result))}\n`);
   return failed?.exit ?? (complete ? 0 : 1);
@@ -78,6 +80,7 @@ function stopText({
     failedRecord === null
       ? ''
       : `the write of line ${formatWithCommas(failedRecord.line)} (key ${excerpt(failedRecord.key)}) failed: `;
+
   const stopped = `stopped after line ${formatWithCommas(position.line)}`;
   const error =
     failure === null || isCancelled ? null : failureOf(commandResultFromError(failure, true));

@@ -138,6 +138,7 @@ async function copy(
     progress.end();
     if (!globals.quiet) io.err.write(`${STALL_NOTICE}\n`);
   });
+
   const size =
     reader.encoding === 'utf-8' && !source.isGzipped ? (source.file?.stats.size ?? null) : null;
   let savedAt = performance.now();
@@ -147,6 +148,7 @@ async function copy(
     if (checkpoint === null || position.records === 0) return;
     writeImportCheckpoint(checkpoint, { ...position, witness, reading: reader.settings });
   };
+
   const isStopped = (): boolean => importer.stopped || tally.stoppedBy !== null;
   // A resumed import reads the finished part again, so that its summary covers the whole file.
   const take = (item: Item): Promise<void> | void => {
@@ -156,6 +158,7 @@ async function copy(
     if (isDone || item.type === 'note' || isStopped()) return;
     return item.type === 'record' ? importer.put(item) : importer.skip(item);
   };
+
   for await (const batch of reader.items(start.records > 0, work.driver.dialect)) {
     for (const item of batch) if (!isStopped()) await take(item);
     if (isStopped()) break;
@@ -170,6 +173,7 @@ async function copy(
     });
     if (performance.now() - savedAt > CHECKPOINT_MS) save();
   }
+
   await importer.drain();
   progress.end();
   tally.end(!isStopped());

@@ -77,15 +77,18 @@ export class Importer {
   constructor(kv: KvClient, options: KeyValueImportOptions) {
     this.#kv = kv;
     this.#options = options;
+
     // The next batch is under way while the nodes write one.
     const batchSize =
       kv.putBatch === undefined
         ? 1
         : clamp(Math.floor(options.inFlight / 2), 1, LIMITS.batchWrites);
+
     this.#groupSize = options.transactions ? LIMITS.transactionOperations : batchSize;
     this.#maxInFlight = options.transactions
       ? Math.min(options.inFlight, MAX_TRANSACTIONS_IN_FLIGHT)
       : options.inFlight;
+
     this.#pace = new ImportPace(kv.runtime.clock.now());
     this.#position = options.start ?? IMPORT_START_POSITION;
     this.#witness = options.witness ?? null;
@@ -138,11 +141,13 @@ export class Importer {
     if (this.#group !== null && !fits(item, this.#group, this.#pace.groupUnits)) await this.flush();
     while (this.#busyKeys.has(item.key)) await this.#waitForSlot();
     if (this.stopped) return;
+
     const slot: Slot = { position: { offset: item.end, line: item.line }, done: false };
     this.#slots.push(slot);
     this.#group ??= { first: item, records: new Map(), units: 0 };
     this.#group.records.set(item.key, { record: item, slot });
     this.#group.units += unitsOf(item);
+
     // Its lease may expire between two puts of a batch, and only the later ones would then need a
     // new one.
     const isSingle = item.lease !== undefined && !this.#options.transactions;
@@ -186,6 +191,7 @@ export class Importer {
     const outcomes = await this.#outcomesOf(group).catch((reason: unknown): Outcome[] => [
       { status: 'rejected', reason },
     ]);
+
     for (const [at, { record, slot }] of [...records.values()].entries()) {
       const outcome = outcomes[at] ?? outcomes[0];
       this.#busyKeys.delete(record.key);
@@ -197,6 +203,7 @@ export class Importer {
         this.#noteFailure(record, outcome?.reason);
       }
     }
+
     if (!this.stopped) this.#pace.acknowledged(this.#kv.runtime.clock.now(), units);
     this.#advance();
     this.#inFlight -= writes;
@@ -231,9 +238,11 @@ export class Importer {
       }));
       return putBatch(puts, { deadlineMs, signal });
     }
+
     const value = await (first.lease === undefined
       ? this.#send(group, {})
       : this.#sendWithLease(group, first.lease));
+
     return [{ status: 'fulfilled', value }];
   }
 
@@ -245,11 +254,13 @@ export class Importer {
     if (records.size === 1) {
       return this.#kv.put(first.key, first.value, { deadlineMs, signal, ...attached });
     }
+
     const success = [...records].map(([put, { record }]) => ({
       put,
       value: record.value,
       ...attached,
     }));
+
     // The client need not track the keys, since no two writes in flight share one.
     const options: RouteOptions = { deadlineMs, signal, ordered: false };
     return this.#kv.transaction({ success }, options);

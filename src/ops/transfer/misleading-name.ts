@@ -28,10 +28,12 @@ export function describeMisleadingName(
       ? `${uncompressed}. Without --format, the file gets NDJSON`
       : uncompressed;
   }
+
   const ending = OTHER_FORMATS.exec(basename(path))?.[0];
   if (ending === undefined || invocation.flags.format !== null || OWN_FORMATS.test(path)) {
     return null;
   }
+
   const line = repeatLine('export', { ...invocation, args: [`${path}.json`] }, { format: 'json' });
   return `export cannot write ${ending} files, so ${path} gets NDJSON. Choose a format with --format, for example: ${line}`;
 }

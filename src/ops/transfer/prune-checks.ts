@@ -52,6 +52,7 @@ export function findRefusal(
     );
   }
   if (loss.length === 0 || invocation.globals.yes) return null;
+
   return new UsageError('the history cannot hold this change, so it needs --yes', {
     details: loss,
     next: `to make it anyway: ${repeatLine('import', invocation, { 'dry-run': null, yes: true })}`,
@@ -72,6 +73,7 @@ export function warnOfMismatch(
       `the file has none of the keys under ${excerpt(flags.prefix ?? '')}, so check that the file and the prefix are right`,
     );
   }
+
   const folders = [...new Set(deleted.flatMap((key) => findReplacedFolder(key, records) ?? []))];
   if (folders.length > 0) {
     const hint = flags.flatten ? '' : '; with --flatten, each member of an object becomes a key';
@@ -79,6 +81,7 @@ export function warnOfMismatch(
       `an object of the file replaces the keys under ${listSome(folders)} with one value in JSON${hint}`,
     );
   }
+
   return warnings;
 }
 
@@ -133,6 +136,7 @@ export async function warnOfOtherWriters(
   if (run.stop !== null || lastRevisionOf(run) - run.plan.revision === run.applied.length) {
     return [];
   }
+
   const remaining = await planAgain().catch(() => null);
   if (remaining === null) {
     return [
@@ -140,6 +144,7 @@ export async function warnOfOtherWriters(
     ];
   }
   if (remaining.changes.length === 0) return [];
+
   const keys = listSome(remaining.changes.map(({ key }) => key));
   return [
     `another client changed ${keys} meanwhile, so the prefix differs from the file. Run the same command again, and use \`lock\` to run one import at a time`,
@@ -158,15 +163,18 @@ export function refuseNeighbours(
 ): void {
   const deleted = deletedKeysOf(plan);
   if (/[/:]$/.test(prefix) || deleted.length === 0) return;
+
   const keys = [...records.keys(), ...deleted];
   const folder = [`${prefix}/`, `${prefix}:`].find((each) =>
     keys.some((key) => key.startsWith(each)),
   );
+
   const isSafe =
     folder === undefined
       ? /[^\p{L}\p{N}]$/u.test(prefix)
       : keys.every((key) => key.startsWith(folder));
   if (isSafe) return;
+
   const meant = folder ?? `${prefix}/`;
   const example = deleted.find((key) => !key.startsWith(meant)) ?? deleted[0] ?? '';
   const line = repeatLine('import', invocation, { prefix: meant, 'dry-run': true });

@@ -64,16 +64,19 @@ export async function readPruneRecords(
       records.set(item.key, item.value);
     }
   }
+
   if (signal.aborted) throw new Error('interrupted; nothing was written');
   if (first === null) {
     throw new Error(
       'the file holds no records, so nothing was written; to delete all keys of a prefix, use del --prefix',
     );
   }
+
   // With --flatten, one section among others may have the name of the prefix.
   if ([...records.keys()].every((key) => repeatsPrefix(invocation, key))) {
     throw repeatedPrefixError(invocation, first);
   }
+
   return { records, otherKeys, tally };
 }
 

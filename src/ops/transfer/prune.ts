@@ -80,6 +80,7 @@ export function checkPruneFlags({
       next: 'to import keys as they are, leave out --prefix',
     });
   }
+
   // A script with an empty variable would delete every other key of the store.
   if (prune && !prefix) {
     throw new UsageError('--prune needs a --prefix that is not empty', {
@@ -104,6 +105,7 @@ export async function prune(
     surface: 'argv',
     clusterFlags: globals.clusterFlags,
   };
+
   const options = { deadlineMs: flags.deadline, signal };
   const limited = describeReadablePart(driver.status().limitedToken, prefix);
   if (limited !== null) {
@@ -111,17 +113,20 @@ export async function prune(
       next: 'use a longer prefix, or another token',
     });
   }
+
   const { records, otherKeys, tally } = await readPruneRecords(
     invocation,
     reader,
     driver.dialect,
     signal,
   );
+
   const readPlan = (): Promise<PrunePlan> =>
     noticeIfSlow(
       invocation,
       planPrune(requireTransactionalStore(context), prefix, records, options),
     );
+
   const plan = await readPlan();
   refuseNeighbours(invocation, prefix, plan, records);
   const loss = await warnOfLoss(context, plan.changes, plan.selections ?? []);
@@ -131,12 +136,15 @@ export async function prune(
     ...warnOfOtherDocuments(plan, otherKeys),
     ...warnOfZeros(reader.format, plan, records),
   ];
+
   printWarnings(invocation, mismatches);
   const refusal = findRefusal(invocation, plan, loss);
   if (refusal !== null && !flags.dryRun) throw refusal;
+
   const report = flags.dryRun
     ? preview(plan, loss, refusal)
     : await apply(invocation, context, plan, options);
+
   const { run } = report;
   const otherWrites = await warnOfOtherWriters(run, readPlan);
   const warnings = [...mismatches, ...otherWrites];
@@ -147,9 +155,11 @@ export async function prune(
     deleted: keys.deleted.length,
     unchanged: plan.unchanged,
   };
+
   const figures = Object.entries(counts).map(
     ([name, count]) => `${formatWithCommas(count)} ${name}`,
   );
+
   const blocked = plan.leased.filter(({ hasRecord }) => hasRecord).length;
   const failure =
     report.failure ??
@@ -159,6 +169,7 @@ export async function prune(
           exit: EXIT_CODES.conflict,
           text: `--prune overwrites no key with a lease, so it leaves out ${formatCountWithNoun(blocked, 'record')}`,
         });
+
   const lines = [
     `read as ${reader.format} (${reader.encoding})${flags.dryRun ? '; a dry run writes nothing' : ''}`,
     ...listChanges(report.changes, plan),
@@ -166,6 +177,7 @@ export async function prune(
     ...tally.lines(),
     ...report.lines,
   ];
+
   await printLinesOrJson(io, globals, lines, {
     format: reader.format,
     complete: failure === null,
@@ -178,6 +190,7 @@ export async function prune(
     ...report.json,
     ...(warnings.length > 0 && { warnings }),
   });
+
   printWarnings(invocation, otherWrites);
   if (failure !== null) io.err.write(`raftkv-tui: ${escapeForTerminal(failure.text)}\n`);
   return failure?.exit ?? 0;
@@ -236,6 +249,7 @@ async function apply(
     const done = countDone(run);
     progress.update({ done, total: plan.changes.length, count: done, noun: 'keys' });
   }
+
   progress.end();
   const outcome = await conclude(kv, run, options);
   const { applied, pending, stop, newKeys } = outcome;
@@ -275,11 +289,13 @@ async function findRevert(
   const scope = outcome.plan.selections ?? [];
   const check = await checkRevert(context, outcome, scope, options);
   if ('problem' in check) return { revert: null, warning: check.problem };
+
   const revert = formatRevert(context, scope, { to: check.to, until: check.until });
   if (outcome.stop?.type === 'unknown') {
     return { revert, warning: 'The revert leaves out the keys whose outcome is unknown.' };
   }
   if (check.hasOnlyOwnWrites) return { revert };
+
   return {
     revert,
     warning:

@@ -118,6 +118,7 @@ export class Tally {
       message: REMARKS[kind],
       names: [],
     };
+
     this.#remarks.set(kind, count);
     count.records += 1;
     for (const name of names.slice(0, MAX_NAMES).map(shorten)) {

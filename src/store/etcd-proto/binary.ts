@@ -62,6 +62,7 @@ function fromWire(name: MessageName, wire: Fields): Fields {
       message[field.name] = valueFromWire(field, value);
     }
   }
+
   return message;
 }
 

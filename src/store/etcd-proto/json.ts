@@ -88,6 +88,7 @@ function fromJson(name: MessageName, json: unknown, depth: number): Fields {
   if (depth > MAX_DEPTH) {
     throw new MalformedJsonError(`messages are nested more than ${MAX_DEPTH} deep`);
   }
+
   const message: Fields = {};
   for (const field of schemaOf(name).fields) {
     const value = (json as Fields)[camelCase(field.name)] ?? (json as Fields)[field.name] ?? null;
@@ -101,6 +102,7 @@ function fromJson(name: MessageName, json: unknown, depth: number): Fields {
       throw malformed(field, 'an array');
     }
   }
+
   return message;
 }
 

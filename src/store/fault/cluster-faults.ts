@@ -123,10 +123,12 @@ export function buildFaultRules(
       links: descriptorOf(action).linkRules?.(action, all, until) ?? [],
     };
   }
+
   const each = <T extends object>(
     effect: T,
   ): readonly (T & { readonly node: NodeId; readonly until: number | null })[] =>
     action.nodes.map((node) => ({ node, ...effect, until }));
+
   return action.type === 'disk'
     ? { ...NO_ACTIVE_FAULT_RULES, disks: each(action.effect) }
     : { ...NO_ACTIVE_FAULT_RULES, clocks: each(action.effect) };

@@ -25,6 +25,7 @@ export function formatFaultLabel(
   if (action.type === 'clock') {
     return command.replace(/(?<=--jump -?)\d+s/, formatDuration(Math.abs(action.effect.offsetMs)));
   }
+
   const layout = action.type === 'partition' ? nameLayout(action.groups) : null;
   return layout === null ? command : `partition ${layout}`;
 }

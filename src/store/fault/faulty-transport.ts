@@ -45,6 +45,7 @@ export class FaultyTransport implements RaftTransport {
       this.#inner.send(message);
       return;
     }
+
     for (const delayMs of decision.delaysMs) {
       if (delayMs <= 0) this.#inner.send(message);
       else this.#hold(message, delayMs);

@@ -64,6 +64,7 @@ function parseValue(option: NodeFaultOption, text: string): unknown {
   const refuse = (next: string): never => {
     throw new UsageError(`--${option.flag} cannot be "${text}"`, { next });
   };
+
   switch (option.type) {
     case 'delay': {
       const range = parseDurationRange(text);

@@ -84,12 +84,14 @@ function parseClientFault(
   // A client's name may be in quotes.
   const words = orElse(() => splitCommandLine(command).map(({ text }) => text), []);
   const [verb, from = '', to = ''] = words;
+
   // The prefix comes last, and may look like a flag.
   const flags = flagsOf(words.slice(0, words.at(-2) === '--prefix' ? -2 : undefined));
   const prefix = words.at(-2) === '--prefix' ? words.at(-1) : undefined;
   const [nth, seed] = ['nth', 'seed'].map((name) =>
     flags.has(name) ? Number(flags.get(name)) : undefined,
   );
+
   const sender = parseClientEnd(from);
   const scope = {
     client: (sender ?? parseClientEnd(to))?.client ?? null,
@@ -110,10 +112,12 @@ function parseClientFault(
       }),
     };
   }
+
   const delayMs =
     verb === 'cut'
       ? null
       : orElse(() => parseDurationRange(flags.get('delay') ?? '0'), [0, 0] as const);
+
   return {
     type,
     ...scope,

@@ -75,9 +75,11 @@ export const clientFaultSchema = lazyValue(() => {
     nodes: z.array(nodeIdSchema).max(32),
     until,
   };
+
   /** The events of a watch travel with the replies. */
   const direction = z.enum(['requests', 'replies']);
   const count = z.int().min(1).max(MAX_LOST_REPLIES).nullable();
+
   // Release 0.4.0 rejects a plan with any of these fields.
   const seed = z.int().min(0).max(MAX_FAULT_SEED).optional();
   const selection = {
@@ -89,6 +91,7 @@ export const clientFaultSchema = lazyValue(() => {
      */
     nth: z.int().min(1).max(MAX_WRITE_NUMBER).optional(),
   };
+
   // Release 0.5.0 rejects this field and the effect `hold`. Only `explore` sets them, on its own
   // nodes, and never in a file.
   const connection = nonNegativeIntSchema.optional();

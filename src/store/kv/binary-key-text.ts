@@ -36,8 +36,10 @@ export function unwrapBinaryKeys(entry: string): string | null {
   for (let left = fields.number(); left > 0 && !fields.hasFailed; left -= 1) {
     gaps.push(fields.number());
   }
+
   const command = fields.rest();
   if (command === null || gaps.length === 0) return null;
+
   const units = Buffer.from(command, 'utf16le');
   let at = -1;
   for (const gap of gaps) {
@@ -45,5 +47,6 @@ export function unwrapBinaryKeys(entry: string): string | null {
     if (command.charCodeAt(at) >> 7 !== 1) return null;
     units[2 * at + 1] = ESCAPE_BASE >> 8;
   }
+
   return units.toString('utf16le');
 }

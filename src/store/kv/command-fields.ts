@@ -56,11 +56,13 @@ export class CommandFields {
       if (!(digit >= 0 && digit <= 9)) break;
       value = value * 10 + digit;
     }
+
     const canonical = at === first + 1 || (at > first && this.#text.charCodeAt(first) !== ZERO);
     this.#at = at + 1;
     if (canonical && this.#text.charCodeAt(at) === SPACE && Number.isSafeInteger(value)) {
       return value;
     }
+
     this.#failed = true;
     return -1;
   }

@@ -92,12 +92,14 @@ export function decodeKvCommand(entry: string): KvCommand | null {
   const text = isWrapped ? unwrapBinaryKeys(entry) : entry;
   if (text === 'o') return { type: 'open-session' };
   if (text?.[1] !== ' ') return null;
+
   const fields = new CommandFields(text, isWrapped);
   const session = fields.number();
   const sequence = fields.number();
   const acknowledged = fields.number();
   const request = requestOf(session, sequence, acknowledged);
   if (request === undefined) return null;
+
   switch (text[0]) {
     case 'p':
       return bodyOfPut(fields, request);
@@ -166,6 +168,7 @@ function bodyOfCas(fields: CommandFields, request: SessionRequestId | null): KvC
   const expect = fields.take(expectLength);
   const value = fields.rest();
   if (key === null || key === '' || expect === null || value === null) return null;
+
   return {
     type: 'cas',
     key: createFlatKeyString(key),

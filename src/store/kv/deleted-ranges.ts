@@ -108,6 +108,7 @@ function joinNeighbours(
       };
     }
   }
+
   return joined;
 }
 
@@ -120,6 +121,7 @@ function sharesOfGaps(ranges: readonly DeletedRange[]): readonly number[] {
   const depths = ranges
     .slice(1)
     .map(({ start }, gap) => firstDifference(ranges[gap]?.end ?? '', start, 0));
+
   const shares = depths.map(() => 0);
   const divide = (from: number, to: number, whole: number): void => {
     if (from === to) return;
@@ -133,8 +135,10 @@ function sharesOfGaps(ranges: readonly DeletedRange[]): readonly number[] {
       divide(branch, gap, share);
       branch = gap + 1;
     }
+
     divide(branch, to, share);
   };
+
   divide(0, depths.length, 1);
   return shares;
 }

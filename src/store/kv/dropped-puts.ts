@@ -24,6 +24,7 @@ export function findDroppedPuts(
   const { compactedBelow: at, deletedRanges } = history;
   const { start, end } = range;
   if (from <= deletedRanges.knownAfter) return null;
+
   const only =
     end === smallestKeyAfter(start)
       ? history.versions.at(start, versions.get(start, true), at, true)
@@ -31,11 +32,13 @@ export function findDroppedPuts(
   // A key that has existed throughout was not deleted, whatever has happened to its neighbours.
   if (only !== null && only.createRevision <= from) return only.modRevision < from ? [] : [only];
   if (deletedRanges.mayHaveDeletion(range, from)) return null;
+
   const [first, last] = ranksOf(versions.newest, range);
   const deletedLater = history.lifetimes
     .deletedSince(at)
     .flatMap((keys) => keys.slice(rankIn(keys, start), rankIn(keys, end)));
   if (last - first + deletedLater.length > LIMITS.quietRangeKeys) return null;
+
   const readPast = history.versions.readerAt(at, true);
   const puts: StoredKeyValue[] = [];
   for (const key of versions.writtenSince(from, first, last).concat(deletedLater)) {
@@ -43,5 +46,6 @@ export function findDroppedPuts(
     if (kv !== null && kv.modRevision >= from && key !== puts[0]?.key) puts.push(kv);
     if (puts.length > 1) break;
   }
+
   return puts;
 }

@@ -227,10 +227,12 @@ export class KvHistory {
     if (deleted !== undefined && changes.length > LIMITS.changesPerRevision) {
       this.#largeDeletes.set(ring.newest, deleted);
     }
+
     for (const change of changes) this.#count(change);
     while (this.#units > this.#limits.units || this.bytes > this.#maxBytes) this.#raiseFloor();
     if (this.#floor < ring.newest) for (const change of changes) this.#lifetimes.added(change);
     this.#pruneCompacted();
+
     // Changes that are only held are soon dropped, so they are not packed.
     if (!ring.isLoose(this.#floor)) ring.packAllBut(this.#limits.loose ?? LIMITS.looseChanges);
   }

@@ -33,6 +33,7 @@ const MAX_GROUP = 511;
 export function keyCodeAt(key: string, offset: number): number {
   const group = Math.floor(offset / GROUP_UNITS);
   if (group >= MAX_GROUP) return 0;
+
   let code = (MAX_GROUP - group) << GROUP_BITS;
   let at = group * GROUP_UNITS;
   for (
@@ -44,6 +45,7 @@ export function keyCodeAt(key: string, offset: number): number {
     code |= unit << shift;
     if (unit === MAX_UNIT) break;
   }
+
   return code;
 }
 

@@ -47,6 +47,7 @@ export function compareKeysFrom(a: string, b: string, offset: number): number {
     }
     return rankOfUnit(left) - rankOfUnit(right);
   }
+
   return a.length - b.length;
 }
 
@@ -125,6 +126,7 @@ export function utf8ByteLength(text: string): number {
       bytes += unit < 0x800 ? 1 : 2;
     }
   }
+
   return bytes;
 }
 
@@ -159,10 +161,12 @@ function textProblem(what: string, text: string, limit: number): KeyOrValueProbl
   // Each UTF-16 unit takes at least one byte of UTF-8, so a huge text is refused without scanning
   // it.
   if (text.length > limit) return tooLarge;
+
   // Lone surrogates become replacement characters on disk, so different keys could become equal.
   if (!text.isWellFormed()) {
     return { kind: 'INVALID_PARAMS', detail: `the ${what} contains a lone surrogate` };
   }
+
   return text.length * 3 > limit && utf8ByteLength(text) > limit ? tooLarge : null;
 }
 

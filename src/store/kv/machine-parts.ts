@@ -62,14 +62,17 @@ export function recomputeHash(parts: KvMachineParts): number {
     sum.add(hashKeyValue(kv));
     if (parts.usesBinaryKeys && !kv.key.isWellFormed()) sum.add(hashKeyBytes(kv.key));
   }
+
   for (const { id, usedAt, forgotten, replies } of parts.sessions.records()) {
     sum.add(hashClientSession(id, usedAt, forgotten));
     for (const [sequence, reply] of replies) sum.add(hashSessionReply(id, sequence, reply));
   }
+
   for (const { id, ttlMs, alias } of parts.leases.all.values()) {
     sum.add(hashLease(id, ttlMs));
     if (alias !== undefined) sum.add(hashLeaseAlias(id, alias));
   }
+
   if (parts.usesBinaryKeys) sum.add(hashBinaryKeysMarker());
   if (parts.usesEtcd) sum.add(hashEtcdMarker());
   if (parts.userCompactedBelow !== null) sum.add(hashTransactionMarker(parts.userCompactedBelow));

@@ -116,6 +116,7 @@ export class KvMachine extends KvReader {
     if (command.type === 'open-session') {
       return { reply: this.#state.sessions.open(index), changes: NO_CHANGES };
     }
+
     this.#state.marks.noteFeatures(command, data);
     const { request } = command;
     const origin = { index, time, session: request?.session ?? null };
@@ -186,6 +187,7 @@ export class KvMachine extends KvReader {
         changes,
       };
     }
+
     return {
       reply: { type: 'cas', swapped: false, current: kv?.value ?? null, revision: this.revision },
       changes: NO_CHANGES,

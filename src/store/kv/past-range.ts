@@ -50,6 +50,7 @@ export function readRangeAtRevision(
     from: rank(start),
     to: rank(end),
   });
+
   const scan = new MergedScan(
     {
       ...runOf((rank) => list.keyAt(list.placeOf(rank)), listRank),
@@ -64,6 +65,7 @@ export function readRangeAtRevision(
     ),
     query.reverse,
   );
+
   const maxRows = maxRangeRows(count, query, limits);
   const readPast = history.versions.readerAt(at, query.keysOnly);
   const rows: StoredKeyValue[] = [];
@@ -77,6 +79,7 @@ export function readRangeAtRevision(
     misses = kv === null ? misses + 1 : 0;
     if (isNewer || (misses > 0 && misses % MAX_MISSES === 0)) scan.skipGap(pastRank);
   }
+
   return toRangeResult(rows, count, query, limits, at);
 }
 

@@ -84,11 +84,13 @@ export class PastVersions {
             now,
             false,
           );
+
     let kv = later === null ? now : later.previous;
     let at =
       later === null
         ? (now?.modRevision ?? this.#history.deletionOf(key))
         : earlierRevisionOf(later);
+
     while (at !== null && (before === null || at < before)) {
       const change =
         at <= this.#history.compactedBelow

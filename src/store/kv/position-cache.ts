@@ -125,6 +125,7 @@ export class PositionCache {
       this.#table[at] = hash;
       this.#table[at + 1] = position;
     }
+
     if (end === former.length) this.#former = null;
   }
 }

@@ -83,6 +83,7 @@ export function measurePrefixUsage(
           : { session: writer, writes: count },
       )
       .sort((a, b) => b.writes - a.writes);
+
     rows.push({
       prefix,
       keys: to - from,
@@ -91,6 +92,7 @@ export function measurePrefixUsage(
       writers: writers.slice(0, 8),
     });
   };
+
   let from = first;
   while (from < last && rows.length < MAX_PREFIXES) {
     const prefix = prefixOf(keys.at(from).key);
@@ -100,6 +102,7 @@ export function measurePrefixUsage(
     add(prefix, from, to);
     from = to;
   }
+
   if (from < last) add(parent, from, last);
   rows.sort((one, other) => other.bytes - one.bytes || compareKeys(one.prefix, other.prefix));
   return { rows, keys: last - first, recentWrites: writes.looked, since: writes.since };
@@ -158,5 +161,6 @@ function countRecentWrites(
     writes.sessions.set(writer, (writes.sessions.get(writer) ?? 0) + 1);
     byPrefix.set(prefix, writes);
   }
+
   return { byPrefix, looked, since };
 }

@@ -92,10 +92,12 @@ export class KvReader {
       );
     }
     if (!('compares' in command)) return 0;
+
     const estimate = (steps: readonly EtcdStep[]): number => {
       if (steps.every(({ type }) => type === 'put' || type === 'delete')) {
         return steps.length * UNITS_PER_RESULT;
       }
+
       const evaluated = this.#state.evaluate({
         ...command,
         compares: [],
@@ -103,6 +105,7 @@ export class KvReader {
         failure: [],
       } as typeof command);
       if (typeof evaluated === 'string') return 0;
+
       return estimateReplyUtf16Units({
         type: 'transaction',
         succeeded: true,
@@ -110,6 +113,7 @@ export class KvReader {
         results: evaluated.results,
       });
     };
+
     return Math.max(estimate(command.success), estimate(command.failure));
   }
 
@@ -202,6 +206,7 @@ export class KvReader {
     if (typeof evaluated === 'string') {
       return { type: 'refused', reason: evaluated, revision: this.revision };
     }
+
     const { succeeded, results, nested } = evaluated;
     return {
       type: 'transaction',

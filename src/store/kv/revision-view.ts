@@ -107,6 +107,7 @@ export class RevisionView implements Disposable {
       if (kv === old) replacedAt = this.#replaced.next(replacedAt);
       if (kv.key === pinnedKey) pinned = walk(from, this.#range.end);
     }
+
     return { kvs, next: from };
   }
 

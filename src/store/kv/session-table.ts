@@ -173,6 +173,7 @@ export class SessionTable {
   applyOnce(index: number, request: SessionRequestId, apply: () => KvCommandReply): KvCommandReply {
     const session = this.#sessions.get(request.session);
     if (session === undefined) return EXPIRED;
+
     this.#copyForSnapshots(session);
     this.#sum.remove(hashClientSession(session.id, session.usedAt, session.forgotten));
     session.usedAt = index;
@@ -218,6 +219,7 @@ export class SessionTable {
       newest: ids.reduce((most, id) => Math.max(most, id), 0),
       copies: new Map(),
     };
+
     this.#snapshots.add(snapshot);
     return {
       size: snapshot.ids.length,
@@ -295,6 +297,7 @@ export class SessionTable {
     if (upTo <= session.forgotten) return;
     const { replies, forgotten } = session;
     session.forgotten = upTo;
+
     // A client usually acknowledges only one or two more replies. After a large jump, it is faster
     // to check each kept reply than each sequence number.
     if (upTo - forgotten <= replies.size) {
@@ -317,6 +320,7 @@ export class SessionTable {
     this.#sum.add(hashSessionReply(session.id, sequence, stored));
     this.#addUnits(session, estimateReplyUtf16Units(stored));
     if (session.replies.size <= this.#limits.sessionReplies) return;
+
     // A full session drops the reply with the lowest sequence number, not the oldest reply, because
     // `forgotten` covers all sequence numbers up to it.
     const lowest = Math.min(...session.replies.keys());

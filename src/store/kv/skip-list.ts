@@ -239,6 +239,7 @@ export class SkipList<T extends object> {
         at = next;
       }
     }
+
     return at;
   }
 
@@ -252,6 +253,7 @@ export class SkipList<T extends object> {
     let at = SKIP_LIST_HEAD;
     let rank = 0;
     let code = keyCodeAt(key, 0);
+
     // The nearest position whose key is known not to be before `key`. It is not compared again on
     // the level below.
     let bound = NONE;
@@ -283,6 +285,7 @@ export class SkipList<T extends object> {
       this.#codes[level] = code;
       this.#nextCodes[level] = boundCode;
     }
+
     return found;
   }
 
@@ -322,6 +325,7 @@ export class SkipList<T extends object> {
       );
       records.setLink(before, level, position, stepped, this.#codes[level] ?? 0);
     }
+
     this.#changeWidthsAbove(height, 1);
     records.setPrevious(position, this.#path[0] ?? SKIP_LIST_HEAD);
     this.#setPrevious(this.next(position), position);
@@ -342,6 +346,7 @@ export class SkipList<T extends object> {
       const code = Math.max(records.code(before, level), records.code(position, level));
       records.setLink(before, level, records.next(position, level), width, code);
     }
+
     this.#changeWidthsAbove(height, -1);
     this.#setPrevious(this.next(position), this.previous(position));
     const slot = records.slot(position);
@@ -381,12 +386,14 @@ export class SkipList<T extends object> {
       MAX_SKIP_LIST_HEIGHT,
       1 + (Math.clz32(this.#random.integer(0, 0x1_0000_0000)) >>> 1),
     );
+
     for (; this.#height < height; this.#height += 1) {
       this.#path[this.#height] = SKIP_LIST_HEAD;
       this.#ranks[this.#height] = 0;
       this.#codes[this.#height] = keyCodeAt(key, 0);
       this.#records.setLink(SKIP_LIST_HEAD, this.#height, NONE, 0, 0);
     }
+
     return height;
   }
 }

@@ -129,6 +129,7 @@ export class SnapshotChunkEncoder {
       this.#begin(OTHER_KEY, largest, keyBytes + valueBytes);
       this.#count(lease);
     }
+
     this.#count(createRevision);
     this.#count(modRevision);
     this.#count(version);
@@ -156,6 +157,7 @@ export class SnapshotChunkEncoder {
         sum + (typeof part === 'string' ? Buffer.byteLength(part) : maxJsonBytesOf(part)),
       0,
     );
+
     this.#begin(REPLY, sequence, maxBytes);
     this.#count(sequence);
     const textAt = this.#end + 4;
@@ -173,6 +175,7 @@ export class SnapshotChunkEncoder {
       }
       this.#end = writeBytesAsJson(part, this.#bytes, this.#end);
     }
+
     this.#bytes.writeUInt32LE(this.#end - textAt, textAt - 4);
   }
 
@@ -236,6 +239,7 @@ function replyParts(reply: KvCommandReply): readonly (string | Buffer)[] {
     }),
   );
   if (values.length === 0) return [text];
+
   return text
     .split(JSON.stringify(PLACEHOLDER))
     .flatMap((part, at) => [part, ...values.slice(at, at + 1)]);
@@ -346,6 +350,7 @@ function readKey(
   const key = ascii
     ? bytes.toString('latin1', keyAt, valueAt)
     : bytesToText(bytes.subarray(keyAt, valueAt));
+
   record.createRevision = countAt(view, width, at);
   record.modRevision = countAt(view, width, at + width);
   record.version = countAt(view, width, at + 2 * width);
@@ -356,6 +361,7 @@ function readKey(
     record.lease = lease;
     record.isText = isUtf8(bytes.subarray(valueAt, valueAt + valueBytes));
   }
+
   reader.key(key, record, page);
   return valueAt + valueBytes;
 }

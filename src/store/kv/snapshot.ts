@@ -116,10 +116,12 @@ class PinnedChunkSource implements SnapshotChunkSource {
       sessions: this.#sessionSnapshot.size,
       hash: hashWithRevision(sum, at),
     };
+
     this.history =
       machine.history.deletedRanges.knownAfter < at
         ? new HistoryEncoder(machine, chunkBytes)
         : null;
+
     this.usesBinaryKeys = parts.usesBinaryKeys;
     this.#writer.state(at);
     if (this.usesBinaryKeys) this.#writer.binaryKeys();
@@ -130,17 +132,21 @@ class PinnedChunkSource implements SnapshotChunkSource {
       if (this.#unfinishedReply.next().done === true) this.#unfinishedReply = null;
       return EMPTY_CHUNK;
     }
+
     while (this.#writer.size < this.#chunkBytes && !this.#sessionsDone) {
       this.#writeSession();
       // A large reply is encoded in its own turns, and framed in the next.
       if (this.#writer.size > LIMITS.turnBytes) return EMPTY_CHUNK;
     }
+
     while (this.#writer.size < this.#chunkBytes && this.#nextKey !== null) {
       if (!this.#writeKey(this.#nextKey)) return EMPTY_CHUNK;
     }
+
     while (this.#writer.size < this.#chunkBytes && this.#leasesDone < this.#leases.length) {
       this.#writeLease();
     }
+
     return this.#writer.size === 0 ? null : this.#writer.take();
   }
 
@@ -157,6 +163,7 @@ class PinnedChunkSource implements SnapshotChunkSource {
       this.#writer.session(value);
       this.#replies = value.replies.toReversed();
     }
+
     for (let reply = this.#replies.pop(); reply !== undefined; reply = this.#replies.pop()) {
       const writing = this.#writer.reply(...reply);
       if (writing.next().done !== true) this.#unfinishedReply = writing;
@@ -277,11 +284,13 @@ export class SnapshotRestorer {
     if (this.#hasExtendedKeys && this.#userCompactedBelow === null) {
       throw new RangeError('the transactions record is missing');
     }
+
     const state = {
       revision: this.#revision,
       userCompactedBelow: this.#userCompactedBelow,
       usesEtcd: this.#usesEtcd,
     };
+
     const { sum } = this.#parts;
     const backupHash = hashWithRevision(sum, this.#revision);
     const usesBinaryKeys = this.#hasBinaryKeysRecord || this.#binaryKeys.length > 0;
@@ -293,8 +302,10 @@ export class SnapshotRestorer {
         `the snapshot does not contain the ${keys} keys and ${sessions} sessions that it declares`,
       );
     }
+
     const actualHash = this.#hasBinaryKeysRecord ? machine.hash() : backupHash;
     if (actualHash !== hash) throw new RangeError("the state does not match the snapshot's hash");
+
     return machine;
   }
 

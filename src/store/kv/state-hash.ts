@@ -49,13 +49,16 @@ export class StateHasher {
       low = Math.imul(low ^ word, 0x01000193) ^ (low >>> 17);
       high = Math.imul(high ^ word, 0x5bd1e995) ^ (high >>> 15);
     }
+
     this.#low = low;
     this.#high = high;
     if (alignedEnd === from + count) return;
+
     let rest = 0;
     for (let at = from + count - 1; at >= alignedEnd; at -= 1) {
       rest = (rest << 8) | view.getUint8(at);
     }
+
     this.#mix(rest);
   }
 

@@ -230,6 +230,7 @@ export function hashSessionReply(
       hash.number(REFUSAL[reply.reason]);
       hash.number(reply.revision);
   }
+
   return hash;
 }
 

@@ -141,6 +141,7 @@ export class KvState {
   continueRevision(maxKeys: number): void {
     const unfinished = this.#unfinished;
     if (unfinished === null) return;
+
     const { keys, writes, deletes, origin, changes, doneKeys } = unfinished;
     this.versions.inBulk(() => {
       for (const key of keys.slice(doneKeys, doneKeys + maxKeys)) {
@@ -156,6 +157,7 @@ export class KvState {
         else changes.length = 0;
       }
     });
+
     if (unfinished.doneKeys < keys.length) return;
     this.#unfinished = null;
     this.#revision = this.nextRevision;
@@ -210,6 +212,7 @@ export class KvState {
         deletedAt: null,
       };
     }
+
     if (this.#isBinary(key)) this.#sum.add(hashKeyBytes(key));
     return {
       type: 'put',
@@ -229,6 +232,7 @@ export class KvState {
     const revision = this.nextRevision;
     const previous = this.versions.delete(key, revision);
     if (previous === null) return null;
+
     if (this.#isBinary(key)) this.#sum.remove(hashKeyBytes(key));
     if (previous.lease !== undefined) this.leases.detach(previous.lease, previous.key);
     return {

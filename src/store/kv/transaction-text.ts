@@ -96,6 +96,7 @@ function stepText(step: EtcdStep): string {
     return `S ${signOf(ORDERS, sortBy)} ${created.join(' ')} ${modified.join(' ')} ${operationText(step)}`;
   }
   if (step.type !== 'put') return operationText(step);
+
   const flags =
     (step.keepsValue === true ? KEEPS_VALUE : 0) | (step.keepsLease === true ? KEEPS_LEASE : 0);
   return (
@@ -192,10 +193,12 @@ function readStep(fields: CommandFields, depth: number): EtcdStep | null {
       : null;
   }
   if (!fields.skips('P ')) return readOperation(fields);
+
   const flags = fields.flags(KEEPS_VALUE | KEEPS_LEASE);
   const publicLease = fields.int64();
   const put = readOperation(fields);
   if (put?.type !== 'put' || (flags === 0 && publicLease === '0')) return null;
+
   return Object.assign(put, {
     ...((flags & KEEPS_VALUE) !== 0 && { keepsValue: true }),
     ...((flags & KEEPS_LEASE) !== 0 && { keepsLease: true }),
@@ -261,6 +264,7 @@ function readRange(fields: CommandFields): TransactionOperation | null {
   const end = lengths[1] === null ? null : fields.take(lengths[1]);
   const prefix = lengths[2] === null ? null : fields.take(lengths[2]);
   if (start === null) return null;
+
   const has = (flag: number): boolean => (flags & flag) !== 0;
   const query: RangeQuery = {
     start,
@@ -271,5 +275,6 @@ function readRange(fields: CommandFields): TransactionOperation | null {
     keysOnly: has(KEYS_ONLY),
     countOnly: has(COUNT_ONLY),
   };
+
   return { type: 'range', query };
 }

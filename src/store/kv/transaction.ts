@@ -94,17 +94,20 @@ export function evaluateTransaction(
   const evaluation = new TransactionEvaluation(state, BUDGETS[command.type], maxChanges);
   const operations = evaluation.choose(command);
   if (operations === null) return 'reads-too-large';
+
   // Both branches are checked, so that a refusal does not depend on the store's content. etcd's API
   // does so before it proposes.
   const checked =
     command.type === 'transaction' ? [command.success, command.failure] : [operations];
   if (checked.some(changesKeyTwice)) return 'duplicate-key';
+
   const results: TransactionOperationResult[] = [];
   for (const operation of operations) {
     const result = evaluation.run(operation);
     if (typeof result === 'string') return result;
     results.push(result);
   }
+
   const [succeeded = true, ...nested] = evaluation.outcomes;
   const deletes = operations.filter((operation) => operation.type === 'delete');
   return {
@@ -135,6 +138,7 @@ function holds(
 ): boolean {
   const order = orderOf(comparison, kv, leases);
   if (order === null) return false;
+
   switch (comparison.result) {
     case 'equal':
       return order === 0;
@@ -261,6 +265,7 @@ class TransactionEvaluation {
     const leases = this.#state.leases.all;
     const before = keepsValue || keepsLease ? this.#state.versions.get(key, !keepsValue) : null;
     if (before === null && (keepsValue || keepsLease)) return 'key-not-found';
+
     // No lease has the number 0.
     const named =
       publicLease === undefined ? put.lease : (this.#state.leases.find(publicLease) ?? 0);
@@ -272,11 +277,13 @@ class TransactionEvaluation {
       if (held.keys.size + attached > LIMITS.changesPerRevision) return 'too-many-changes';
       this.#attached.set(lease, attached);
     }
+
     const write = {
       key,
       value: keepsValue && before !== null ? before.value : put.value,
       lease: lease ?? 0,
     };
+
     this.changed.push(key);
     this.writes.set(key, write);
     this.#unread.push(write);
@@ -294,6 +301,7 @@ class TransactionEvaluation {
         place = list.next(place);
       }
     }
+
     this.#exclude(span);
     return { type: 'delete', deleted: this.changed.length - before };
   }
@@ -312,6 +320,7 @@ class TransactionEvaluation {
       this.#written.push(createKeyValueAfterPut(versions.get(key, true), key, value, next, lease));
       this.#exclude(ranksOf(list, singleKeyRange(key)));
     }
+
     const range = resolveKeyRange(query);
     const spans = this.#unchangedIn(ranksOf(list, range));
     const written = this.#written.filter(({ key }) => isInRange(key, range));
@@ -325,18 +334,22 @@ class TransactionEvaluation {
             reverse: false,
             keysOnly: query.keysOnly && selection.sortBy !== 'value',
           };
+
     const wanted = maxRangeRows(count, scan, { rows: count });
     this.#rowsLeft -= wanted;
     if (this.#rowsLeft < 0) return 'reads-too-large';
+
     const rows = this.#read(spans, written, wanted, scan);
     const { kvs, more } =
       selection === undefined
         ? { kvs: rows, more: !query.countOnly && wanted < count }
         : select(rows, selection, query);
+
     for (const kv of kvs) {
       this.#bytesLeft -= this.#budget.bytesOf(kv);
       if (this.#bytesLeft < 0) return 'reads-too-large';
     }
+
     return { type: 'range', kvs, count, more };
   }
 

@@ -410,6 +410,7 @@ export class VersionedKeyStore {
         if (former !== null) return ofPast(former);
         from = smallestKeyAfter(key);
       }
+
       return new PausedKeyScan(from);
     };
   }
@@ -431,15 +432,18 @@ export class VersionedKeyStore {
   #keep(kv: StoredKeyValue, until: Revision): void {
     this.#sweep();
     if (!this.#isWanted(kv)) return;
+
     const versions = this.#past.find(kv.key);
     if (versions === null) this.#past.set(kv.key, [{ kv, until }]);
     else versions.push({ kv, until });
     this.#pastVersions += 1;
+
     // While old key versions are being removed, no reader's pin is cancelled, because the removal
     // frees memory faster than writes use it.
     if (this.#pastVersions <= this.#maxPastVersions || this.#sweepFrom !== null) return;
     const oldest = this.#pins.find(({ lasting }) => !lasting);
     if (oldest === undefined) return;
+
     oldest.lapsed = true;
     this.unpin(oldest);
   }

@@ -41,6 +41,7 @@ export class AddressProbes {
     ) {
       return;
     }
+
     const known = this.#probes.get(node);
     if (
       known?.running ||
@@ -48,15 +49,18 @@ export class AddressProbes {
     ) {
       return;
     }
+
     const isSame =
       known !== undefined &&
       (known.failure === failure || [known.failure, failure].every(isGivenUp));
+
     const probe: Probe = {
       failure,
       startedAt: performance.now(),
       running: null,
       answer: isSame ? known.answer : undefined,
     };
+
     this.#probes.set(node, probe);
     probe.running = import('./probe-address.ts')
       .then(({ probeAddress }) => probeAddress(url, signal))

@@ -57,6 +57,7 @@ export function describeConnectError(url: string, error: unknown): string {
     return `it closed the connection (${code}): ${hint}`;
   }
   if (code === 'ECONNREFUSED') return `nothing listens at ${URL.parse(url)?.host ?? url} (${code})`;
+
   const words = Object.hasOwn(PROBLEMS, code) ? PROBLEMS[code] : undefined;
   return words === undefined ? code || error.message : `${words} (${code})`;
 }

@@ -105,6 +105,7 @@ export function dialWebSocket<Taken>(
       reject(unreachableNode(url, describeConnectError(url, error)));
       return;
     }
+
     const abort = (): void => socket.terminate();
     // One timeout covers the DNS lookup, the connection, TLS and the WebSocket upgrade.
     const limit = setTimeout(() => {
@@ -112,14 +113,17 @@ export function dialWebSocket<Taken>(
       reject(unreachableNode(url, `no answer within ${timeoutMs} ms`));
       socket.terminate();
     }, timeoutMs);
+
     const settled = (): void => {
       clearTimeout(limit);
       signal?.removeEventListener('abort', abort);
     };
+
     signal?.addEventListener('abort', abort, { once: true });
     socket.once('upgrade', (response) =>
       rememberConnectionFeatures(socket, response.socket, response.headers),
     );
+
     let status = 0;
     socket.once('unexpected-response', (request, response) => {
       status = response.statusCode ?? 0;
@@ -133,6 +137,7 @@ export function dialWebSocket<Taken>(
             refusalError(url, status, limit, reason),
         );
       };
+
       if (status !== FORBIDDEN) {
         end();
       } else if (onRefused !== undefined) {
@@ -146,6 +151,7 @@ export function dialWebSocket<Taken>(
         end();
       }
     });
+
     socket.on('error', (error) => {
       settled();
       // If the error comes after the connection has opened, this has no effect: the promise is
@@ -156,6 +162,7 @@ export function dialWebSocket<Taken>(
           : refusalError(url, status),
       );
     });
+
     socket.once('open', () => {
       settled();
       resolve(take(socket));

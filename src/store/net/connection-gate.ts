@@ -126,9 +126,11 @@ export class ConnectionGate {
         headers: { ...refusal.headers, [REFUSAL_KIND_HEADER]: 'other' },
       };
     }
+
     if (verdict.reported !== undefined) {
       this.#options.onPeerMembers?.(verdict.reported.peer, verdict.reported.list);
     }
+
     if (!verdict.ok) {
       if (!verdict.isTokenCheck) this.#noteRefusal(request, verdict);
       const ownCluster = verdict.isOtherCluster && this.#options.onOtherCluster?.(request.headers);
@@ -147,6 +149,7 @@ export class ConnectionGate {
         headers: { 'Retry-After': '1' },
       };
     }
+
     return this.#admit(request, verdict.identity, takePlace);
   }
 
@@ -166,12 +169,14 @@ export class ConnectionGate {
         headers: this.#clusterHeaders,
       };
     }
+
     const isForwarder =
       authenticator.roleOf(`Bearer ${request.headers[FORWARDER_HEADER] ?? ''}`) === 'peer';
     const isOperator =
       authenticator.roleOf(`Bearer ${request.headers[OPERATOR_HEADER] ?? ''}`) === 'admin';
     const full = takePlace(isForwarder ? 'peer' : identity.role);
     if (full === null) return { ok: true, identity, isInternal: isForwarder || isOperator };
+
     return {
       ok: false,
       status: 503,
@@ -210,10 +215,12 @@ export class ConnectionGate {
       this.#refusalsSince = now;
       this.#refusals.clear();
     }
+
     const address = socket.remoteAddress ?? 'unknown';
     const node = headers[PEER_HANDSHAKE_HEADERS.node] ?? headers[DISK_HEADERS.haltedNode];
     const key = `${address} ${String(node)} ${hint}`;
     if (this.#refusals.has(key) || this.#refusals.size >= LOGGED_REFUSALS) return;
+
     this.#refusals.add(key);
     const name = typeof node === 'string' ? { peer: node.slice(0, 64) } : {};
     this.#options.log('info', 'handshake refused', { status, hint, address, ...name });

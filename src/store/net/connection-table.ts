@@ -51,6 +51,7 @@ export class ConnectionTable {
       () => (isInUse?.() ? timer.refresh() : socket.destroy()),
       loginMs,
     );
+
     this.#pending.set(socket, timer);
     socket.on('end', noteClientWork);
     socket.once('close', () => {
@@ -58,12 +59,14 @@ export class ConnectionTable {
       this.#removePending(socket);
       if (this.#counted.delete(socket)) this.limit.used -= 1;
     });
+
     if (
       this.#pending.size <=
       this.#pendingPlaces + Math.max(0, this.limit.limit - this.limit.used)
     ) {
       return;
     }
+
     const [oldest = socket] = this.#pending.keys();
     this.#removePending(oldest);
     oldest.destroy();

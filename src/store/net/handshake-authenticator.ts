@@ -205,12 +205,15 @@ export class HandshakeAuthenticator {
   judge(request: HandshakeRequest): HandshakeAuthResult {
     const refusal = this.#checkMisuse(request);
     if (refusal !== null) return refusal;
+
     const token = this.#tokenOf(request.headers.authorization);
     if (token === null) {
       return refuse(401, 'send the token of this cluster as "Authorization: Bearer TOKEN"');
     }
+
     const { limits, role } = token;
     if (role === 'peer') return this.#checkPeer(request);
+
     const name = nameClient(token, request.headers[CLIENT_NAME_HEADER]);
     const life = request.headers[LIFE_HEADER];
     return {
@@ -232,6 +235,7 @@ export class HandshakeAuthenticator {
     | { readonly ok: false; readonly status: number; readonly hint: string } {
     const { headers, url = '' } = request;
     const name = hostName(headers.host ?? '');
+
     // Load balancers probe without a Host header. A browser always sends one.
     const isBareProbe = headers.host === undefined && PROBE_PATH.test(url);
     // Requests for plain HTTP pages may name this node by any IP address. Monitors do so, and
@@ -242,6 +246,7 @@ export class HandshakeAuthenticator {
     if (isCrossOrigin(headers)) {
       return refuse(403, 'requests from pages of another origin are not allowed');
     }
+
     return { ok: true, role: this.roleOf(headers.authorization) };
   }
 
@@ -254,6 +259,7 @@ export class HandshakeAuthenticator {
     // Rejects requests that call this node by an unknown host name: an attacker can make a domain
     // point to this machine (DNS rebinding).
     if (!this.#hostNames.has(hostName(headers.host ?? ''))) return refuse(403, UNKNOWN_HOST);
+
     // Rejects web pages of other origins: any page may open a WebSocket to this machine, and
     // browsers send its origin.
     if (!isOwnPage(headers)) {
@@ -269,6 +275,7 @@ export class HandshakeAuthenticator {
     if (headers['content-length'] !== undefined || headers['transfer-encoding'] !== undefined) {
       return refuse(400, 'a WebSocket handshake has no body');
     }
+
     return null;
   }
 
@@ -293,6 +300,7 @@ export class HandshakeAuthenticator {
       decidesAlone,
       peerCertificates,
     } = this.#rules;
+
     const members = this.#members;
     const name = headers[PEER_HANDSHAKE_HEADERS.node] ?? headers[DISK_HEADERS.haltedNode];
     if (name === undefined && headers[PEER_HANDSHAKE_HEADERS.cluster] === undefined) {
@@ -301,6 +309,7 @@ export class HandshakeAuthenticator {
         isTokenCheck: true,
       };
     }
+
     const flaw = peerCertificates ? findCertificateFlaw(String(name), socket as TLSSocket) : null;
     if (headers[PEER_HANDSHAKE_HEADERS.cluster] !== clusterId) {
       return {
@@ -324,20 +333,24 @@ export class HandshakeAuthenticator {
     if (flaw !== null) {
       return { ...refuse(403, `no certificate of that member: ${flaw}`), kind: 'certificate' };
     }
+
     const peer = asNodeId(name);
     const reported = { peer, list: decodeMemberListHttpHeader(headers[MEMBER_LIST_HTTP_HEADER]) };
     const scheme = peerCertificates ? 'wss://' : 'ws://';
     const urls = String(headers[PEER_HANDSHAKE_HEADERS.urls] ?? '')
       .split(' ', 2)
       .filter((url) => url.startsWith(scheme) && URL.canParse(url));
+
     const own = {
       self,
       members,
       list: memberList?.() ?? null,
       decidesAlone: decidesAlone?.() ?? false,
     };
+
     const refusal = judgePeer(own, { ...reported, hasAddress: urls.length > 0 });
     if (refusal !== null) return { ...refuse(403, refusal.hint), kind: refusal.kind, reported };
+
     const route = {
       urls,
       dialled: `${scheme}${headers.host}/`,
@@ -345,6 +358,7 @@ export class HandshakeAuthenticator {
       claim: decodeDiskClaim(headers[DISK_HEADERS.claim]),
       mayRefill: headers[DISK_HEADERS.mayRefill]?.toString(),
     };
+
     return { ok: true, identity: { role: 'peer', node: peer, route }, reported };
   }
 }

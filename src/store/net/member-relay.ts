@@ -67,24 +67,29 @@ export class MemberRelay {
       refuse(502, problem, { ...own, [RELAY_FAILURE_HEADER]: problem });
       return;
     }
+
     const { request } = process.getBuiltinModule(
       url.startsWith('wss:') ? 'node:https' : 'node:http',
     );
+
     const trust = {
       ...(ca !== null && { ca }),
       minVersion: 'TLSv1.3',
       checkServerIdentity: createCertificateVerifier(member),
     } as const;
+
     const upstream = request(url.replace(/^ws/, 'http'), {
       ...trust,
       lookup,
       agent: false,
       headers: passedHeadersOf(headers),
     });
+
     const timer = setTimeout(
       () => upstream.destroy(new Error(`no answer within ${UPSTREAM_TIMEOUT_MS} ms`)),
       UPSTREAM_TIMEOUT_MS,
     );
+
     let isAnswered = false;
     const refuseOnce: RelayRequest['refuse'] = (status, hint, more) => {
       if (!isAnswered) refuse(status, hint, { ...more, ...own });
@@ -92,6 +97,7 @@ export class MemberRelay {
       clearTimeout(timer);
       upstream.destroy();
     };
+
     const fail = (problem: string): void =>
       refuseOnce(502, problem, { [RELAY_FAILURE_HEADER]: problem.replace(/[^ -~]/g, ' ') });
     this.#open.set(socket, [headers.authorization, role]);
@@ -100,6 +106,7 @@ export class MemberRelay {
       clearTimeout(timer);
       upstream.destroy();
     });
+
     upstream.on('error', (error) => fail(describeConnectError(url, error)));
     upstream.once('response', ({ headers: answered, statusCode = 0 }) => {
       if ([401, 403, 503].includes(statusCode)) {
@@ -108,24 +115,29 @@ export class MemberRelay {
         fail(`it refused the connection (HTTP ${statusCode})`);
       }
     });
+
     upstream.once('upgrade', (response: IncomingMessage, far: Duplex, farHead: Buffer) => {
       clearTimeout(timer);
       far.on('error', () => socket.destroy());
       socket.once('close', () => far.destroy());
+
       // The second socket takes a file descriptor too.
       this.#connections.add(far, UPSTREAM_TIMEOUT_MS);
       const full = this.#connections.admit(far, role);
       if (full !== null) return refuseOnce(503, full.message, { [LIMIT_HEADER]: full.message });
+
       isAnswered = true;
       const lines = Object.entries({ ...passedHeadersOf(response.headers), ...own }).map(
         ([name, value]) => `${name}: ${value}`,
       );
+
       socket.write(`HTTP/1.1 101 Switching Protocols\r\n${lines.join('\r\n')}\r\n\r\n`);
       socket.write(farHead);
       far.write(head);
       far.once('close', () => socket.end());
       socket.pipe(far).pipe(socket);
     });
+
     upstream.once('socket', (far) => far.setNoDelay(true));
     upstream.end();
   }

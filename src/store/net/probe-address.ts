@@ -31,6 +31,7 @@ export async function probeAddress(
 ): Promise<AddressAnswer | null> {
   const address = URL.parse(url);
   if (address === null) return null;
+
   // Either end may be wrong about TLS.
   const [secure, plain] = await Promise.all([
     exchange(address, true, signal),
@@ -51,6 +52,7 @@ export async function probeAddress(
       ? null
       : { kind: 'nothing', text: 'nothing accepts or refuses a TCP connection' };
   }
+
   // Every TLS server closes the plain connection. That request fits into a small packet, which a
   // handshake does not.
   if (plain.isClosed && secure.isAccepted && !secure.isClosed) {
@@ -65,6 +67,7 @@ export async function probeAddress(
       text: 'a program accepts connections, and closes them without an answer',
     };
   }
+
   return { kind: 'mute', text: 'a program accepts connections, but does not respond' };
 }
 
@@ -78,6 +81,7 @@ function describeReply({ isClosed, reply }: Exchange, security: string): Address
       text: `a program speaks TLS, but does not respond to HTTP${security}`,
     };
   }
+
   const [firstLine = ''] = reply.split(/\r?\n/);
   if (!firstLine.startsWith('HTTP/')) {
     return {
@@ -85,6 +89,7 @@ function describeReply({ isClosed, reply }: Exchange, security: string): Address
       text: `a program that is not a node answers ${quote(firstLine)}${security}`,
     };
   }
+
   const server = /^server: *(.+)$/im.exec(reply)?.[1];
   const name = server === undefined ? '' : ` (${quote(server)})`;
   return {
@@ -132,6 +137,7 @@ function exchange(
         .getBuiltinModule('node:tls')
         .connect({ ...target, ...name, rejectUnauthorized: false })
     : null;
+
   const socket: Socket = secured ?? connectTcp(target);
   const seen = { isAccepted: false, certificate: null as PeerCertificate | null, reply: '' };
   return new Promise((resolve) => {
@@ -141,19 +147,23 @@ function exchange(
       socket.destroy();
       resolve({ ...seen, isClosed });
     };
+
     const giveUp = (): void => finish(false);
     const timer = setTimeout(giveUp, TIMEOUT_MS);
     signal.addEventListener('abort', giveUp);
     socket.once('connect', () => {
       seen.isAccepted = true;
     });
+
     secured?.once('secureConnect', () => {
       seen.certificate = secured.getPeerCertificate();
     });
+
     socket.on('data', (bytes: Buffer) => {
       seen.reply += bytes.toString('latin1', 0, MAX_REPLY_LENGTH);
       if (seen.reply.length >= MAX_REPLY_LENGTH) finish(false);
     });
+
     socket.on('error', () => finish(true)).on('close', () => finish(true));
     socket.write(REQUEST);
   });

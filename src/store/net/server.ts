@@ -139,6 +139,7 @@ export class NodeWebSocketServer {
       { ...options, hostNames, peerCertificates: tls !== null },
       realClock,
     );
+
     this.#handshake = this.#gate.authenticator;
     this.#relay = new MemberRelay(options.self, this.#connections);
     this.#authority = tls?.ca ?? null;
@@ -173,6 +174,7 @@ export class NodeWebSocketServer {
     return new Promise((resolve, reject) => {
       this.#http.once('error', reject);
       const { host, port } = this.#options;
+
       // Without a host, Node listens on `::`, or on 0.0.0.0 where the machine has no IPv6.
       this.#http.listen(
         { ...(host === '::' ? {} : { host }), port, backlog: backlogFor(this.#options.tls) },
@@ -215,6 +217,7 @@ export class NodeWebSocketServer {
       // During a closing handshake, the other end could still send calls.
       socket.terminate();
     }
+
     this.#relay.close((authorization, role) => this.#handshake.roleOf(authorization) !== role);
     this.#authority = tls?.ca ?? this.#authority;
     if (tls !== null && 'setSecureContext' in this.#http) {
@@ -237,6 +240,7 @@ export class NodeWebSocketServer {
       for (const socket of this.#open.keys()) socket.terminate();
       this.#http.closeAllConnections();
     }, CLOSE_MS);
+
     await closed;
     clearTimeout(cut);
   }
@@ -253,6 +257,7 @@ export class NodeWebSocketServer {
       keepAlive: true,
       noDelay: true,
     };
+
     const answer = (request: IncomingMessage, response: ServerResponse) =>
       void this.#serveHttp(request, response);
     const http =
@@ -268,6 +273,7 @@ export class NodeWebSocketServer {
             },
             answer,
           );
+
     http.on('connection', (socket: Socket) => this.#onSocket(socket));
     http.on('upgrade', (request, socket, head) => this.#upgrade(request, socket, head));
     http.on('clientError', (_error, socket) => socket.destroy());
@@ -281,6 +287,7 @@ export class NodeWebSocketServer {
       socket.destroy();
       return;
     }
+
     this.#options.onAccept?.();
     const address = addressOf(socket);
     this.#pending.set(address, socket);
@@ -288,6 +295,7 @@ export class NodeWebSocketServer {
       'close',
       () => this.#pending.get(address) === socket && this.#pending.delete(address),
     );
+
     this.#connections.add(socket, this.#handshakeMs);
   }
 
@@ -297,6 +305,7 @@ export class NodeWebSocketServer {
     if (!access.ok) {
       return sendHttpPage(response, createTextHttpPage(access.status, `${access.hint}\n`));
     }
+
     const { pathname } = new URL(request.url ?? '/', 'http://node');
     const isRead = request.method === 'GET' || request.method === 'HEAD';
     const page = isRead
@@ -311,6 +320,7 @@ export class NodeWebSocketServer {
         page.status === 401 ? { 'WWW-Authenticate': 'Bearer' } : {},
       );
     }
+
     const hint =
       'this port speaks JSON-RPC 2.0 over WebSocket: connect with ws:// or wss:// (docs/reference/protocol.md)\n';
     sendHttpPage(response, createTextHttpPage(426, hint), { Upgrade: 'websocket' });
@@ -334,6 +344,7 @@ export class NodeWebSocketServer {
       refuseHttp(socket, verdict.status, verdict.hint, verdict.headers);
       return;
     }
+
     const { role } = verdict.identity;
     if (member !== null && member !== this.#options.self && role !== 'peer') {
       this.#pending.delete(address);
@@ -351,6 +362,7 @@ export class NodeWebSocketServer {
       });
       return;
     }
+
     (role === 'peer' ? this.#peers : this.#clients).handleUpgrade(
       request,
       socket,

@@ -69,6 +69,7 @@ export class ClientSide {
       publisher,
       faults,
     );
+
     const watches = new WatchRegistry(service, clock, context.limits.watches);
     const shared = {
       pace: new ReadPacer(clock, () => this.#peerSide.replica.machine.isBusy).run,
@@ -76,6 +77,7 @@ export class ClientSide {
       forwarder: this.#forwarder,
       overloads: context.overloads,
     };
+
     this.#api = {
       self: context.id,
       clusterId: config.clusterId,
@@ -83,6 +85,7 @@ export class ClientSide {
       admin: service,
       ...shared,
     };
+
     this.handlers = this.#createHandlers();
     this.served = new ServedSockets(clock, () =>
       Math.max(0, ...this.#peerSide.peers.links().map(({ rttMs }) => rttMs ?? 0)),
@@ -105,10 +108,12 @@ export class ClientSide {
       terminate: () => socket.terminate(),
       whenClosed: (run: () => void) => socket.on('close', run),
     };
+
     // Faults are healed with the admin token, so they never affect it here.
     const link = isInternal
       ? undefined
       : this.#clients.join({ name, port: 'json-rpc', isExempt: role === 'admin', ...ends });
+
     const served = new RpcSocket(socket, {
       clock: this.#context.host.clock,
       role,
@@ -123,6 +128,7 @@ export class ClientSide {
       log: this.#context.wireLog,
       onBug: this.#onBug,
     });
+
     this.served.add(served, isInternal);
     if (life === NO_LIFE) this.#peerSide.guard.life.greet(served);
   }
@@ -137,6 +143,7 @@ export class ClientSide {
     const { hostname } = new URL(
       configuredMembers.find(({ id }) => id === this.#context.id)?.url ?? '',
     );
+
     const options: EtcdPortOptions = {
       ...this.#api,
       clock: host.clock,
@@ -156,9 +163,11 @@ export class ClientSide {
       log: wireLog,
       onBug: this.#onBug,
     };
+
     const etcd =
       host.etcdApi?.createPort(options) ??
       new (await import('../net/etcd-api/port.ts')).EtcdPort(options);
+
     await etcd.listen();
     this.#etcd = etcd;
   }

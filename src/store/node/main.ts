@@ -34,6 +34,7 @@ export async function runNodeUntilSignal(
   let runs: RunHistory | null = null;
   let isStopping = false;
   let problems: readonly StartProblem[] = [];
+
   // Until its configuration is read, the node is known only by that file.
   let log = createNodeLogger(configFile);
   const fatal = (error: Error): void => {
@@ -44,6 +45,7 @@ export async function runNodeUntilSignal(
     // disk error or a bug.
     process.exit(bug ? EXIT.bug : EXIT.disk);
   };
+
   process.on('unhandledRejection', (reason) => fatal(toError(reason)));
   process.on('uncaughtException', fatal);
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
@@ -60,6 +62,7 @@ export async function runNodeUntilSignal(
       isStopping = true;
     });
   }
+
   // Commands send no faults to a paused node, and do not learn when a signal from outside resumes
   // it.
   process.on('SIGCONT', () => node?.readFaultPlan());
@@ -72,6 +75,7 @@ export async function runNodeUntilSignal(
       fatal(new Error('the folder of the cluster was deleted')),
     );
   }
+
   try {
     const onServing = createReadyNotifier(process.env[NODE_READY_FD_ENV_VARIABLE]);
     const config = await loadNodeConfig(configFile);
@@ -105,6 +109,7 @@ export async function runNodeUntilSignal(
     if (error instanceof NodeConfigError) return EXIT.config;
     return isDiskError(error) ? EXIT.disk : EXIT.failed;
   }
+
   return stopped.promise;
 }
 

@@ -79,6 +79,7 @@ export function createNodeContext(
   const wireLog: NetworkLogger = (level, message, detail) => {
     if (level !== 'debug') log(level, message, detail);
   };
+
   const credentials = new NodeCredentials(loaded, log, host.clock);
   const monitor = host.monitorProcess(loaded.config, log);
   const stalledMs = (): number => monitor.stalledMs ?? 0;

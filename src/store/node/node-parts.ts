@@ -46,6 +46,7 @@ export class NodeParts {
     this.#context = createNodeContext({ host, loaded, opened, log, hooks }, () =>
       this.#readStatus(),
     );
+
     this.id = this.#context.id;
     this.#peerSide = new PeerSide(this.#context, recovered, memory, {
       server: () => this.#server,
@@ -55,6 +56,7 @@ export class NodeParts {
       // connection is open.
       onReplaced: () => this.#clientSide.served.close(),
     });
+
     const parts = this.#serviceOptions(startedAt);
     this.#readStatus = this.#createStatusReader(parts);
     this.#publisher = new NodePublisher(this.id, this.#readStatus, host.clock);
@@ -65,6 +67,7 @@ export class NodeParts {
       publisher: this.#publisher,
       log,
     });
+
     this.#clientSide = new ClientSide(
       this.#context,
       this.#peerSide,
@@ -72,11 +75,13 @@ export class NodeParts {
       this.#publisher,
       this.#faults,
     );
+
     const probed = {
       replica: this.#peerSide.replica,
       handlers: this.#clientSide.handlers,
       status: this.#readStatus,
     };
+
     host.probe?.onAssembled({
       ...probed,
       faults: opened.faults,
@@ -110,6 +115,7 @@ export class NodeParts {
       metrics: () => this.#context.metrics.load(),
       openMetrics: config.openMetrics === true,
     });
+
     this.#server = await host.listen({
       ...config.listen,
       tls,
@@ -128,9 +134,11 @@ export class NodeParts {
         this.#peerSide.accept(socket, identity);
       },
     });
+
     if (config.etcdApi !== undefined) {
       await this.#clientSide.openEtcdPort(config.etcdApi, this.#server, { admission, pages });
     }
+
     health?.start();
     this.#peerSide.start();
     if (host.hasMetrics) {
@@ -138,6 +146,7 @@ export class NodeParts {
         .load()
         .then((metrics) => opened.observeSyncs((ms) => metrics.observeSync(ms)));
     }
+
     // A single-node cluster has elected its leader before the port is open, so whether the node can
     // serve is checked again after opening it.
     this.#peerSide.reportServing();
@@ -172,6 +181,7 @@ export class NodeParts {
           ? [this.#clientSide.served]
           : [this.#clientSide.served, this.#clientSide.etcd],
     });
+
     if (!hasFinished) this.#context.log('info', 'not waiting longer for calls in flight');
     this.#clientSide.served.close();
   }

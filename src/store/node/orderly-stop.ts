@@ -61,6 +61,7 @@ export async function stopInOrder(parts: OrderlyStopParts): Promise<boolean> {
 async function handOver(parts: OrderlyStopParts, until: number): Promise<void> {
   const { clock } = parts;
   if (parts.status().role !== 'leader') return;
+
   const tried = new Set<NodeId>();
   while (clock.now() < until && reachesMajority(parts)) {
     const status = parts.status();

@@ -107,6 +107,7 @@ export class PeerSide {
       log,
       metrics: context.metrics,
     });
+
     const isConfirmed =
       hooks.isNewCluster === true || hasFirstStartMark(host.files, loaded.dataDir);
     this.#isFirstStart = isConfirmed && isNodeStateEmpty(recovered);
@@ -120,6 +121,7 @@ export class PeerSide {
       clock,
       replica: () => this.replica,
     });
+
     this.membership = new PeerMembership(host, loaded, this.peers, log);
     this.growth = createGrowthGuard(config, memory, log, clock, () => this.#trimmer.isFreeing);
     this.oldMachines = new OldMachines(context.host.clock);
@@ -136,6 +138,7 @@ export class PeerSide {
       onSwitch: hooks.onSwitch,
       onFatal: hooks.onFatal,
     });
+
     // Loading may have dropped a part of the history. That memory counts as free only if the
     // monitor has seen it in use.
     memory.uses(0);
@@ -292,6 +295,7 @@ export class PeerSide {
     ) {
       return;
     }
+
     this.#hasCampaigned = true;
     this.replica.campaign();
   }
@@ -309,6 +313,7 @@ export class PeerSide {
     if (divergence !== null) {
       log('error', describeStateDivergence(this.#context.id, divergence), { ...divergence });
     }
+
     const { electionMs = LIMITS.electionMs } = config;
     const voters = config.members.map(({ id }) => asNodeId(id));
     const options: ReplicaOptions = {
@@ -368,6 +373,7 @@ export class PeerSide {
       onHalt: (halt) => this.#onHalt(halt),
       onFatal: (error) => void this.#onReplicaFailed(error),
     };
+
     return new Replica(probe?.adjustReplica(options) ?? options);
   }
 

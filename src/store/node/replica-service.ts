@@ -130,6 +130,7 @@ export function replicaStatus(
   const first = asLogIndex(
     Math.max(core.compactedIndex, core.lastIndex - LIMITS.logTailEntries) + 1,
   );
+
   const { revision, keys, leases } = replica.gauges.appliedCounts;
   const { commitMs, diskMs } = replica.gauges.waits();
   return {
@@ -216,6 +217,7 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
           reject(this.#refusal(outcome.error));
         }
       };
+
       this.#options.replica.propose(
         proposal.data,
         this.#deadline(deadlineMs),
@@ -300,6 +302,7 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
       separators,
       this.#options.writerOf,
     );
+
     const named = rows.map((row) => ({
       ...row,
       writers: row.writers.map(({ name, session, writes }) => ({
@@ -308,6 +311,7 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
         name: name ?? this.#sessionNames.get(session ?? 0) ?? null,
       })),
     }));
+
     return { rows: named, keys, recentWrites, since };
   }
 
@@ -355,6 +359,7 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
         detail: `the log is compacted up to entry ${compactedIndex}`,
       });
     }
+
     const rows: LogRow[] = [];
     for (
       let units = 0, writes = 0;
@@ -367,6 +372,7 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
       writes += row.sequences?.length ?? 1;
       rows.push(row);
     }
+
     return rows;
   }
 
@@ -458,6 +464,7 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
           );
         }
       };
+
       this.#options.replica.members.change({
         change,
         isForced,
@@ -492,6 +499,7 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
         ...(detail !== null && { detail }),
       });
     }
+
     const shortage =
       kind === 'STORAGE_FULL'
         ? this.#options.growth.shortage(this.#options.replica.machine.dataBytes)
@@ -505,6 +513,7 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
     if (disk !== '' && kind === 'STORAGE_FULL') {
       return new RpcError(kind, { detail: `${disk} Reads and deletes continue.` });
     }
+
     const full = kind === 'STORAGE_FULL' ? this.#options.replica.fullDisk.neededFullPeers : [];
     if (full.length > 0) {
       const disks =
@@ -518,6 +527,7 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
     if (disk !== '' && kind === 'NO_QUORUM') {
       return new RpcError(kind, { detail: `${RPC_ERRORS[kind].message} ${disk}` });
     }
+
     return kind === 'OVERLOADED' ? new RpcError(kind, OVERLOADS.queue.data) : new RpcError(kind);
   }
 

@@ -56,6 +56,7 @@ export async function startNode(
 ): Promise<RunningNode> {
   let config = loaded;
   let isStopping = false;
+
   /**
    * Null while the node starts again, so that its old state can be freed before the new one is
    * loaded.
@@ -72,6 +73,7 @@ export async function startNode(
     node = null;
     return keptIn;
   };
+
   const restart = async (isOutdated: boolean): Promise<void> => {
     if (isStopping) return;
     const keptIn = await close(isOutdated);
@@ -82,6 +84,7 @@ export async function startNode(
       ...(isOutdated && { outdatedDisk: { keptIn } }),
     });
   };
+
   let port = 0;
   const start = async (changes: Partial<PartsOptions>): Promise<void> => {
     let isRequested = false;
@@ -93,6 +96,7 @@ export async function startNode(
       }
       isRequested = true;
     };
+
     const used = config;
     node = await startParts(host, used, {
       ...hooks,
@@ -100,9 +104,11 @@ export async function startNode(
       onRefill: request(true),
       onSwitch: request(false),
     });
+
     port = node.port;
     if (config !== used) node.replaceCredentials(config);
   };
+
   let started = start({});
   await started;
   return {
@@ -141,6 +147,7 @@ async function startParts(
     () => host.clock.now(),
     given.config.logLevel,
   );
+
   const log = hooks.observeLog?.(quiet) ?? quiet;
   const stored = readRecoveryRecord(host.files, given);
   const record = stored.steps === undefined ? stored : await finishSwitch(host, given, log);
@@ -149,6 +156,7 @@ async function startParts(
   if (hooks.outdatedDisk !== undefined) {
     log('warn', 'the disk was outdated: starting again with an empty one', hooks.outdatedDisk);
   }
+
   const memory = host.monitorMemory(loaded.config);
   const { opened, recovered } = await openNodeStorage(
     host,
@@ -157,6 +165,7 @@ async function startParts(
     log,
     memory,
   );
+
   logDamageFoundInStorage(log, recovered);
   let node: NodeParts | null = null;
   try {

@@ -37,6 +37,7 @@ export function createRaftStatus(
   // The simulator asks for a status after every turn, and an object without spread parts is built
   // several times as fast.
   if (waitsFor === null && awaitedPeers.length === 0) return status;
+
   return {
     ...status,
     ...(waitsFor !== null && { waitsFor }),

@@ -165,18 +165,21 @@ export class RaftCore {
       state.verdict = 'accepted';
       return;
     }
+
     state.verdict = 'empty-disk';
     if (state.emptyDisk.isHeldBack) return;
     if (message.type === 'vote-request') {
       answerVoteRequest(state, message);
       return;
     }
+
     const isGrantedPreVote = message.type === 'vote-reply' && message.preVote && message.granted;
     // A granted pre-vote names a term that no member has adopted yet, so this node does not adopt
     // it either.
     if (message.term > state.term && !isGrantedPreVote) {
       this.#follow(message.term, { kind: 'newer-term', peer: message.from, term: message.term });
     }
+
     if (message.term < state.term) {
       state.verdict = 'older-term';
       if (isGrantedVote(message)) state.timer.onLateVote();
@@ -189,12 +192,14 @@ export class RaftCore {
       // still counts as an answer.
       if (message.type !== 'vote-reply' || !message.preVote) return;
     }
+
     // A message from a leader of the current term tells a candidate that another node won this
     // election (Raft §5.2).
     const isFromLeader = message.type === 'append-request' || message.type === 'install-snapshot';
     if (isFromLeader && this.#role instanceof RaftCandidate) {
       this.#follow(state.term, { kind: 'rival-won', leader: message.from });
     }
+
     state.verdict = 'other-role';
     dispatchRaftMessage(message, this.#role);
   }
@@ -213,6 +218,7 @@ export class RaftCore {
   #campaign(stage: ElectionStage, reason: CoreReason): void {
     const state = this.#state;
     state.dropUnstoredEntries();
+
     // The dropped entries may have been the ones that made this node a voter, or that repaired its
     // log.
     if (!state.mayBeNeededAsLeader || state.lacksVote) {
@@ -220,6 +226,7 @@ export class RaftCore {
       this.#follow(state.term, { kind: 'disk-full' });
       return;
     }
+
     this.#role.leave();
     state.suspectLeader();
     const candidate = new RaftCandidate(state, stage);
@@ -345,6 +352,7 @@ export class RaftCore {
       durability.tryAgain();
       return;
     }
+
     const { hardState } = durability;
     const handedAt = durability.oldestHandedAt ?? now;
     if (input.type === 'no-room') {
@@ -353,6 +361,7 @@ export class RaftCore {
       durability.confirm(input.seq, now);
       emptyDisk.onPersisted();
     }
+
     // A new term or vote has reached the disk. The election timeout starts again, since the other
     // voters must write theirs too. The time of a write that was stalled says nothing about their
     // disks.
@@ -360,6 +369,7 @@ export class RaftCore {
     if (durability.hardState !== hardState && leaderHint === null && !wasStalled) {
       timer.allowForDisks(now, now - handedAt);
     }
+
     // A full disk still stores the term and the vote, so the role hears of a refused write too.
     this.#role.onPersisted();
   }
@@ -473,12 +483,14 @@ export class RaftCore {
     const canAskLeader = path === 'here' && role instanceof RaftFollower && role.canForwardReads;
     const mayAnswer = role instanceof RaftLeader || canAskLeader;
     if (!mayAnswer) return { ok: false, leader: this.#state.leaderHint };
+
     this.#lastTicket += 1;
     if (path === 'lease' && role instanceof RaftLeader && role.holdsLease) {
       role.grantByLease(this.#lastTicket);
     } else {
       role.readIndex(this.#lastTicket);
     }
+
     return { ok: true, ticket: this.#lastTicket };
   }
 
@@ -518,12 +530,14 @@ export class RaftCore {
     if (snapshot?.last.index === index) {
       return { last: snapshot.last, time: snapshot.time, ...membership.at(index) };
     }
+
     const entry = index > commitIndex ? null : log.entry(index);
     // No snapshot is taken while the list of members is uncertain: the snapshot would keep a wrong
     // list after its correction.
     if (entry === null || !membership.isProven(index, hasKnownLeader && !repairing ? id : null)) {
       return null;
     }
+
     return { last: { index, term: entry.term }, time: entry.time, ...membership.at(index) };
   }
 
@@ -577,6 +591,7 @@ export class RaftCore {
       state.commitTo(last.index);
       return;
     }
+
     state.restore(snapshot);
     state.outbox.emit({
       type: 'snapshot',
@@ -584,6 +599,7 @@ export class RaftCore {
       state: 'installed',
       peer: state.leaderHint,
     });
+
     this.#role.confirmInstalled();
   }
 

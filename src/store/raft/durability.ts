@@ -139,6 +139,7 @@ export class Durability {
     if (batch?.hardState) this.#handedState = batch.hardState;
     this.#handedIndex = lastIndex;
     if (batch === null && !this.hasPendingWrites) return;
+
     const hardState = batch?.hardState ?? null;
     const bytes = batch?.entries.reduce((sum, { data }) => sum + data.length, 0) ?? 0;
     this.#pendingBytes += bytes;
@@ -146,6 +147,7 @@ export class Durability {
       MAX_STALL_PERIODS,
       1 + Math.floor(this.#pendingBytes / BYTES_PER_STALL_PERIOD),
     );
+
     const allowedMs = batch === null ? null : periods * this.#stallMs;
     this.#pendingWrites.push({
       seq,
@@ -175,12 +177,15 @@ export class Durability {
       'Readys are confirmed one by one, in order',
       () => [oldest?.seq, seq],
     );
+
     this.#pendingBytes -= oldest.bytes;
     if (oldest.allowedMs !== null && this.#pendingBytes <= MAX_BACKLOG_BYTES) {
       this.#completedAt = now;
     }
+
     if (oldest.hardState !== null) this.#hardState = oldest.hardState;
     if (oldest.through <= this.#durableIndex) return;
+
     this.#durableIndex = oldest.through;
     this.#lacksRoom = false;
   }

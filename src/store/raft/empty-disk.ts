@@ -236,6 +236,7 @@ export class EmptyDisk {
     if (isAnswer && hello.leads && !this.#leaderAnswers.has(hello.term)) {
       this.#leaderAnswers.set(hello.term, hello);
     }
+
     this.#noteContacts();
     if (!this.#isConfirmed && !isVoter(configuration, id)) {
       // A learner that never had a vote gave no promise with a former disk, so it need not ask the
@@ -245,6 +246,7 @@ export class EmptyDisk {
       return;
     }
     if (this.#isConfirmed) return;
+
     this.#lookForEntries();
     if (hellos.answers.length > 0 && this.#unanswered(configuration).length === 0) {
       const highest = Math.max(...hellos.answers.map(({ term }) => term));
@@ -258,6 +260,7 @@ export class EmptyDisk {
         this.#beginRepair(highest);
       }
     }
+
     if (this.#isConfirmed) timer.restart(now);
     else this.#reportReason();
   }
@@ -309,22 +312,27 @@ export class EmptyDisk {
     const { hellos, membership, origin } = this.#state;
     const { answers } = hellos;
     const newest = newestConfiguration(answers);
+
     // The newest configuration has no address of a leaving member, but an older one has.
     const addresses = Object.assign(
       {},
       ...sortByLog(answers).map(({ members }) => members?.configuration.addresses),
     );
+
     // A sole voter omits its configuration from hellos while a change is uncommitted. This node may
     // not know that voter, so it also asks unknown senders that have entries.
     const unlistedAnswers = answers.filter(
       ({ from, lastIndex }) => lastIndex > origin.index && !membership.members.includes(from),
     );
+
     const ids =
       newest === null
         ? unlistedAnswers.map(({ from }) => from)
         : [...listMemberIds(newest), ...listLeaving(newest, answers)];
+
     const contacts = ids.length === 0 ? NO_CONTACTS : { ids, addresses };
     if (JSON.stringify(contacts) === JSON.stringify(this.#contacts)) return;
+
     this.#contacts = contacts;
     hellos.requestSoon();
   }
@@ -349,10 +357,12 @@ export class EmptyDisk {
       return;
     }
     if (!hellos.isRoundComplete) return;
+
     const processes = answers
       .map(({ from, incarnation }) => `${from}/${incarnation}`)
       .toSorted()
       .join();
+
     if (processes === this.#processesWithoutEntries) this.#hasSeenNoEntries = true;
     else hellos.requestAgain();
     this.#processesWithoutEntries = processes;

@@ -273,10 +273,12 @@ export class HelloExchange {
       outbox,
       term,
     } = this.#state;
+
     const question = this.#lastHellos.get(to) ?? null;
     // The only voter reports no change that a crash could undo: it would later take that change for
     // proof of a lost disk.
     const isTentative = this.#state.isAlone && membership.since > this.#state.commitIndex;
+
     // The receiver's log misses entries, perhaps also the one that names the members. The hello
     // therefore includes them.
     const sendsMembers =
@@ -301,6 +303,7 @@ export class HelloExchange {
       members: sendsMembers ? { since: membership.since, configuration: membership.current } : null,
       isFirstStart,
     };
+
     // A node that repairs its log relies on this member to acknowledge no more entries of earlier
     // terms. The term must therefore be on disk before the hello names it.
     if (question?.disk === 'repairing' && durability.hardState.term < term) {

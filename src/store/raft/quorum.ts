@@ -90,6 +90,7 @@ function majorityValue(voters: readonly NodeId[], value: (id: NodeId) => number)
     for (const each of values) if (each >= candidate) reached += 1;
     if (reached >= needed) highest = candidate;
   }
+
   return highest;
 }
 

@@ -50,6 +50,7 @@ export class ReadyAssembler {
     this.#seq += 1;
     const restore = this.#state.takeReset();
     const persist = this.#takePersist(restore);
+
     // A Ready that waits for no write, such as one with only reads, gets no `seq`. The replica then
     // does not confirm it, which saves a turn.
     const waitsForDisk = this.#state.durability.hasPendingWrites;
@@ -80,6 +81,7 @@ export class ReadyAssembler {
     const { commitIndex, durability, log, now } = this.#state;
     const hardState = this.#unwrittenHardState();
     const last = durability.holdsBack ? durability.handedIndex : log.lastIndex;
+
     // On a full disk, old entries that were replaced in memory may still be on disk beyond `last`,
     // so they must not be marked as committed.
     const commit = asLogIndex(Math.min(commitIndex, last));
@@ -90,6 +92,7 @@ export class ReadyAssembler {
     const persist = isEmpty
       ? null
       : { hardState, entries, commit, ...(reset === null ? {} : { reset }) };
+
     durability.handOut(this.#seq, now, persist, last);
     return persist;
   }

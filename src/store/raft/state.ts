@@ -124,14 +124,17 @@ export class RaftState {
       this.leaseMs,
       electionMs,
     ]);
+
     this.limits = { ...LIMITS, ...options.limits };
     this.#snapshot = options.snapshot ?? null;
     this.log = new RaftLog(entries, options.offset, this.#snapshot?.time);
     this.#replacedProposals = new ReplacedProposals(this.log, (id) =>
       this.outbox.proposalDropped(id),
     );
+
     this.origin = options.origin ?? BEFORE_FIRST_LOG_ENTRY;
     const last = this.#snapshot?.last ?? BEFORE_FIRST_LOG_ENTRY;
+
     // The members in a snapshot of `restore` may be older than those of node.json.
     this.membership =
       this.#snapshot === null || !this.hasEntries
@@ -142,6 +145,7 @@ export class RaftState {
             last.index,
             this.#snapshot.configuredAt,
           );
+
     this.configuredAddresses = options.configuration.addresses;
     // The disk counts as stalled if a write takes two election timeouts: other members have elected
     // a new leader by then.
@@ -164,6 +168,7 @@ export class RaftState {
       hardState,
       now,
     );
+
     // The numbers of read-index requests start at a random value, so that answers to an earlier
     // process of this node are not taken for answers to this one.
     this.#lastReadNumber = options.random.fork('reads').integer(0, 2 ** 32) * 2 ** 16;
@@ -171,21 +176,25 @@ export class RaftState {
     if (this.#repairFrom !== null) {
       this.outbox.emit({ type: 'repair', since: this.#repairFrom, state: 'begun' });
     }
+
     this.emptyDisk = new EmptyDisk(this, isConfirmed);
     assert(this.log.last.term <= hardState.term, 'the recovered term covers the log', () => [
       hardState,
       this.log.last,
     ]);
+
     assert(
       this.log.offset.index <= last.index,
       'the log goes on where the snapshot ends, or before',
       () => [this.log.offset, last],
     );
+
     assert(
       last.index === this.log.offset.index || this.log.holds(last),
       'the log holds the end of the snapshot',
       () => last,
     );
+
     assert(options.commitHint <= this.log.lastIndex, 'what was committed was recovered', () => [
       options.commitHint,
       this.log.last,
@@ -502,6 +511,7 @@ export class RaftState {
       last,
       this.#commitIndex,
     ]);
+
     this.log.restore(last, time);
     this.membership.restore(snapshot);
     this.hellos.followMembers();

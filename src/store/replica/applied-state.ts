@@ -135,17 +135,20 @@ export class ReplicaAppliedState {
       applied: this.#index,
       entry: entry.index,
     }));
+
     const hashBefore = this.#machine.hash();
     const countsBefore = this.counts;
     const replies =
       entry.kind === 'command'
         ? this.#machine.beginEntry(entry.index, entry.data, entry.time, this.#slice)
         : [];
+
     if (this.#machine.hasUnfinishedRevision) {
       this.#unfinished = { entry, replies, hashBefore, countsBefore };
     } else {
       this.#finish(entry, replies, onApplied);
     }
+
     return this.#unfinished === null;
   }
 

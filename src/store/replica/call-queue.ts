@@ -155,10 +155,13 @@ export class CallQueue {
   }: Pick<QueuedProposal, 'deadline' | 'done' | 'request'>): boolean {
     const core = this.#core;
     if (request === null || !core.isLeader) return false;
+
     if (this.#inheritedIn !== core.term) this.#inheritWrites();
     if (this.#pendingReplies.join(request, core.term, deadline, done)) return true;
+
     const kept = this.#applied.machine.keptReply(request.session, request.sequence);
     if (kept === null) return false;
+
     // The session does not keep the index of each write, so the response names the nearest known
     // entry that is not before it.
     const index =
@@ -217,6 +220,7 @@ export class CallQueue {
       this.#entry.push(write);
       this.#entryUnits += write.data.length;
     }
+
     this.#appendEntry(now, time);
   }
 
@@ -247,6 +251,7 @@ export class CallQueue {
     ) {
       return true;
     }
+
     this.#textOnlyTo = { term, index: lastIndex };
     return false;
   }
@@ -269,12 +274,14 @@ export class CallQueue {
     const writes = this.#entry;
     const [first] = writes;
     if (first === undefined) return;
+
     this.#entry = [];
     this.#entryUnits = 0;
     const data = writes.length === 1 ? first.data : encodeBatch(writes.map((write) => write.data));
     if (this.#replyRoom?.term !== this.#core.term) {
       this.#replyRoom = new ReplyRoom(this.#core.term, this.#applied);
     }
+
     const result = this.#replyRoom.append(data, this.#core.isLeader ? writes : [], (entry) => {
       const proposed = this.#core.propose(now, time, entry);
       if (proposed.ok) this.#admission?.appended(now, entry.length);
@@ -286,6 +293,7 @@ export class CallQueue {
       this.#pendingReplies.addProposal(result.at, first.deadline, writes);
       return;
     }
+
     const { reason } = result;
     for (const { done } of writes) {
       done(
@@ -304,6 +312,7 @@ export class CallQueue {
     const { done } = call;
     const member = needs === null ? null : this.#core.memberWithout(needs.feature);
     if (needs === null || member === null) return true;
+
     if (member.isOlder || now >= needs.waitUntil) {
       done({
         ok: false,
@@ -313,6 +322,7 @@ export class CallQueue {
     } else {
       this.proposals.push(call);
     }
+
     return false;
   }
 
@@ -323,12 +333,14 @@ export class CallQueue {
   #checkRoom(call: QueuedProposal, now: Millis): boolean {
     const admission = this.#admission;
     if (admission === null) return true;
+
     const { appendBy, data, deadline, done } = call;
     const units = this.#entryUnits + data.length;
     const isTooLate = admission.isTooLate(now, deadline, units, this.#heldUnits);
     if (!isTooLate && this.#heldUnits === 0 && admission.hasRoomAfter(this.#entryUnits)) {
       return true;
     }
+
     const mayOvertake =
       call.client === 'housekeeping' || this.#fairOrder?.hasOneWrite(call.client) === true;
     if (
@@ -338,6 +350,7 @@ export class CallQueue {
     ) {
       return true;
     }
+
     if (isTooLate || now >= appendBy) {
       done(this.refuse('links'));
     } else if (this.#heldUnits + data.length > (this.#core.backlog?.roomUnits ?? 0)) {
@@ -346,6 +359,7 @@ export class CallQueue {
       this.proposals.push(call);
       this.#heldUnits += data.length;
     }
+
     return false;
   }
 

@@ -87,10 +87,12 @@ export class ClientCalls {
       else done(this.#refuse(refusal));
       return;
     }
+
     const now = this.#options.clock.now();
     const appendBy = asMillis(now + ((deadline - now) * 3) / 4);
     const waitUntil = asMillis(Math.min(appendBy, now + FEATURE_REPORT_TIMEOUT_MS));
     const needs = feature === null ? null : ({ feature, waitUntil } as const);
+
     // The first batch needs room for the format mark, which a full disk could deny to the deletes
     // that would free it.
     const mayShareEntry = batch !== undefined && !this.#parts.fullDisk.refuses(true);
@@ -106,6 +108,7 @@ export class ClientCalls {
       textForm,
       batch: mayShareEntry ? batch : null,
     });
+
     this.#parts.schedule();
   }
 

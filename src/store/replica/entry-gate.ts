@@ -42,11 +42,13 @@ export class EntryGate {
       ? undefined
       : this.#options.knownFeatures().get(message.to);
     if (features?.includes(ANY_KEYS_FEATURE)) return message;
+
     const readsBatches = features?.includes(BATCH_FEATURE) === true;
     const unreadable = message.entries.find(
       ({ data }) => needsAnyKeysFeature(data) || (!readsBatches && isBatch(data)),
     );
     if (unreadable === undefined) return message;
+
     if (features !== undefined) this.#options.onUnreadable(unreadable.index);
     return { ...message, entries: [] };
   }

@@ -36,6 +36,7 @@ export class FairOrder {
       this.#writeCounts.set(write.client, (this.#writeCounts.get(write.client) ?? 0) + 1);
       timed.push({ write, start });
     }
+
     this.#shareCount = ends.size + 1;
     return timed.sort((one, other) => one.start - other.start).map(({ write }) => write);
   }

@@ -142,11 +142,13 @@ export class FullDiskHandler {
     const isStalled = this.#commitIndexAtLastPoll === commitIndex;
     this.#commitIndexAtLastPoll = role === 'leader' && lastIndex > commitIndex ? commitIndex : null;
     if (role !== 'leader') return;
+
     this.watchLeadership();
     if (this.#canDropWaitingWrite(status)) {
       if (isStalled) this.#options.accept({ type: 'step-aside' });
       return;
     }
+
     const successor = this.#findSuccessor(status);
     if (successor !== undefined) {
       this.#options.accept({ type: 'transfer-leadership', to: successor });
@@ -175,12 +177,14 @@ export class FullDiskHandler {
           configuration.voters.includes(id) && (heardAgoMs ?? 0) < this.#options.electionMs,
       )
       .toSorted((a, b) => b.matchIndex - a.matchIndex);
+
     const withRoom = voters.filter(({ id }) => !this.#fullPeers.has(id));
     // A full voter that has stored the whole log still takes deletes, which a leader that could not
     // store it refuses.
     const withWholeLog = this.#lacksRoom
       ? voters.filter(({ matchIndex }) => matchIndex === lastIndex)
       : [];
+
     const candidates = withRoom.length > 0 ? withRoom : withWholeLog;
     if (candidates.every(({ id }) => this.#triedSuccessors.has(id))) this.#triedSuccessors.clear();
     const successor = candidates.find(({ id }) => !this.#triedSuccessors.has(id))?.id;

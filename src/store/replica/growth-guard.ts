@@ -144,10 +144,12 @@ export class GrowthGuard {
     const { id, isFreeingMemory, readMemory } = this.#options;
     const worst = findWorstUse(readMemory(dataBytes));
     if (worst === null || shareOf(worst) < MEMORY_WARNING_SHARE) return null;
+
     const ratio =
       worst.isFileSize !== true && isFreeingMemory?.() === true
         ? FREEING_REFUSE_RATIO
         : REFUSE_RATIO;
+
     return {
       refusesWrites: shareOf(worst) >= ratio,
       kind: 'memory',

@@ -46,6 +46,7 @@ export class LagTimer {
     if (hasHeardLeader) {
       this.#firstCommitIndex = Math.min(this.#firstCommitIndex, leaderCommitIndex);
     }
+
     if (isLeader || appliedIndex >= this.#firstCommitIndex) this.#isStarting = false;
     if (isLeader || commitIndex >= leaderCommitIndex) {
       this.#recent.length = 0;
@@ -53,6 +54,7 @@ export class LagTimer {
     } else {
       this.#remember(leaderCommitIndex, heardForMs);
     }
+
     this.#isLagging = commitIndex < this.#dueIndex;
   }
 

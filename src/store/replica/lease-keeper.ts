@@ -212,6 +212,7 @@ export class LeaseKeeper {
   #revokeNext(now: Millis): void {
     const id = this.#due.pop();
     if (id === undefined) return;
+
     const expiresAt = this.#expiresAt.get(id) ?? now;
     if (!this.#options.leases().has(id)) {
       this.#forget(id);

@@ -36,6 +36,7 @@ export function formatRaftLogRow({ index, term, kind, time, data }: LogEntry): L
           },
         };
   }
+
   const commands = splitBatch(data).map(decodeKvCommand);
   const [first = null] = commands;
   const row = { index, term, kind, time, request: requestOf(first) };
@@ -43,6 +44,7 @@ export function formatRaftLogRow({ index, term, kind, time, data }: LogEntry): L
     const only = summarize(first, ROW_TEXT, data);
     return { ...row, text: only.text, commands: [only] };
   }
+
   const sequences = commands.map((command) => requestOf(command)?.sequence ?? 0);
   return {
     ...row,

@@ -95,6 +95,7 @@ export class ReplicaMembership {
     ) {
       return;
     }
+
     this.#reported = { configuration, contacts, isCommitted };
     this.#addresses = this.#core.addresses;
     this.#ports.onMembers(this.#addresses, isCommitted);
@@ -120,6 +121,7 @@ export class ReplicaMembership {
     if (entry.kind !== 'config') return;
     const configuration = decodeConfiguration(entry.data);
     if (configuration === null) return;
+
     const isComplete = configuration.outgoing.length === 0;
     this.#settle((call) => {
       if (call.at.index === entry.index && call.at.term !== entry.term) {
@@ -165,6 +167,7 @@ export class ReplicaMembership {
       else this.#queued.push(call);
       return;
     }
+
     const result = this.#core.changeMembers(now, call.change, call.isForced);
     if (result.ok) {
       this.#proposed.push({ ...call, at: result.at, committed: null });

@@ -253,9 +253,11 @@ export class PendingReplies {
       this.#writeCount -= late.length;
       for (const { done } of late) done({ ok: false, error: 'UNKNOWN_OUTCOME' });
     }
+
     for (const [ticket, read] of this.#reads) {
       if (read.deadline <= now) this.readFailed(ticket);
     }
+
     const expired = this.#granted.filter((read) => read.deadline <= now);
     this.#granted = this.#granted.filter((read) => read.deadline > now);
     for (const read of expired) read.done({ ok: false, error: 'NO_QUORUM' });

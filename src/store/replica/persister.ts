@@ -108,6 +108,7 @@ export class Persister {
     const { readys, dropsMessages } = this.#batches.shift() ?? { readys: [], dropsMessages: true };
     if (error !== null) onFatal(error);
     if (error !== null || this.#stopped) return;
+
     if (ready.persist !== null) acknowledgements.onWritten(ready.persist, lacksRoom);
     if (lacksRoom && ready.seq !== null) fullDisk.onNoRoom(ready.seq);
     else if ((ready.persist?.entries.length ?? 0) > 0) fullDisk.onStored();

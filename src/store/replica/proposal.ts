@@ -38,6 +38,7 @@ export function toProposal(command: KvCommand): Proposal {
     const detail = `The keys and values of one write are limited to ${LIMITS.recordBytes} bytes in total, including the log's overhead.`;
     throw new RpcError('TOO_LARGE', { detail });
   }
+
   const request = command.type === 'open-session' ? null : command.request;
   const sequence = request?.sequence ?? 0;
   const textForm = hasBinaryKeys(data) ? textFormOf(command, sequence) : null;

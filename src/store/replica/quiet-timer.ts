@@ -122,6 +122,7 @@ export class QuietTimer {
       this.#checkAt = isWorthTaking ? asMillis(now + this.#backoff * quietMs) : NEVER;
       this.#readySince = NEVER;
     }
+
     return now >= this.#checkAt && this.#check(now, keys);
   }
 
@@ -139,10 +140,12 @@ export class QuietTimer {
     const isComplete = members.every(
       (member) => member === id || hasReported(member, this.#lastHeavyIndex, now - 2 * checkMs),
     );
+
     this.#readySince =
       leader !== null && isComplete ? asMillis(Math.min(this.#readySince, now)) : NEVER;
     const place = [...members.filter((member) => member !== leader), leader].indexOf(id);
     if (place < 0 || !hasSpareMemory()) return false;
+
     askForHashes();
     return now >= this.#readySince + place * Math.max(checkMs, MS_PER_KEY * keys);
   }

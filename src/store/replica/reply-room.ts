@@ -71,6 +71,7 @@ export class ReplyRoom {
     this.#dropAppliedClaims();
     const claim = this.#claimOf(writes);
     if (claim === null) return propose(data);
+
     for (const freed of this.#chooseFreed(claim)) {
       const { acknowledged, session } = freed;
       const result = propose(
@@ -83,6 +84,7 @@ export class ReplyRoom {
       if (!result.ok) return result;
       this.#record(result, freed);
     }
+
     const result = propose(data);
     this.#record(result, claim);
     return result;
@@ -100,6 +102,7 @@ export class ReplyRoom {
     ) {
       return null;
     }
+
     const before = this.#newestOfSession.get(session)?.acknowledged ?? 0;
     let acknowledged = before;
     let units = 0;
@@ -108,6 +111,7 @@ export class ReplyRoom {
       const command = mayHaveLargeReply(data) ? decodeKvCommand(data) : null;
       if (command !== null) units += machine.estimateReplyUnits(command);
     }
+
     return {
       session,
       acknowledged,
@@ -141,6 +145,7 @@ export class ReplyRoom {
       if (units > 0) chosen.push({ session, acknowledged, units: -units });
       freeUnits += units;
     }
+
     return freeUnits >= 0 ? chosen : [];
   }
 

@@ -53,6 +53,7 @@ export class SnapshotSender {
       else this.replaced();
       return;
     }
+
     // The queue gets longer than this only while the disk hangs. The Raft core repeats its request
     // for a dropped piece.
     if (this.#queue.length >= LIMITS.maxInflightPieces * LIMITS.maxNodes) return;
@@ -61,6 +62,7 @@ export class SnapshotSender {
       this.#sentWhole.delete(piece.to);
       this.#verify(snapshot);
     }
+
     // The core counts the history even if it is left out. For a piece of it, the last byte is sent
     // again: the follower's reply then tells the core where to continue.
     const offset = Math.min(piece.offset, snapshot.sizeBytes - 1);
@@ -90,6 +92,7 @@ export class SnapshotSender {
   #sendNext(): void {
     const piece = this.#queue[0];
     if (piece === undefined) return;
+
     const { to, term, snapshot, offset, count } = piece;
     const { accept, id: from, onSnapshotError, send, store } = this.#options;
     store.read(snapshot, offset, count, (error, bytes) => {
@@ -109,6 +112,7 @@ export class SnapshotSender {
         accept({ type: 'snapshot-unreadable', to, last: snapshot.last });
         this.#verify(snapshot);
       }
+
       this.#queue.shift();
       this.#sendNext();
     });

@@ -164,6 +164,7 @@ export class StateComparison {
         undecided ??= { index, from: different.flat().toSorted(), stopped: false };
       }
     }
+
     return undecided;
   }
 
@@ -183,6 +184,7 @@ export class StateComparison {
         different.set(state, [...(different.get(state) ?? []), node]);
       }
     }
+
     return { equal, different: [...different.values()] };
   }
 }

@@ -228,6 +228,7 @@ export class StateExchange {
       this.#checkLater(QUIET_MS);
       return;
     }
+
     const isInDoubt = this.#divergence !== null;
     if (this.#reportedAt !== current.index || isInDoubt) {
       this.#reportedAt = current.index;
@@ -235,6 +236,7 @@ export class StateExchange {
       this.#broadcast(current, isInDoubt);
       this.#considerDifference();
     }
+
     if (isInDoubt) this.#checkLater(RETRY_MS);
   }
 

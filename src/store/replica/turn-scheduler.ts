@@ -50,6 +50,7 @@ export class TurnScheduler {
     if (deadline >= this.#timerAt) return;
     this.#cancelTimer();
     this.#timerAt = deadline;
+
     // The timer only requests a turn of the replica's loop, which runs after the sockets were read
     // once more: a pause of this process may have made the timer late.
     this.#cancelTimer = this.#clock.after(

@@ -100,8 +100,10 @@ export class WriteAdmission {
       this.#received.add(now, receivedUnits);
       this.#time(now, receivedUnits);
     }
+
     if (this.hasRoom) this.#reserveLeftUnits = RESERVE_UNITS;
     if (this.#timed !== null) return;
+
     if (this.#slow !== null && now - this.#slow.endedAt > BACKLOG_MS) this.#endCongestion();
     if (backlogUnits >= IDLE_UNITS) {
       this.#timed = { since: now, units: backlogUnits, leftUnits: backlogUnits };
@@ -111,13 +113,16 @@ export class WriteAdmission {
   #time(now: number, receivedUnits: number): void {
     const timed = this.#timed;
     if (timed === null) return;
+
     timed.leftUnits -= receivedUnits;
     if (timed.leftUnits > 0) return;
+
     this.#timed = null;
     if (now - timed.since < SLOW_TRANSFER_MS) {
       this.#endCongestion();
       return;
     }
+
     const msPerUnit = (now - timed.since) / (timed.units - timed.leftUnits);
     this.#msPerUnit = Math.min(msPerUnit, this.#slow?.msPerUnit ?? 0);
     this.#slow = { endedAt: now, msPerUnit };

@@ -43,6 +43,7 @@ export function* readDirectory(
     [dir, walDir],
     (path, done) => disk.list(path, done),
   );
+
   let formatMark: Buffer = EMPTY;
   if (inDir.includes(FORMAT_FILE)) {
     const path = `${dir}/${FORMAT_FILE}`;
@@ -50,10 +51,12 @@ export function* readDirectory(
     const refusal = checkFormatMark(formatMark, path);
     if (refusal !== null) throw refusal;
   }
+
   const [a = EMPTY, b = EMPTY, mark = EMPTY] = yield* waitForAll<string, Buffer>(
     SMALL_FILES,
     (name, done) => (inDir.includes(name) ? disk.read(`${dir}/${name}`, done) : done(null, EMPTY)),
   );
+
   const snapshots = yield* loadNewestSnapshot(context);
   const covered = skipCompacted ? (snapshots.newest?.snapshot.last.index ?? 0) : 0;
   const numbers = inWal.map(parseLogSegmentNumber).filter((number) => number !== null);
@@ -74,16 +77,19 @@ export function* createDirectory(context: DirectoryContext): Procedure {
     { sequence: FIRST_HARD_STATE_SEQUENCE, hardState: NO_HARD_STATE, durableBatch: 0 },
     identity,
   );
+
   const files = [
     { path: `${dir}/${DURABLE_MARK_FILE}`, bytes: encodeDurableMark(0, identity) },
     ...HARD_STATE_FILE_NAMES.map((name) => ({ path: `${dir}/${name}`, bytes: copy })),
   ];
+
   const report = (steps: number): void => onProgress({ reading: 'nothing', steps, of: 4 });
   report(0);
   yield* waitForAll(
     [writeFirstSegment(context), ...files.map(({ path, bytes }) => writeDraft(disk, path, bytes))],
     run<void>,
   );
+
   report(1);
   yield* waitForAll(files, ({ path }, done) => disk.rename(`${path}.tmp`, path, done));
   report(2);

@@ -98,6 +98,7 @@ export class DurableMark {
       this.#whenIdle?.();
       return;
     }
+
     const writing = this.#wanted;
     this.#writing = true;
     this.#file.write(encodeDurableMark(writing, this.#identity), 0, (error) => {

@@ -67,6 +67,7 @@ export async function acquireSocketLock(
     if (server !== null) await closeServer(server);
     names.close();
   };
+
   try {
     const draft = names.path(`new-${randomBytes(8).toString('hex')}`);
     server = await listenOnSocketPath(draft, lockHolderIdentityResponse());
@@ -117,6 +118,7 @@ async function takeNumber(names: LockNames, draft: string): Promise<number | Dir
     names.removeBelow(highest);
     if (highest === mine) return mine;
   }
+
   return UNRESPONSIVE_HOLDER;
 }
 

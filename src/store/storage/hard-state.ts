@@ -91,10 +91,13 @@ export function decodeHardStateCopy(
 ): HardStateCopy | StorageError | null {
   if (bytes.length !== HARD_STATE_FILE_BYTES || bytes.readUInt32LE(0) !== MAGIC) return null;
   if (seededCrc32(bytes.subarray(8), 0) !== bytes.readUInt32LE(4)) return null;
+
   const version = bytes.readUInt32LE(8);
   if (version !== VERSION) return unknownFormatError(version, file);
+
   const foreign = findStorageOwnerMismatch(decodeStorageOwner(bytes, 40), identity, file);
   if (foreign !== null) return foreign;
+
   const voteBytes = bytes.readUInt8(128);
   const repairFrom = readNeverAllZeroInteger(bytes, REPAIR_AT);
   const votedFor =
@@ -105,6 +108,7 @@ export function decodeHardStateCopy(
     votedFor,
     repairFrom: repairFrom === 0 ? null : asTerm(repairFrom),
   };
+
   return {
     sequence: readNeverAllZeroInteger(bytes, 16),
     hardState: boundMs > 0 ? { ...hardState, boundMs } : hardState,
@@ -178,11 +182,13 @@ export class HardStateWriter {
       { sequence: this.#sequence, hardState, durableBatch },
       this.#identity,
     );
+
     const copy = (file: DiskFile) => (next: ErrorFirstCallback) =>
       runInSequence(
         [(written) => file.write(bytes, 0, written), (synced) => this.#timeSync(file, synced)],
         next,
       );
+
     runInSequence(this.#files.map(copy), done);
   }
 

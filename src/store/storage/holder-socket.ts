@@ -54,9 +54,11 @@ export function listenOnSocketPath(path: string, answer: string): Promise<Server
       socket.end(answer);
       socket.destroySoon();
     });
+
     server.once('error', (error) =>
       systemErrorCodeOf(error) === 'EADDRINUSE' ? resolve(null) : reject(error),
     );
+
     server.listen({ path, exclusive: true }, () => {
       // The socket of the lock does not keep the process running.
       server.unref();
@@ -77,12 +79,14 @@ export function queryDirectoryLockHolder(path: string): Promise<DirectoryLockHol
       socket.destroy();
       resolve(state);
     };
+
     socket.setTimeout(ANSWER_MS, () => settle(UNRESPONSIVE_HOLDER));
     socket.once('error', (error) => settle(stateAfter(systemErrorCodeOf(error))));
     socket.on('data', (chunk) => {
       text += chunk.toString('utf8');
       if (text.length > MAX_ANSWER_CHARACTERS) settle(UNRESPONSIVE_HOLDER);
     });
+
     socket.once('end', () => settle(text === '' ? 'closing' : holderOf(text)));
   });
 }

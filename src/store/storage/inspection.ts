@@ -140,6 +140,7 @@ function* judgeLikeStart(
   const all = judge(context, found);
   const { damage } = all.plan.scanned;
   if (damage === null) return all;
+
   const startContext = createContext(context.disk, context.dir, context.identity, {});
   const numbers = found.segments.map(({ segment }) => segment);
   const { skipped } = yield* chooseSegments(
@@ -148,11 +149,13 @@ function* judgeLikeStart(
     all.plan.snapshot?.last.index ?? 0,
   );
   if (skipped.length === 0) return all;
+
   const needed = judge(context, {
     ...found,
     skipped,
     segments: found.segments.slice(skipped.length),
   });
+
   return needsAllSegments(needed.plan) ? all : { ...needed, skippedDamage: damage };
 }
 
@@ -190,14 +193,17 @@ function* findOwner(disk: Disk, dir: string): Procedure<StorageOwner> {
   const copies = HARD_STATE_FILE_NAMES.filter((name) => inDir.includes(name)).map(
     (name) => `${dir}/${name}`,
   );
+
   const segments = inWal
     .filter((name) => parseLogSegmentNumber(name) !== null)
     .map((name) => `${dir}/wal/${name}`);
+
   for (const file of [...copies, ...segments]) {
     const bytes = yield* wait<Buffer>((done) => disk.read(file, done));
     const owner = file.endsWith('.log') ? readLogSegmentOwner(bytes) : readHardStateOwner(bytes);
     if (owner !== null) return owner;
   }
+
   throw new StorageError({
     kind: 'corrupt',
     file: dir,
@@ -229,6 +235,7 @@ function* checkOlderSnapshots(
       loaded instanceof StorageError ? damageOf(loaded) : { ...loaded.snapshot, file: path },
     );
   }
+
   return checked;
 }
 
@@ -253,11 +260,13 @@ function summarize(
   const copies = found.copies.map((bytes, i) =>
     copyOf(bytes, `${dir}/${HARD_STATE_FILE_NAMES[i] ?? ''}`, identity),
   );
+
   const whole = copies.flatMap(({ copy }) => (copy === null ? [] : [copy]));
   const { offset, entries, last } = logOf(plan, newest?.snapshot.last ?? null);
   const commitIndex = asLogIndex(
     Math.max(plan.scanned.commitHint, newest?.snapshot.last.index ?? 0),
   );
+
   const newestFile =
     newest === null
       ? []
@@ -268,6 +277,7 @@ function summarize(
             file: `${snapDir}/${names.at(-1) ?? ''}`,
           },
         ];
+
   const { torn, damage } = plan.scanned;
   const historyError = newest?.snapshot.historyError;
   return {

@@ -112,6 +112,7 @@ const abstractName = (hash: string): string => `\0raftkv-tui/${hash}`;
 async function lockBothSockets(name: string, dir: string, purpose: string): Promise<DirectoryLock> {
   const folder = await acquireSocketLock(dir, purpose);
   if (folder !== null && 'description' in folder) throw heldBy(folder, dir, purpose);
+
   try {
     const named = await lockAbstractName(name, dir, purpose);
     // Releases both sockets of the directory lock. The one in the directory is last: the next

@@ -77,6 +77,7 @@ class NodeFile implements DiskFile {
         },
       );
     };
+
     writeFrom(0);
   }
 

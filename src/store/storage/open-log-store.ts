@@ -150,19 +150,23 @@ function* cleanUpAndOpen(
   if (plan.repairMark) yield* resetMark(context);
   yield* cleanUpSnapshots(context, found);
   for (const { file } of plan.staleSegments) yield (done) => disk.unlink(file, done);
+
   // After a crash the names of the segments may not be durable yet.
   yield (done) => disk.syncDir(walDir, done);
   const paths = [
     ...SMALL_FILES.map((name) => `${dir}/${name}`),
     `${walDir}/${logSegmentFileName(plan.scanned.segment)}`,
   ];
+
   const [a, b, mark, segment] = yield* waitForAll<string, DiskFile>(paths, (path, done) =>
     disk.open(path, done),
   );
+
   assert(
     a !== undefined && b !== undefined && mark !== undefined && segment !== undefined,
     'all files are open',
   );
+
   const formatMark = openFormatMark(context, foundMark);
   const { store, writer } = assemble(context, plan, { copies: [a, b], mark, segment }, formatMark);
   const { snapshot: newest } = plan;
@@ -176,6 +180,7 @@ function* cleanUpAndOpen(
     sessionLimits,
     formatMark,
   });
+
   const recovered = recoveredOf(found, plan);
   if (plan.resetsLog && newest !== null) {
     yield (done) =>
@@ -184,6 +189,7 @@ function* cleanUpAndOpen(
         done,
       );
   }
+
   // A closure would keep the recovered log in memory.
   return {
     store,
@@ -268,14 +274,17 @@ function assemble(
     chain: scanned.chain,
     extents: plan.extents,
   });
+
   const hardState = new HardStateWriter(files.copies, identity, newest, (file, next) =>
     withSyncDurationRecording(disk, syncTimes, (synced) => file.sync(synced))(next),
   );
+
   // On a full disk the mark may stay outdated: the next start then cannot prove that the newest
   // entries were durable, but does not misjudge them.
   const onError = (error: Error): void => {
     if (!room.shouldRetry(error)) wal.fail(error);
   };
+
   // With -1 the mark is written immediately, since the one on the disk may be outdated.
   const mark = new DurableMark(files.mark, identity, -1, { onError, pause: context.markPause });
   const { lastBatch, commitHint } = scanned;

@@ -240,6 +240,7 @@ function scanLog(
       ? scanned
       : scanLogSegments(segments, identity, known);
   }
+
   const detail = 'the segments of the log are missing';
   return unreadableLogScan(
     new StorageError({ kind: 'corrupt', file: walDir, offset: null, detail }),

@@ -37,6 +37,7 @@ export function* repairDirectory(context: DirectoryContext, plan: StorageRecover
         done,
       );
   }
+
   yield (done) => disk.syncDir(quarantine, done);
   yield (done) => disk.syncDir(walDir, done);
   yield* repairLogEnd(context, plan);
@@ -44,6 +45,7 @@ export function* repairDirectory(context: DirectoryContext, plan: StorageRecover
     const { file } = yield* createSegment(context, FIRST_LOG_SEGMENT_HEADER);
     yield (done) => file.close(done);
   }
+
   yield* resetMark(context);
 }
 

@@ -70,6 +70,7 @@ export class StorageReserve {
       done(error);
       return;
     }
+
     this.#isBusy = true;
     this.#heldBytes = 0;
     const finish = (result: Error | null): void =>
@@ -77,6 +78,7 @@ export class StorageReserve {
         done(result);
         this.#settle();
       });
+
     runInSequence([(next) => file.truncate(0, next), (next) => file.sync(next), step], finish);
   }
 

@@ -34,6 +34,7 @@ export function run<T>(
     if (next.done) finish(null, next.value);
     else next.value(resume);
   };
+
   resume(null);
 }
 

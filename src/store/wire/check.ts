@@ -96,6 +96,7 @@ function refusal(error: z.core.$ZodError): RpcError {
     first = issue;
     break;
   }
+
   const where = first === undefined || first.path.length === 0 ? 'params' : first.path.join('.');
   const text = escapeForTerminal(`${where}: ${first?.message ?? 'is invalid'}`);
   return new RpcError(kind, {

@@ -91,6 +91,7 @@ export function parseRpcFrame(text: string, bounds: RpcFrameLimits): ParsedRpcFr
   if (text.length > bounds.bytes) {
     return refused('TOO_LARGE', `a frame may take ${bounds.bytes} bytes`, null, true);
   }
+
   const shape = findJsonComplexityProblem(text, bounds);
   if (shape === 'too-deep') {
     return refused('INVALID_REQUEST', `nested deeper than ${bounds.depth}`, null, true);
@@ -98,20 +99,24 @@ export function parseRpcFrame(text: string, bounds: RpcFrameLimits): ParsedRpcFr
   if (shape === 'too-many-tokens') {
     return refused('INVALID_REQUEST', `more than ${bounds.tokens} tokens`, null, true);
   }
+
   let parsed: unknown;
   try {
     parsed = JSON.parse(text);
   } catch {
     return refused('PARSE_ERROR', 'not JSON', null);
   }
+
   if (!Array.isArray(parsed)) {
     return isReply(parsed) ? guardReplies([parsed]) : guardCalls([parsed], false);
   }
+
   const items: readonly unknown[] = parsed;
   if (items.length === 0) return refused('INVALID_REQUEST', 'an empty batch', null);
   if (items.length > LIMITS.batchCalls) {
     return refused('INVALID_REQUEST', `a batch may hold ${LIMITS.batchCalls} calls`, null, true);
   }
+
   return items.every(isReply) ? guardReplies(items) : guardCalls(items, true);
 }
 
@@ -153,8 +158,10 @@ function guardCalls(items: readonly unknown[], batch: boolean): ParsedRpcFrame {
       });
     }
   }
+
   const [first] = problems;
   if (first === undefined) return { type: 'calls', batch, calls };
+
   return batch
     ? { type: 'calls', batch, calls, refused: problems }
     : { type: 'refused', ...first, fatal: false };
@@ -174,6 +181,7 @@ function callProblem(item: unknown): string | null {
   if (!isObject(item)) return 'a call is an object';
   const method = item['method'];
   if (typeof method !== 'string') return '`method` must be a string';
+
   for (const member of Object.keys(item)) {
     switch (member) {
       case 'jsonrpc':
@@ -193,6 +201,7 @@ function callProblem(item: unknown): string | null {
         return 'a call has only jsonrpc, method, id and params';
     }
   }
+
   if (item['jsonrpc'] === undefined) return '`jsonrpc` is missing';
   return method.length <= LIMITS.methodLength ? null : 'the method name is too long';
 }

@@ -46,6 +46,7 @@ export function getOpenRpcDocument(): OpenRpcDocument {
       ),
     },
   };
+
   return made;
 }
 

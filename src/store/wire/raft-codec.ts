@@ -131,6 +131,7 @@ function encodePiece({ from, to, term, snapshot, offset, data }: InstallSnapshot
     offset,
     data,
   };
+
   return historyBytes === undefined ? piece : { ...piece, historyBytes };
 }
 
@@ -269,6 +270,7 @@ function decodeHello(params: RpcMethodParams<'raft.hello'>): MemberHello {
     version,
     isFirstStart,
   } = params;
+
   const { answers, answeredRound, members, membersSince } = params;
   const configuration = members && validateConfiguration(members);
   ensure(members === null || configuration !== null, '`members` is not a valid configuration');
@@ -276,6 +278,7 @@ function decodeHello(params: RpcMethodParams<'raft.hello'>): MemberHello {
     (members === null) === (membersSince === 0),
     '`members` and `membersSince` contradict each other',
   );
+
   return {
     type: 'hello',
     from,
@@ -303,12 +306,14 @@ function decodeAppend(params: RpcMethodParams<'raft.appendEntries'>): AppendRequ
     Number.isSafeInteger(prevLogIndex + params.entries.length),
     'the last index must be a safe integer',
   );
+
   const entries = params.entries.map((entry, i) => decodeLogEntry(entry, prevLogIndex + 1 + i));
   let newest = prevLogTerm;
   for (const entry of entries) {
     ensure(entry.term >= newest, 'terms go back within the entries');
     newest = entry.term;
   }
+
   ensure(newest <= term, 'an entry is ahead of the term');
   const previous = { index: prevLogIndex, term: prevLogTerm };
   return {
@@ -329,6 +334,7 @@ function decodeLogEntry([term, time, data, kind]: EncodedLogEntry, index: number
     ensure(text.isWellFormed(), 'an entry is not UTF-8');
     return decodeLogEntry([term, time, text], index);
   }
+
   return {
     index: asLogIndex(index),
     term: asTerm(term),

@@ -33,8 +33,10 @@ export function decodeRaftFrame(text: string, peer: NodeId, self: NodeId): RaftF
   const frame = parseRpcFrame(text, PEER_FRAME_LIMITS);
   if (frame.type === 'refused') return { ok: false, problem: frame.detail };
   if (frame.type === 'replies') return { ok: false, problem: 'unexpected response' };
+
   const [problem] = frame.refused ?? [];
   if (problem !== undefined) return { ok: false, problem: problem.detail };
+
   const messages: RaftMessage[] = [];
   for (const call of frame.calls) {
     // Unknown notifications from a peer are ignored: it may run a later release that sends new
@@ -44,6 +46,7 @@ export function decodeRaftFrame(text: string, peer: NodeId, self: NodeId): RaftF
     if (!decoded.ok) return decoded;
     messages.push(decoded.message);
   }
+
   return { ok: true, messages };
 }
 

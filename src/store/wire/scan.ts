@@ -50,6 +50,7 @@ export function findJsonComplexityProblem(
     }
     if (tokens > bounds.tokens) return 'too-many-tokens';
   }
+
   return depth === 0 ? null : 'unbalanced';
 }
 

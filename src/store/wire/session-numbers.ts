@@ -69,6 +69,7 @@ export class SessionNumbers {
   next(onSettled?: () => void): WriteTicket | null {
     const session = this.#session;
     if (session === null || this.room === 0) return null;
+
     session.last += 1;
     const { id, last: sequence, acknowledged, settled } = session;
     const settle = (): void => {
@@ -80,6 +81,7 @@ export class SessionNumbers {
       }
       onSettled?.();
     };
+
     return { request: { session: id, sequence, acknowledged }, settle };
   }
 }

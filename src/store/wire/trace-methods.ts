@@ -20,6 +20,7 @@ export const traceRecordSchema = lazyValue(() => {
     time: finiteNumberSchema.describe('Milliseconds since 1970 on the reporting node.'),
     isElection: z.boolean().describe('Part of an election, so never left out.'),
   };
+
   const message = z.object({
     kind: word.describe(`${MESSAGE_KINDS.join(', ')}.`),
     from: nodeIdSchema,
@@ -29,6 +30,7 @@ export const traceRecordSchema = lazyValue(() => {
       .describe('As in the `raft.` notification, without data. `entries` is their number.'),
     id: nonNegativeIntSchema.optional().describe('Only in a simulated cluster.'),
   });
+
   const receiver = z.object({
     role: word,
     term: raftTermSchema,
@@ -37,6 +39,7 @@ export const traceRecordSchema = lazyValue(() => {
     lastTerm: raftTermSchema,
     commitIndex: logIndexSchema,
   });
+
   return z.discriminatedUnion('type', [
     z.object({ type: z.literal('sent'), ...stamp, message }),
     z.object({ type: z.literal('dropped'), ...stamp, message, reason: word }),

@@ -20,8 +20,8 @@ it.each(Object.entries(NODE_PROGRAMS))(
         output.push({ name, code });
       }
       await nextTurn();
-      // The program's own timers are due earlier. A program that was wrongly ended does not get past
-      // this one.
+      // The program's own timers are due earlier. A program that was wrongly ended does not get
+      // past this one.
       output.push(await sleep(5, 'still alive'));
     };
     const real: unknown[] = [];

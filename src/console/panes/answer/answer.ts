@@ -27,16 +27,19 @@ export const answerDock: Dock = { render, hints: () => [], onKey: () => null, up
 function update(state: State, message: Message, before: State): State {
   const { id, fault } = lastAnswer.get(state);
   if (id === null) return state;
+
   // For a key, `routeKey` does this, so that the answer returns if the key is taken back.
   if (message.type === 'click') return dropSeenAnswer(state, before);
   if (message.type === 'finished' && message.id === id) {
     return lastAnswer.set(state, { fault: injectedFaultId(message.result) });
   }
+
   const hasFault = ({ live, status }: State): boolean =>
     (live?.status ?? status).faults.some((each) => each.id === fault);
   const isOver =
     (hasFault(before) && !hasFault(state)) ||
     state.lesson?.shown.page !== before.lesson?.shown.page;
+
   const hasStepped = state.moment !== before.moment && state.moment?.election !== undefined;
   return isOver || hasStepped ? lastAnswer.reset(state) : state;
 }
@@ -76,8 +79,10 @@ function drawAnswer(state: State, entry: TranscriptEntry, glyphs: Glyphs): reado
         : [...command, dim(ANSWER_INDENT + describeProgress(state, entry))],
     ];
   }
+
   const { lines, trailer, exit } = entry.result;
   if (lines.length === 0) return [];
+
   const failure: Style = exit === 3 ? 'warn' : 'bad';
   const draw = (text: string): Row => [span(ANSWER_INDENT + text, exit === 0 ? 'plain' : failure)];
   const wrapped = wrapAnswer(lines, columns);
@@ -86,13 +91,16 @@ function drawAnswer(state: State, entry: TranscriptEntry, glyphs: Glyphs): reado
     const first = [...command, ...draw(sanitizeUntrustedText(lines[0] ?? '', columns))];
     return [[...truncateRow(first, columns - rowWidth(rest), glyphs.ellipsis), ...rest]];
   }
+
   const remark: Row =
     trailer === '' ? [] : [dim(ANSWER_INDENT + sanitizeUntrustedText(trailer, columns))];
   const rows = wrapped.map((text, i) =>
     i === wrapped.length - 1 ? [...draw(text), ...remark] : draw(text),
   );
+
   const joined = [...command, ...rows.flat()];
   if (rows.length === 1 && rowWidth(joined) < columns) return [joined];
+
   // The answer of a fault repeats its command, and its effects need the room.
   const isFault = lastAnswer.get(state).fault !== null && wrapped.length === 1;
   return isFault ? [[...command.slice(0, 1), span(wrapped.join(''))]] : [command, ...rows];

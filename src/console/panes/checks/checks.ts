@@ -125,6 +125,7 @@ function renderChecks(
         : 'No checks were recorded before this moment.';
     return [panelTitle('CHECKS', width, glyphs), [dim(` ${why}`)]];
   }
+
   const { coverage, traffic } = checks;
   const shown = filtered(
     { filters },
@@ -132,6 +133,7 @@ function renderChecks(
     checks.promises,
     ({ id, promise, state, source }) => `${id.replaceAll('-', ' ')} ${promise} ${state} ${source}`,
   );
+
   const lines = [
     panelTitle(titleOf(checks), width, glyphs, [
       ...filterRemark(filterOf({ filters }, 'checks')),
@@ -150,6 +152,7 @@ function renderChecks(
         ]
       : []),
   ];
+
   return lines.map((line) => truncateRow(line, width, glyphs.ellipsis));
 }
 
@@ -236,12 +239,14 @@ function trafficRows(
         : [dim('Checking the first operations.')];
     return [[dim(` ${glyphs.ellipsis} `), ...none]];
   }
+
   const counts = labelled([
     ['  checked', formatWithCommas(checked)],
     ['waiting', formatWithCommas(waiting)],
     ['unknown', formatWithCommas(unknown)],
     ['skipped', formatWithCommas(leftOut)],
   ]);
+
   const last = labelled([['  last', lastAt === null ? '-' : formatPastTime(lastAt, wall, false)]]);
   const [glyph, words, style] = VERDICTS[verdict](glyphs);
   const line: Row = [span(` ${glyph} `, style), span(words, style), ...counts];

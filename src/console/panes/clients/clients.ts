@@ -111,6 +111,7 @@ function loadClients(state: State): State {
   ) {
     return state;
   }
+
   return load(state, data, {
     name: 'clients',
     run: ({ driver }) => readClients(driver),
@@ -136,6 +137,7 @@ function renderClientsView(state: State, { width, height }: Area, glyphs: Glyphs
   ];
   if (state.moment !== null) return note('Past clients are not recorded.');
   if (list === null) return note(problem ?? 'Loading the clients');
+
   const clients = visibleClients(state);
   const footer = [
     ...describeUnlisted(list).map((text) => textRow(` ${text}`, 'warn')),
@@ -147,6 +149,7 @@ function renderClientsView(state: State, { width, height }: Area, glyphs: Glyphs
       ...footer,
     ];
   }
+
   const names = new Set(clients.map(({ name }) => name)).size;
   const area = { width, height: height - 1 - footer.length };
   return [
@@ -166,6 +169,7 @@ function columnsOf({ status }: State, width: number): Columns<ListedClient> {
       )
       .map(({ id, label }) => `${id} ${label}`)
       .join('; ');
+
   return [
     column(
       'CLIENT',

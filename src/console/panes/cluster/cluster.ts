@@ -84,6 +84,7 @@ export const clusterView: View = {
       return trackFirstSteps(state);
     }
     if (message.type === 'key') return trackJourney(state);
+
     const written = message.type === 'finished' ? (message.result.written ?? []) : [];
     return markKeys(
       state,

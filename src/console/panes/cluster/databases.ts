@@ -30,6 +30,7 @@ export function renderDatabases(state: State, width: number, glyphs: Glyphs): re
         state === 'up' ? 'plain' : 'dim',
       ),
     );
+
   const columns: Columns<ObservedNode> = [
     column('  NODE', 100, ({ id }) => `  ${nodeLabel(state, id, glyphs)}`, { style: 'bold' }),
     column('OF QUOTA', 90, (node) => quotaCell(node, glyphs)),
@@ -39,6 +40,7 @@ export function renderDatabases(state: State, width: number, glyphs: Glyphs): re
     column('ALARM', 95, alarmCell),
     column('VERSION', 60, ({ status }) => status?.version ?? '-', DIM),
   ];
+
   return [title, ...table(nodes, columns, width, glyphs)];
 }
 
@@ -67,6 +69,7 @@ function quotaCell({ database }: ObservedNode, glyphs: Glyphs): Row {
     span(glyphs.empty.repeat(free), style),
     dim(glyphs.dot.repeat(BAR_CELLS - used - free)),
   ];
+
   return [...bar, span(` ${String(Math.floor(100 * share)).padStart(3)} %`, style)];
 }
 

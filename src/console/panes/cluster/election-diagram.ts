@@ -76,9 +76,11 @@ const drawPanel = memoize(
       pitch: clamp(Math.floor((width - 4 - LABEL_CELLS) / ids.length), 3, 6),
       glyphs,
     };
+
     const messages = trace.filter(
       (row): row is MessageRow => row.type === 'message' && /vote$|^append$/.test(row.message.kind),
     );
+
     const rows = steps.flatMap((step) => {
       const isCurrent = step === moment?.election?.steps.at(-1);
       const mark = span(isCurrent ? `${shapesOf(glyphs).down} ` : '  ', 'key');
@@ -91,10 +93,12 @@ const drawPanel = memoize(
         ? [...drawOtherAnswers(steps, step, messages, lanes), own]
         : [own];
     });
+
     const heads = [
       span('  '),
       ...ids.map((id) => span(id.slice(1 - lanes.pitch).padEnd(lanes.pitch), 'bold')),
     ];
+
     const isOpen = steps.length > 0 && steps.every(({ type }) => type !== 'victory');
     const present = isOpen ? 'ELECTION WITHOUT A WINNER' : 'LAST ELECTION';
     const title = textRow(moment === null ? present : 'ELECTION', 'title');
@@ -104,6 +108,7 @@ const drawPanel = memoize(
       steps.length === 0
         ? [textRow(' No election is recorded yet.', 'dim')]
         : [heads, ...rows.slice(3 - height)];
+
     return drawBox({ width, height, title, remark }, body, glyphs);
   },
 );
@@ -163,6 +168,7 @@ function drawStep(
   } else {
     drawMark(cells, from, markOf(type, glyphs), lanes);
   }
+
   return cells;
 }
 
@@ -208,19 +214,23 @@ function drawOtherAnswers(
   const events = steps.flatMap(({ event }) =>
     event !== null && termAt(event) === term ? event : [],
   );
+
   const isNamed = ({ message }: MessageRow): boolean =>
     events.some(
       ({ node, raft }) =>
         node === message.from && raft?.type === 'vote-received' && raft.from === message.to,
     );
+
   const requests = events
     .filter(isCandidacy)
     .flatMap((event) => listSent(messages, 'vote', event.node, event));
+
   return requests.flatMap((row) => {
     const { from, to } = row.message;
     const verdict = row.end?.type === 'received' ? row.end.verdict : '';
     const refusal = Object.entries(REFUSAL_RULES).find(([reason]) => reason === verdict)?.[1].label;
     if (isNamed(row) || (verdict !== 'granted' && refusal === undefined)) return [];
+
     const cells = drawEmptyLanes(lanes);
     drawArrow(cells, { from: to, to: from, style: 'dim', fate: 'received' }, lanes);
     return [

@@ -104,6 +104,7 @@ function listSteps(state: State): readonly Step[] {
   ) {
     return [];
   }
+
   // In the fault menu, the keys of the steps would inject faults.
   if (overlayOf(state)?.kind === 'menu') return [];
   return phase === 'recovered' ? listFurtherSteps(state) : listExperimentSteps(state);
@@ -138,12 +139,14 @@ function listExperimentSteps(state: State): readonly Step[] {
   const hasArrows = ['left', 'right'].every((name) =>
     keymap.some(({ action, keys }) => action === name && keys.includes(name)),
   );
+
   const write = { text: 'Write a key', keys: `${key('command')}put hello world`, isDone: !isEmpty };
   const choose = {
     text: 'Choose the leader',
     keys: hasArrows ? 'arrow keys' : `${key('left')} or ${key('right')}`,
     isDone: phase === 'killed' || (!isEmpty && state.nodeCursor === status.leader),
   };
+
   const canWrite = readOnlyReason(state) === null;
   if (canWrite && capabilities.has('process-faults')) {
     const keys = `${key('fault-menu')}, then ${ownActionOf(state, 'k') === undefined ? 'k' : 'Enter'}`;
@@ -166,11 +169,13 @@ function listExperimentSteps(state: State): readonly Step[] {
     ];
   }
   if (!isEmpty) return [];
+
   const looks = [
     { ...choose, isDone: false },
     { text: 'Explain its role', keys: key('why') },
   ];
   if (canWrite) return [...looks, write];
+
   return state.pinned === null ? [...looks, { text: 'Allow changes', keys: key('write') }] : looks;
 }
 
@@ -178,6 +183,7 @@ function listExperimentSteps(state: State): readonly Step[] {
 export function drawFirstSteps(state: State, height: number, glyphs: Glyphs): readonly Row[] {
   const steps = listSteps(state);
   if (steps.length === 0 || height <= 0) return [];
+
   const rows = steps.map(({ text, keys, isDone }, i): Row => {
     const name = ` ${i + 1}. ${text.padEnd(TEXT_CELLS)}`;
     return isDone ? [dim(name), span(glyphs.holds, 'good')] : [span(name), span(keys, 'key')];
@@ -185,6 +191,7 @@ export function drawFirstSteps(state: State, height: number, glyphs: Glyphs): re
   if (height < rows.length) {
     return rows.slice(steps.findLastIndex(({ isDone }) => isDone) + 1).slice(0, height);
   }
+
   const spare = height - rows.length - MEANINGS.length;
   const gap = (from: number): readonly Row[] => (spare >= from ? [[]] : []);
   return spare < 0 ? rows : [...gap(2), ...rows, ...gap(1), ...MEANINGS];

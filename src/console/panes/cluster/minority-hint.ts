@@ -23,6 +23,7 @@ export function drawMinorityHint(state: State): Row {
   }
   if (overlayOf(state)?.kind === 'menu') return [];
   if (status.limitedToken !== undefined || !doesClusterReportLogEntries(status)) return [];
+
   const groups = groupNodes(status);
   const minority =
     groups.length === 1 ? [] : groups.flatMap(({ nodes, hasQuorum }) => (hasQuorum ? [] : nodes));
@@ -31,6 +32,7 @@ export function drawMinorityHint(state: State): Row {
       process === 'up' && status.nodes.some((other) => hasInjectedCut(status, id, other.id)),
   );
   if (node === undefined) return [];
+
   return [
     dim('to write behind the wall, type '),
     span(`${keyFor(state.keymap, 'command')}at ${node.id} put ${chooseUnusedKey(state)} 1`, 'key'),

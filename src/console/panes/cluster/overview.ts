@@ -184,6 +184,7 @@ function drawLessonSubject(
       drawPrograms(programs, language, { width, height: Math.min(height, PROGRAMS_ROWS) }, glyphs),
     );
   }
+
   const nodes = withKeys(
     drawCards(
       state,
@@ -192,6 +193,7 @@ function drawLessonSubject(
     ),
   );
   if (programs === undefined) return nodes;
+
   const room = Math.min(height - nodes.length, PROGRAMS_ROWS - 2);
   return [
     ...nodes,
@@ -216,17 +218,21 @@ function shareRows(
         glyphs,
       )
     : [];
+
   const isTall = height - nodes.most - problems.length - count - 3 >= 12;
   const fixed = (rows: number): { least: number; most: number } => ({ least: rows, most: rows });
   const open = { least: Math.min(count + 2, 4), most: count + (isTall || count < 5 ? 3 : 2) };
   const entries = fold === null ? open : fixed(FOLDED_ROWS);
+
   // The rows of an answer come from the logs, since equal ones can share a row.
   const keepsFaultRow =
     shownAnswer(state) !== undefined &&
     height - nodes.least - problems.length - 8 >= SHORT_TIMELINE_ROWS;
+
   const timeline = isTall
     ? fixed(TIMELINE_ROWS + (sizeClass(state.size) === 'L' ? 3 : 0))
     : { least: keepsFaultRow ? SHORT_TIMELINE_ROWS : 2, most: SHORT_TIMELINE_ROWS };
+
   const [cards = 0, findings = 0, logs = 0, lists = 0, time = 0] = shareHeight(height, [
     { least: Math.min(nodes.least, height), most: isTall ? nodes.most : nodes.least },
     fixed(problems.length && problems.length + 1),
@@ -234,6 +240,7 @@ function shareRows(
     { least: problems.length > 0 || count > 5 ? 3 : 4, most: 4 },
     state.debug === null ? timeline : fixed(0),
   ]);
+
   return {
     cards,
     findings,
@@ -257,6 +264,7 @@ function drawCards(state: State, { width, height }: Area, glyphs: Glyphs): Rows 
     steps: state.moment?.election?.steps,
     slowDisks: findSlowDisks(state),
   };
+
   return fitRows(
     drawNodes(
       { ...scene, lateMs: lateAfterMs(status), normalLag: normalLagOf(state) },
@@ -277,6 +285,7 @@ function drawLogPanel(
   if (!doesClusterReportLogEntries(state.status)) {
     return framePanel(renderDatabases(state, width - 2, glyphs), width, height, glyphs);
   }
+
   const inner = { width: width - 2, height: height - 2 };
   const selected =
     state.marked.length === 0 ? [] : [span(`${state.marked.length} selected`, 'key')];
@@ -285,10 +294,12 @@ function drawLogPanel(
     fold === null
       ? drawLogLegend()
       : [dim(fold.isEqual ? 'all logs are equal' : 'all logs are in step')];
+
   const rows =
     fold === null
       ? drawLogs(state, inner, glyphs)
       : drawFoldedLogs(state, fold.node, inner, glyphs);
+
   const hints = hint.length === 0 ? [] : [[...usual, blanks(3), ...hint], hint, hint.slice(1)];
   const fitting = hints.find((row) => rowWidth(row) <= inner.width - LOG_TITLE_CELLS) ?? [];
   const shown = [remark, fitting].find((row) => row.length > 0) ?? usual;
@@ -325,18 +336,22 @@ function drawLists(state: State, { width, height }: Area, glyphs: Glyphs): Rows 
   if (state.lesson !== null || (width < SPLIT_FROM && !isSplit)) {
     return drawEventsPanel(state, { width, height }, glyphs);
   }
+
   const forSteps = Math.min(
     width - MIN_EVENTS_CELLS,
     Math.max(0, ...panel.steps.map(rowWidth)) + 3,
   );
+
   const keys = Math.max(
     Math.floor(width * 0.4),
     isSplit ? measureKeysPanel(panel) + (width >= 110 ? 14 : 4) : forSteps,
   );
+
   const narrowKeys = Math.max(
     ELECTION.keysCells,
     isSplit ? measureKeysPanel(panel) + 14 : forSteps,
   );
+
   const hasRoom =
     sizeClass(state.size) === 'L' &&
     height >= ELECTION.leastRows &&
@@ -354,6 +369,7 @@ function drawLists(state: State, { width, height }: Area, glyphs: Glyphs): Rows 
   if (width - keys < MIN_EVENTS_CELLS) {
     return drawKeysPanel(state, panel, { width, height }, glyphs);
   }
+
   return beside([
     drawKeysPanel(state, panel, { width: keys, height }, glyphs),
     drawEventsPanel(state, { width: width - keys, height }, glyphs),

@@ -33,6 +33,7 @@ export function drawPrograms(
     blanks(lane - rowWidth(cellOf(1))),
     ...cellOf(1),
   ];
+
   const pause = shapesOf(glyphs).paused;
   const rows = calls.flatMap((call, y) => {
     const cellOf = (side: 0 | 1): Row => {
@@ -44,10 +45,12 @@ export function drawPrograms(
         ? textRow(pause, 'warn')
         : [];
     };
+
     const usual = PROGRAM_STYLES[names.indexOf(call.program ?? '')] ?? 'warn';
     const row = call.hasFailed
       ? join(cellOf, `${glyphs.broken} ${call.answer}`, 'bad')
       : join(cellOf, call.answer, usual);
+
     const paused = textRow(`${pause} ${PROGRAM_TEXTS.paused[language]}`, 'warn');
     return call.pauses
       ? [row, join((side) => (names[side] === call.program ? paused : []), '', 'plain')]
@@ -56,14 +59,17 @@ export function drawPrograms(
   if (area.height < MIN_FRAMED_ROWS) {
     return rows.slice(-area.height).map((row) => [blanks(1), ...row]);
   }
+
   const heading = join(
     (side) => [span(names[side], PROGRAM_STYLES[side], true)],
     PROGRAM_TEXTS.store[language],
     'bold',
   );
+
   const rest = Array.from({ length: area.height }, (_, y) =>
     join(() => [], y + rows.length === 0 ? PROGRAM_TEXTS.none[language] : '', 'dim'),
   );
+
   const title = textRow(PROGRAM_TEXTS.title[language], 'title');
   return drawBox(
     { ...area, title },

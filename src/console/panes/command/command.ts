@@ -104,6 +104,7 @@ export const commandLine: Overlay<CommandLine> = {
     if ((name === 'escape' || name === 'backspace') && line.text === '' && line.search === null) {
       return closed(state);
     }
+
     // Up brings the line back.
     if (name === 'escape' && line.search === null) {
       return splitCommands(line.text).reduce(
@@ -111,6 +112,7 @@ export const commandLine: Overlay<CommandLine> = {
         closed(state),
       );
     }
+
     // No letter belongs at the end of a whole line that a key has written, such as `cut n1 n2`.
     if (
       own.prompt.isPrefilled &&
@@ -120,6 +122,7 @@ export const commandLine: Overlay<CommandLine> = {
     ) {
       return state;
     }
+
     return typeKey(state, fieldOf(state, own), key);
   },
   update: (before, message) => {

@@ -86,6 +86,7 @@ export const valueEditor: Overlay<KeyEdit> = {
         ? withOverlay(state, { ...edit, isLeaving: true })
         : discard(state, edit);
     }
+
     // People press Ctrl-S twice out of habit, so only Enter answers a question.
     if (name === 'ctrl-s' && (edit.stage === 'conflict' || edit.stage === 'confirm')) return state;
     if (name === 'ctrl-s' || (name === 'enter' && !entersNewLine(edit))) {
@@ -95,6 +96,7 @@ export const valueEditor: Overlay<KeyEdit> = {
     }
     if (name === 'ctrl-o' && !isNonUtf8ByteText(edit.line.text)) return openEditor(state, edit);
     if (!isEditable(edit)) return state;
+
     const line = applyValueEditorInput(edit.line, key, edit.base?.value);
     return withOverlay<KeyEdit>(state, {
       ...edit,
@@ -199,6 +201,7 @@ function submit(state: State, edit: KeyEdit, isEnter = false): State {
   if (valueOfEdit(edit) === base?.value && stage !== 'failed') {
     return notify(closed(dropDraft(state, edit)), 'The value is unchanged.');
   }
+
   const problem =
     edit.purpose === 'edit' && edit.warnedText !== line.text
       ? findJsonWarning(draftOf(edit))
@@ -218,6 +221,7 @@ function submit(state: State, edit: KeyEdit, isEnter = false): State {
       'Did you mean to edit this value? Enter saves it, and Esc does not.',
     );
   }
+
   return startTask(atStage(state, edit, 'busy', 'Saving.'), {
     name: 'save-value',
     journeyLabel: `edit ${quoteWordIfNeeded(key)}`,
@@ -240,6 +244,7 @@ function onSaved(state: State, edit: KeyEdit, outcome: SaveOutcome): State {
         result,
       },
     );
+
     return recordChange(
       notify(listed, `Saved ${name}   rev ${revision}`),
       `${edit.purpose} ${name}`,
@@ -249,12 +254,15 @@ function onSaved(state: State, edit: KeyEdit, outcome: SaveOutcome): State {
     const written = [{ revision: outcome.revision, keys: [{ key: edit.key, exists: true }] }];
     return addToJournal(succeed(outcome.revision), `${edit.purpose} ${name}`, { written });
   }
+
   // A second attempt after an unknown outcome finds its own value.
   if (outcome.type === 'conflict' && outcome.current?.value === valueOfEdit(edit)) {
     return succeed(outcome.current.modRevision);
   }
+
   const problem = outcome.type === 'failed' ? outcome.problem : describeConflict(outcome.current);
   if (!isOpen) return notify(state, `${name}: ${problem}`, 'error');
+
   return outcome.type === 'failed'
     ? atStage(state, edit, 'failed', problem)
     : atStage(state, { ...edit, base: outcome.current }, 'conflict', problem);

@@ -32,6 +32,7 @@ export function renderTextRows(
       span(sanitizeUntrustedText(text.slice(cursor, end), room)),
     ];
   };
+
   const rows = lines.slice(top, top + height).map((line, i): Row => {
     const number = ` ${String(top + i + 1).padStart(digits)} `;
     const row =
@@ -40,6 +41,7 @@ export function renderTextRows(
         : [dim(number), span(sanitizeUntrustedText(line, room))];
     return truncateRow(row, width, glyphs.ellipsis);
   });
+
   return [
     ...rows,
     ...Array.from({ length: Math.min(height, MIN_ROWS) - rows.length }, (): Row => []),

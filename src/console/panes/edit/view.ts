@@ -22,17 +22,20 @@ export function renderEditPanel(
     base === null
       ? 'does not exist'
       : `rev ${base.modRevision}${base.lease === undefined ? '' : `  keeps lease ${base.lease}`}`;
+
   const title = panelTitle(
     `${stage === 'conflict' ? 'CONFLICT' : purpose.toUpperCase()} ${sanitizeUntrustedText(key, width)}`,
     width,
     glyphs,
     [dim(about)],
   );
+
   const unlessFailed = stage === 'busy' ? 'dim' : 'warn';
   const style = stage === 'failed' ? 'bad' : unlessFailed;
   const words = (
     notice === '' ? [] : wrapTextByWord(escapeForTerminal(notice), width - 2, glyphs.ellipsis)
   ).map((text) => textRow(` ${text}`, style));
+
   const takesText = isEditable(edit) && !edit.isLeaving;
   if (stage === 'typing') {
     return [
@@ -42,10 +45,12 @@ export function renderEditPanel(
     ];
   }
   if (stage === 'busy') return [title, ...words];
+
   const change = renderValueChange(base?.value ?? null, valueOfEdit(edit), 'yours', {
     width,
     height: height - words.length - 1,
   });
+
   return [title, ...words, ...change];
 }
 
@@ -53,6 +58,7 @@ export function renderEditLine(edit: KeyEdit, glyphs: Glyphs): Row {
   const { line, base, layout } = edit;
   if (edit.isLeaving) return [span(' Save your changes? ', 'warn'), span(' y/n ', 'active')];
   if (!isEditable(edit)) return textRow(' This value cannot be edited here.', 'dim');
+
   const facts = [isChanged(edit) ? 'changed' : 'unchanged'];
   if (layout === null) {
     facts.push(...describeLineEnds(line.text, base?.value ?? ''));
@@ -63,6 +69,7 @@ export function renderEditLine(edit: KeyEdit, glyphs: Glyphs): Row {
         : 'not valid JSON',
     );
   }
+
   return textRow(` ${facts.join(` ${glyphs.dot} `)}`, 'dim');
 }
 
@@ -75,6 +82,7 @@ function describeLineEnds(text: string, stored: string): readonly string[] {
 export function listEditHints(edit: KeyEdit): readonly (readonly [string, string])[] {
   const { stage, base, origin } = edit;
   if (stage === 'busy') return [];
+
   const resolveConflict = base === null ? 'create it again' : 'overwrite';
   const save = base === origin ? 'save' : resolveConflict;
   if (edit.isLeaving) {
@@ -84,6 +92,7 @@ export function listEditHints(edit: KeyEdit): readonly (readonly [string, string
       ['Esc', 'continue editing'],
     ];
   }
+
   return [
     [entersNewLine(edit) ? 'Ctrl-S' : 'Enter', save],
     ['Esc', isChanged(edit) && edit.purpose === 'edit' ? 'keep draft' : 'close'],

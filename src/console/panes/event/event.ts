@@ -43,6 +43,7 @@ function eventRows(
   if (event === undefined) {
     return [panelTitle('EVENT', width, glyphs), textRow(' This event is no longer stored.', 'dim')];
   }
+
   const about = [
     event.node ?? 'cluster',
     event.kind,
@@ -51,6 +52,7 @@ function eventRows(
   ]
     .map((part) => escapeForTerminal(part))
     .join('   ');
+
   const wrapped = (text: string): readonly string[] =>
     wrapTextByWord(sanitizeUntrustedText(text, width * 6), width - 2, glyphs.ellipsis);
   const context = {
@@ -59,10 +61,12 @@ function eventRows(
     wall: state.wall,
     failure: null,
   };
+
   const causes = [
     ...describePrediction(state, event.fault),
     ...explainClusterEventCause(context, event),
   ].flatMap(wrapped);
+
   const rows = [
     panelTitle('EVENT', width, glyphs),
     textRow(` ${about}`, 'dim'),
@@ -77,6 +81,7 @@ function eventRows(
         ]),
   ];
   if (event.steps === undefined) return rows;
+
   // Where the steps do not fit, the votes matter most.
   const room = Math.max(Math.floor(height / 2), height - rows.length - 1);
   const isVote = ({ raft }: ClusterEvent): boolean =>
@@ -84,10 +89,12 @@ function eventRows(
   const visible = new Set(
     event.steps.toSorted((a, b) => Number(isVote(b)) - Number(isVote(a))).slice(0, room),
   );
+
   const remark =
     visible.size < event.steps.length
       ? `${visible.size} of ${event.steps.length} steps; the filter /term lists all`
       : '';
+
   return [
     ...rows.slice(0, Math.max(0, height - visible.size - 1)),
     panelTitle('VOTES', width, glyphs, textRow(remark, 'dim')),

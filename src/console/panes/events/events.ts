@@ -117,6 +117,7 @@ function render(state: State, { width, height }: Area, glyphs: Glyphs): readonly
       textRow(filter === '' ? NO_EVENTS : ' No event matches. Esc clears the filter.', 'dim'),
     ];
   }
+
   return [
     title,
     ...renderList(
@@ -154,6 +155,7 @@ const renderList = memoize(
         glyphs,
       );
       if (first + i !== cursor) return rows;
+
       return rows.map((row, y) =>
         highlight(
           y === 0 ? [span(glyphs.cursor, 'key'), ...dropIndent(row)] : row,
@@ -162,6 +164,7 @@ const renderList = memoize(
         ),
       );
     });
+
     const rows = blocks.flat();
     const above = blocks.slice(0, cursor - first).flat().length;
     const top = clamp(above - ((height - 1) >> 1), 0, rows.length - height);

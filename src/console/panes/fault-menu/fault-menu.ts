@@ -66,6 +66,7 @@ export const faultMenu: Overlay<Menu> = {
           'No faults can be injected: this cluster does not run on this machine.',
         );
       }
+
       return withOverlay<Menu>(state, {
         type: 'menu',
         nodes,
@@ -108,6 +109,7 @@ function list(state: State, own: Menu, items = listRows(state, own)): List {
 function onKey(state: State, own: Menu, key: LineEditorInputEvent): State {
   const pressed = keyName(key) ?? '';
   const items = buildFaultMenu(state, own.nodes, own.client);
+
   // A key of the user keeps its action. The item that has it as its letter is chosen with the
   // cursor.
   const action = FIXED_KEYS.includes(pressed) ? undefined : ownActionOf(state, pressed);
@@ -117,12 +119,14 @@ function onKey(state: State, own: Menu, key: LineEditorInputEvent): State {
   if (items.length === 0) {
     return notify(closed(state), 'The members have changed. Nothing was done.', 'warn');
   }
+
   const chosen = items.find((item) => item.key === (name === 'enter' ? own.selected : name));
   if (chosen !== undefined) {
     return chosen.action === null
       ? openCommandLine(state, chosen.line)
       : act(closed(state), chosen.line, chosen.action);
   }
+
   const rows = list(state, own);
   if (name === 'left' || name === 'right') {
     const firsts = items.filter(({ group }, i) => group !== items[i - 1]?.group);
@@ -133,6 +137,7 @@ function onKey(state: State, own: Menu, key: LineEditorInputEvent): State {
       ];
     return next === undefined ? state : rows.select(items.indexOf(next), false);
   }
+
   // If the menu stayed open, the user's next key would inject a fault.
   if (name.length === 1) {
     return notify(
@@ -142,6 +147,7 @@ function onKey(state: State, own: Menu, key: LineEditorInputEvent): State {
     );
   }
   if (name === 'tab') return moveByKey(state, rows, 'down') ?? state;
+
   return moveByKey(state, rows, name === 'shift-tab' ? 'up' : name) ?? state;
 }
 
@@ -170,6 +176,7 @@ function renderFaultMenu(
   if (items.length === 0) {
     return [title(''), textRow(' The members have changed. Esc closes this menu.', 'warn')];
   }
+
   const labels = Math.max(8, ...items.map(({ label }) => label.length));
   const draw = (item: FaultMenuItem, cells: number, rest: Row = []): Row => {
     const row = [
@@ -181,6 +188,7 @@ function renderFaultMenu(
     const fitted = (item.key === selected ? highlight : fitRow)(row, cells, glyphs.ellipsis);
     return clickable(fitted, { type: 'item', index: items.indexOf(item) });
   };
+
   const groups = [...Map.groupBy(items, ({ group }) => group)];
   const hint = 'press a letter, or use the arrow keys and Enter';
   const chosen = items[faultMenuCursor(items, selected)];
@@ -188,13 +196,16 @@ function renderFaultMenu(
     chosen === undefined
       ? ''
       : escapeForTerminal(`${chosen.label}: ${chosen.about}; ${chosen.preview}`);
+
   const words = wrapTextByWord(effect, width - 2, glyphs.ellipsis).map((text) =>
     textRow(` ${text}`, chosen?.level ? 'warn' : 'plain'),
   );
+
   const below = [...fitRows([], PREVIEW_ROWS - words.length), ...words].slice(
     0,
     Math.max(0, height - 2),
   );
+
   const abouts = Math.max(...items.map(({ about }) => about.length));
   const itemCells = MARGIN_CELLS + labels + abouts;
   const inColumns = (count: number, cells: number): readonly Row[] => {
@@ -202,9 +213,11 @@ function renderFaultMenu(
       textRow(`  ${group.toUpperCase()}`, 'dim'),
       ...own.map((item) => draw(item, cells, cells < itemCells ? [] : [dim(item.about)])),
     ]);
+
     const columns = [
       ...Map.groupBy(blocks, (_, i) => Math.floor((i * count) / blocks.length)).values(),
     ].map((own) => own.flat());
+
     const length = Math.max(...columns.map((rows) => rows.length));
     return [
       title(hint),
@@ -215,6 +228,7 @@ function renderFaultMenu(
       ),
     ];
   };
+
   // The nodes stay visible above the list.
   if (client === undefined && items.length + state.status.nodes.length + 3 > height) {
     const described = inColumns(2, Math.floor(width / 2));
@@ -226,6 +240,7 @@ function renderFaultMenu(
       return [...named, ...(named.length + below.length <= height ? below : words)];
     }
   }
+
   const groupWidth = width >= 110 ? GROUP_WIDTH : 0;
   const rows = items.map((item, i) => {
     const group =
@@ -240,6 +255,7 @@ function renderFaultMenu(
       ...draw(item, width - groupWidth, [about, span(preview, item.level > 0 ? 'warn' : 'dim')]),
     ];
   });
+
   const room = Math.max(1, height - 1 - below.length);
   const cursor = faultMenuCursor(items, selected);
   const top = scrollTop(rows.length, cursor, room);

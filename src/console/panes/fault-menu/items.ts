@@ -67,6 +67,7 @@ export function buildFaultMenu(
   ) {
     return [];
   }
+
   const can = (capability: DriverCapability): boolean => state.capabilities.has(capability);
   const groups: Readonly<Record<string, readonly Choice[]>> =
     client !== undefined
@@ -84,11 +85,13 @@ export function buildFaultMenu(
             ...(nodes.length === 1 && can('member-changes') ? memberChoices(state, first) : []),
           ],
         };
+
   const isNew = ({ action, line }: Choice): boolean =>
     action === null ||
     action.type === 'kill' ||
     action.type === 'pause' ||
     state.status.faults.every(({ label }) => label !== line);
+
   return Object.entries(groups).flatMap(([group, choices]) =>
     choices.filter(isNew).map((choice): FaultMenuItem => {
       if (choice.action === null) {
@@ -112,6 +115,7 @@ function processChoices(
   const states = new Set(
     status.nodes.filter(({ id }) => nodes.includes(id)).map((node) => node.state),
   );
+
   const isAlive = states.has('up') || states.has('paused');
   return [
     ...(isAlive
@@ -195,6 +199,7 @@ function linkChoices(state: MenuState, nodes: readonly NodeId[], first: NodeId):
   const rest = state.status.nodes.map(({ id }) => id).filter((id) => !nodes.includes(id));
   const far = nodes[1] ?? rest.find((id) => id === state.status.leader) ?? rest[0];
   if (far === undefined) return [];
+
   const partition: ClusterAction = { type: 'partition', groups: [nodes, rest], forMs: null };
   return [
     actionChoice('i', 'isolate', 'cuts it off from all other nodes', `isolate ${names}`, {
@@ -330,12 +335,14 @@ function partitionChoices({ status }: MenuState, node: NodeId): readonly Choice[
       forMs: null,
     });
   };
+
   // The node, and as many followers as leave a majority on the other side.
   const followers = voters.filter((id) => id !== node && id !== status.leader).toReversed();
   const joining = followers.slice(
     0,
     Math.floor((voters.length - 1) / 2) - (voters.includes(node) ? 1 : 0),
   );
+
   const minority = all.filter((id) => id === node || joining.includes(id));
   const majority = all.filter((id) => !minority.includes(id));
   const split: ClusterAction = { type: 'partition', groups: [minority, majority], forMs: null };
@@ -369,12 +376,14 @@ function raftChoices(
   const hasOtherData = status.nodes.some(
     (each) => each.id === node && each.status?.divergence !== undefined,
   );
+
   const isVoter = listVoters(status).includes(node);
   const canTransfer =
     isVoter &&
     capabilities.has('transfer-leadership') &&
     status.leader !== node &&
     status.leader !== null;
+
   return [
     ...(isVoter && capabilities.has('elections')
       ? [
@@ -422,6 +431,7 @@ const databaseChoices = ({ status }: MenuState, nodes: readonly NodeId[]): reado
 function memberChoices({ capabilities, status }: MenuState, node: NodeId): readonly Choice[] {
   const leader = status.nodes.find(({ id }) => id === status.leader);
   const isLearner = leader?.status?.configuration.learners.includes(node) === true;
+
   // A node on this machine moves to a free port, unless it is behind a proxy. For any other node
   // the user types the address.
   const canMoveItself = capabilities.has('process-faults') && !capabilities.has('stream-links');
@@ -439,6 +449,7 @@ function memberChoices({ capabilities, status }: MenuState, node: NodeId): reado
       `member update ${node}${addressPrompt}`,
     ),
   ];
+
   // They are not faults, so they share one row.
   const preview = changes.map(({ key, label }) => `${key} ${label}`).join(', ');
   return [

@@ -62,6 +62,7 @@ function outcomeRows(
     wrapTextByWord(sanitizeUntrustedText(text, width * 4), width - 13, glyphs.ellipsis).map(
       (line, i) => [dim(` ${(i === 0 ? label : '').padEnd(11)}`), span(line, style)],
     );
+
   return [
     ...wrapped('predicted', predicted, 'plain'),
     ...wrapped(
@@ -87,6 +88,7 @@ export function renderEndedFaults(
     .filter(({ id, since }) => !active.has(id) && since <= state.wall)
     .sort((a, b) => b.since - a.since);
   if (ended.length === 0 || height < 2) return [];
+
   const rows = ended.slice(0, height - 1).map((fault): Row => {
     const observed = outcomeOfFault(state, fault.id)?.observed ?? '';
     return [
@@ -99,5 +101,6 @@ export function renderEndedFaults(
       dim(observed === '' ? '' : `  ${observed}`),
     ];
   });
+
   return [panelTitle(`ENDED ${ended.length}`, width, glyphs), ...rows];
 }

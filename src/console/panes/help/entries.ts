@@ -42,6 +42,7 @@ export function listHelp(state: State, filter: string, palette = false): readonl
       run: (next) => perform(next, action),
     };
   });
+
   const placeOf = ({ group }: HelpEntry): number =>
     (KEY_GROUPS as readonly string[]).indexOf(group);
   if (isSheet) keys.sort((a, b) => placeOf(a) - placeOf(b));
@@ -54,18 +55,22 @@ export function listHelp(state: State, filter: string, palette = false): readonl
     }),
   );
   if (palette) return rankEntries([...commands, ...keys], filter);
+
   const own = Object.groupBy(
     registry.get(state).all.flatMap((pane) => pane.help?.(state) ?? []),
     ({ place }) => place ?? 'between',
   );
+
   const all = [own.first, keys, COLON_PREFERENCE, own.between, commands, own.last].flatMap(
     (entries) => entries ?? [],
   );
+
   const textOf = ({ left, right, group, short }: HelpEntry): string =>
     `${left} ${right} ${group} ${short?.label ?? ''}`.toLowerCase();
   const found = all.filter((entry) =>
     wanted.split(/\s+/).every((word) => textOf(entry).includes(word)),
   );
+
   // Entries that contain the words side by side come first.
   const isPhrase = (entry: HelpEntry): number => Number(textOf(entry).includes(wanted));
   return found.toSorted((a, b) => isPhrase(b) - isPhrase(a));

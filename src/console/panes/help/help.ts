@@ -109,10 +109,12 @@ export const helpPage: Overlay<Help> = {
       return own.filter === '' || own.palette ? closed(state) : open(state);
     }
     if (!own.filtering && name === '/') return withOverlay(state, { ...own, filtering: true });
+
     const filter = own.filtering ? editAtEnd(own.filter, key) : null;
     if (filter === null) {
       return moveInSheet(state, own, name ?? '') ?? pageKey(state, list(state, own), key);
     }
+
     return withOverlay(state, { ...own, filter, cursor: 0 });
   },
   hints: (state) => [['Enter', 'run'], ['/', 'filter'], moveHint(state), ['Esc', 'close']],
@@ -143,13 +145,16 @@ function moveInSheet(state: State, own: Help, name: string): State | null {
     bound.find(({ isOwn }) => isOwn) ?? bound.find(({ action }) => SHEET_MOVES.includes(action));
   const move = binding?.action ?? (name === 'space' ? 'page-down' : name);
   if (!SHEET_MOVES.includes(move)) return null;
+
   const { pages } = planSheet(listHelp(state, own.filter, own.palette), own, viewArea(state));
   const shown = pages.map((page) => entriesOf(page.flat()));
   const at = shown.findIndex((entries) => entries.includes(own.cursor));
   if (at < 0) return null;
+
   const select = (cursor = 0): State => withOverlay(state, { ...own, cursor });
   if (move === 'page-up') return select(shown[at - 1]?.[0]);
   if (move === 'page-down') return select((shown[at]?.at(-1) ?? 0) + 1);
+
   return select(findNeighbour(pages, own.cursor, move === 'left' ? -1 : 1));
 }
 
@@ -201,6 +206,7 @@ function listLines(
       Math.max(widest.get(columnOf(entry)) ?? 10, measureTextWidth(entry.left)),
     );
   }
+
   const nameWidthOf = (entry: HelpEntry): number =>
     Math.min(34, Math.floor(width * 0.45), widest.get(columnOf(entry)) ?? 0);
   const lines: Line[] = [];
@@ -221,6 +227,7 @@ function listLines(
       lines.push({ row: clickable(row, { type: 'item', index }), entry: index });
     }
   }
+
   return lines;
 }
 
@@ -234,6 +241,7 @@ function drawEntries(
   const { cursor } = overlay;
   const selected = entries[cursor];
   if (entries.length === 0) return [textRow(' Nothing matches.', 'dim')];
+
   const { pages, room } = planSheet(entries, overlay, { width, height });
   const lines = listLines(entries, entriesOf(pages.flat(2)).length, overlay, width, glyphs);
   const rows = lines.map(({ row }) => row);
@@ -242,11 +250,13 @@ function drawEntries(
     const at = lines.findLastIndex(({ entry }) => entry === cursor);
     return rows.slice(cursor === 0 ? 0 : scrollTop(lines.length, at, Math.max(1, height - 1)));
   }
+
   const isLast = page === pages.at(-1);
   const more = [
     span(keyFor(state.keymap, 'page-down'), 'key'),
     dim(isLast ? ' more commands' : ' more keys, and the commands'),
   ];
+
   const sheet = drawPage(page, cursor, width, glyphs);
   return [
     ...(pages.length === 1 ? sheet : fitRows(sheet, room)),
@@ -274,6 +284,7 @@ function helpView(state: State, overlay: Help, area: Area, glyphs: Glyphs): read
         span('Esc', 'key'),
         dim(' close'),
       ];
+
   const title = panelTitle(overlay.palette ? 'PALETTE' : 'HELP', area.width, glyphs, note);
   return [title, ...drawEntries(state, overlay, area, glyphs)].slice(0, area.height);
 }

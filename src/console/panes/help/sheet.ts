@@ -50,10 +50,12 @@ export function layOutSheet(
       return [heading(name), ...lines];
     },
   );
+
   const count = Math.max(
     1,
     Math.floor(width / Math.max(1, ...groups.flat().map(({ row }) => rowWidth(row)))),
   );
+
   // A sheet of one page is as low as its groups allow, which leaves room for the commands.
   let rows = Math.min(height, Math.max(...groups.map(({ length }) => length)));
   while (rows < height && fillColumns(groups, rows).length > count) rows += 1;
@@ -79,6 +81,7 @@ function fillColumns(groups: readonly Column[], rows: number): readonly Column[]
       }
     }
   }
+
   return columns;
 }
 

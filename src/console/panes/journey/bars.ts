@@ -75,12 +75,14 @@ function leaderBar({ leader, commit }: Journey, glyphs: Glyphs): Bar {
     fromMs: 0,
     toMs: placeOf(commit),
   };
+
   const bound = (sign: string): string =>
     commit.atMs === null ? '' : `${sign} ${formatPreciseTime(commit.atMs)}`;
   if (commit.copies.includes(leader)) {
     const note = commit.node === leader ? 'makes the majority' : 'own disk, not timed';
     return { ...bar, fill: glyphs.horizontal, style: 'good', time: bound('<'), note };
   }
+
   const time = commit.isBeforeOwnDisk ? bound('>') : '';
   return {
     ...bar,
@@ -108,6 +110,7 @@ function followerBar(leg: Leg, journey: Journey, glyphs: Glyphs): Bar {
       ...describeSilence(leg, journey),
     };
   }
+
   const time = formatPreciseTime(answeredMs);
   return {
     ...bar,
@@ -140,6 +143,7 @@ function describeAnswer(
     };
   }
   if (commit.copies.includes(node)) return { style: 'good', note: 'stored' };
+
   return {
     style: answeredMs > placeOf(commit) + SLOW_MS ? 'warn' : 'plain',
     note: 'after the commit',
@@ -155,6 +159,7 @@ function drawBar(
   const cells = (
     ' '.repeat(indent) + fill.repeat(Math.max(1, scale.cellsOf(toMs) - indent))
   ).padEnd(scale.barCells);
+
   return [
     ...fitRow([name], scale.nameCells, glyphs.ellipsis),
     span(cells.slice(0, scale.commitCells), style),

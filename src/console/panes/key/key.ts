@@ -34,6 +34,7 @@ export const keyPage: Overlay<OpenKey> = {
     const name = keyName(key) ?? '';
     const edit = state.keymap.find(({ action, keys }) => EDITS.has(action) && keys.includes(name));
     if (edit !== undefined) return editOpenKey(state, own, edit.action);
+
     const moved = PAGE_KEYS.includes(name) ? null : moveByKey(state, versionList(state, own), name);
     return (
       moved ??
@@ -83,5 +84,6 @@ function editOpenKey(state: State, own: OpenKey, action: string): State {
     return notify(state, 'This is a deletion. Select a version with a value.');
   }
   if (chosen === newest) return notify(state, 'This is the current version. Select an older one.');
+
   return show(state, 'restore', { current, old: chosen.kv });
 }

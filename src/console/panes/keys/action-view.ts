@@ -57,6 +57,7 @@ function remarkRows(action: KeyAction, width: number): readonly Row[] {
       )
       .map((line) => textRow(` ${line}`, style));
   if (stage !== 'review') return rows(run.stop === null ? 'warn' : 'bad', ...notes);
+
   const overwrites = countOverwrites(action);
   const unseen = unseenChangesOf(action).length;
   const transactions = run.pending.length;
@@ -104,6 +105,7 @@ export function renderActionPanel(
     items.length > room
       ? [dim(`${top + 1} to ${top + room} of ${formatWithCommas(items.length)}`)]
       : [];
+
   const title = panelTitle(
     `${verb.toUpperCase()} ${sanitizeUntrustedText(subject, width)}`.trim(),
     width,
@@ -122,9 +124,11 @@ export function renderActionPanel(
       ...more,
     ];
   }
+
   const difference =
     stage === 'review' ? renderRevertedValue(run.plan.changes, { width, height: room }) : null;
   if (difference !== null) return [title, ...remarks, ...difference];
+
   return [
     title,
     ...remarks,
@@ -179,12 +183,14 @@ function itemRow(item: PlanItem, width: number, glyphs: Glyphs): Row {
       span(summarizeValue(item.before?.value ?? '', width)),
     ];
   }
+
   const { target, overwrites, unseenRevision } = item;
   const unseen = span(
     unseenRevision === undefined ? '' : `  changed at rev ${unseenRevision}`,
     'bad',
   );
   if (target === undefined) return [name, unseen];
+
   return [
     name,
     dim(` ${glyphs.arrow} `),
@@ -200,6 +206,7 @@ export function renderActionLine(action: KeyAction, width: number, glyphs: Glyph
     const label = soleSourceOf(selections) !== null ? 'new name' : 'into the folder';
     return renderPromptLine(` ${verb === 'export' ? 'to the file' : label}: `, line, width, glyphs);
   }
+
   const texts = {
     reading: 'Reading the keys.',
     review: `Nothing is changed yet.${run.pending.length === 1 ? ' This is one transaction.' : ''}`,
@@ -210,6 +217,7 @@ export function renderActionLine(action: KeyAction, width: number, glyphs: Glyph
     stopping: 'Stopping after this step.',
     report: '',
   };
+
   return textRow(` ${texts[stage]}`, 'dim');
 }
 
@@ -219,6 +227,7 @@ export function listActionHints(action: KeyAction): readonly Hint[] {
   const accept: Hint = needsOverride(action)
     ? ['O', `${action.verb} ${override}`]
     : ['Enter', action.verb];
+
   const leases: readonly Hint[] = canDropLeases(action)
     ? [
         [
@@ -227,6 +236,7 @@ export function listActionHints(action: KeyAction): readonly Hint[] {
         ],
       ]
     : [];
+
   const exportFirst: readonly Hint[] = action.revertProblem === null ? [] : [['X', 'export first']];
   const finish: readonly Hint[] = action.run.stop === null ? [] : [['Enter', 'preview the rest']];
   const hints: Readonly<Record<KeyAction['stage'], readonly Hint[]>> = {
@@ -247,5 +257,6 @@ export function listActionHints(action: KeyAction): readonly Hint[] {
     stopping: [],
     report: [...finish, ['Esc', 'close']],
   };
+
   return hints[action.stage];
 }

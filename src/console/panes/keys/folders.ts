@@ -61,6 +61,7 @@ export function foldKeys(
       items.push({ key: folder, keyCount: 1, first: kv });
     }
   }
+
   return items;
 }
 
@@ -101,6 +102,7 @@ export function toTreeRows(items: readonly ListItem[], prefix: string | null): r
         }),
       )
       .filter((row) => row.item !== null || open[row.depth] !== row.key);
+
     open = folders;
     return rows;
   });

@@ -60,13 +60,16 @@ export function listRows(
       textRow(` ${adviceOn(keys.failure, state)}`, 'dim'),
     ];
   }
+
   const head = isScanned(keys)
     ? [title, truncateRow(progressRow(state, keys, glyphs), width, glyphs.ellipsis)]
     : [title];
+
   const foot =
     height < MIN_HEIGHT_FOR_HINTS || state.overlay !== null
       ? []
       : [truncateRow(actionHints(state), width, glyphs.ellipsis)];
+
   const area = { width, height: height - head.length - foot.length };
   if (keys.rows.length === 0) {
     const reasons = explainEmptyList(state, keys).flatMap((text) =>
@@ -74,6 +77,7 @@ export function listRows(
     );
     return [...head, ...fitRows(reasons, area.height), ...foot];
   }
+
   const { rows, cursor } = treeOf(state);
   const table = listTable(
     rows,
@@ -82,6 +86,7 @@ export function listRows(
     area,
     glyphs,
   );
+
   return [...head, ...fitRows(table, area.height), ...foot];
 }
 
@@ -95,10 +100,12 @@ const ofKey =
 function columnsOf(state: State, width: number, glyphs: Glyphs): Columns<TreeRow> {
   const { match } = parseKeySearch(keyList.get(state).search);
   const hasMarks = marks.get(state).selections.length > 0;
+
   // Beside folders, a key begins where their names do.
   const margin = span(
     treeOf(state).rows.some(({ item }) => item === null || !isKey(item)) ? '  ' : '',
   );
+
   const name = (row: TreeRow, isSelected: boolean): Row => {
     const { item, depth } = row;
     const lead = [
@@ -108,6 +115,7 @@ function columnsOf(state: State, width: number, glyphs: Glyphs): Columns<TreeRow
     if (item !== null && isKey(item)) {
       return [...lead, margin, ...nameSpans(row, match(item)?.name ?? null, isSelected, width)];
     }
+
     const count = item === null || showsUsage(state) ? '' : ` (${formatWithCommas(item.keyCount)})`;
     return [
       ...lead,
@@ -116,6 +124,7 @@ function columnsOf(state: State, width: number, glyphs: Glyphs): Columns<TreeRow
       dim(count),
     ];
   };
+
   const others = showsUsage(state) ? usageColumns(state) : valueColumns(state, width, glyphs);
   return [column('KEY', 100, name, { shrinkTo: Math.floor(width * 0.4) }), ...others];
 }
@@ -134,6 +143,7 @@ function valueColumns(state: State, width: number, glyphs: Glyphs): Columns<Tree
     );
     return [dim(isCut ? glyphs.ellipsis : ''), span(before), matchSpan(found), span(after)];
   };
+
   return [
     rows.some((item) => isKey(item) && item.lease !== undefined) &&
       rightColumn(
@@ -201,6 +211,7 @@ function progressRow(state: State, keys: KeyList, glyphs: Glyphs): Row {
     parts.push(`${search === '' ? '' : `${matches} in `}${formatCountWithNoun(total, 'key')}`);
     if (found.length < matched) parts.push(`${formatWithCommas(found.length)} shown`);
   }
+
   const isBehind =
     scan !== null && !isScanning(keys) && keys.at === null && isStoreNewer(state, keys.revision);
   const text = [
@@ -210,6 +221,7 @@ function progressRow(state: State, keys: KeyList, glyphs: Glyphs): Row {
   ]
     .filter((part) => part !== '')
     .join(` ${glyphs.dot} `);
+
   return textRow(` ${text}`, scan?.next === null ? 'dim' : 'warn');
 }
 
@@ -238,6 +250,7 @@ function actionHints(state: State): Row {
     drawOffer(state, 'copy-keys', 'copy'),
     drawOffer(state, 'undo-key-change', 'undo'),
   ];
+
   return [
     span(' '),
     ...joined([
@@ -271,6 +284,7 @@ function remarkOf(state: State): Row {
     ...(keys.at === null ? [] : [[span(`as of rev ${keys.at}`, 'warn')]]),
     ...(keys.stale ? [[span('stale: read from one node, no majority', 'warn')]] : []),
   ];
+
   return joined(
     parts.length > 0
       ? parts
@@ -292,11 +306,13 @@ function explainEmptyList(state: State, keys: KeyList): readonly string[] {
         : 'The store was empty.',
     ];
   }
+
   const words = toValueSearch(text);
   const none =
     keys.prefix === ''
       ? `No ${text.includes('*') ? 'key' : 'name or value'} matches`
       : 'No key has this prefix';
+
   return [
     `${none}. Esc clears the search.`,
     ...(words === null

@@ -121,6 +121,7 @@ export function moveToKey(state: State, to: number): State {
   if (cursor === to || to === from) return moved;
   if (to === 0) return restartList(state, { total });
   if (to < total - 1) return moved;
+
   return request(
     keyList.set(moved, { cursor: to, pendingCursor: null }),
     'end',
@@ -142,6 +143,7 @@ export function loadPage(shown: State): State {
   if (keys.failure === null && keys.rows.length === 0 && keys.first > 0) {
     return request(state, 'end', prefixRangeEnd(keys.prefix) ?? '', pageRows(state));
   }
+
   const first = keys.rows[0];
   const last = keys.rows.at(-1);
   const isDue = keys.isOutdated || state.now - keys.loadedAt >= reloadMs(state);
@@ -151,10 +153,12 @@ export function loadPage(shown: State): State {
       ? request(state, 'from', keys.prefix, pageRows(state))
       : state;
   }
+
   const start = keys.first === 0 ? keys.prefix : first.key;
   if (keys.isOutdated) {
     return request(state, 'around', start, keys.cursor - keys.first + pageRows(state));
   }
+
   const end = keys.first + keys.rows.length;
   // If fast scrolling has moved the cursor far beyond the loaded rows, a larger page is requested.
   const limit = keys.pendingCursor === null ? pageRows(state) : MAX_ROWS / 2;
@@ -165,10 +169,12 @@ export function loadPage(shown: State): State {
     return request(state, 'before', first.key, limit);
   }
   if (!hasChanged || !isDue) return state;
+
   const count = Math.max(
     pageRows(state),
     isPolled(state) ? keys.cursor - keys.first + POLLED_ROWS : keys.rows.length,
   );
+
   return request(state, 'around', start, count);
 }
 
@@ -206,6 +212,7 @@ function applyPage(keys: KeyList, kind: PageRequest['kind'], page: Page): Partia
   const placed = positionPage({ ...keys, first }, kind, items, count);
   const { found, deletedKey } =
     kind === 'around' ? followKey(keys, placed.rows) : { ...keys, found: -1 };
+
   // Rows before the loaded ones, or at the end, correct the positions that were estimated.
   let shift = kind === 'end' ? placed.total - keys.total : first - keys.first;
   if (kind === 'before') shift = placed.first + items.length - keys.first;
@@ -216,6 +223,7 @@ function applyPage(keys: KeyList, kind: PageRequest['kind'], page: Page): Partia
     placed.first,
     Math.min(wanted, placed.first + placed.rows.length - 1, placed.total - 1),
   );
+
   const isOnTheWay =
     pending !== null && pending !== cursor && pending < placed.total && items.length > 0;
   return {

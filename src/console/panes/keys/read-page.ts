@@ -85,6 +85,7 @@ async function readItems(kv: KvClient, request: PageRequest, options: ReadOption
     revision,
     startsClosed,
   });
+
   for (;;) {
     items.push(...foldKeys(page.kvs, { ...request, startsClosed }));
     const last = items.at(-1);

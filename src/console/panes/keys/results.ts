@@ -28,6 +28,7 @@ export function loadResults(shown: State): State {
     return step(keyList.set(state, { isOutdated: false, isStopped: false }), NEW_SCAN);
   }
   if (isScanning(keys)) return step(state, keys.scan ?? NEW_SCAN);
+
   // A scan is repeated less often the more keys it reads.
   const isDue = state.now - (keys.loadedAt ?? 0) >= reloadMs(state) + (keys.scan?.scanned ?? 0) / 2;
   const hasChanged = keys.at === null && isStoreNewer(state, keys.revision);
@@ -59,6 +60,7 @@ function step(state: State, scan: Scan): State {
       });
       // A repeated scan replaces the rows only at its end, so that they do not jump.
       if (keys.hasAllResults && read.result.next !== null) return next;
+
       const found = read.result.found.map(({ kv }) => kv);
       return showResults(keyList.set(next, { found, hasAllResults: read.result.next === null }));
     },
@@ -72,6 +74,7 @@ export function showResults(state: State): State {
     order === 'name'
       ? unfoldSingleKeys(foldKeys(found, { prefix, toggled, startsClosed: false }))
       : found;
+
   const kept = cursor === 0 ? 0 : rows.findIndex(({ key }) => key === before[cursor]?.key);
   const position = kept >= 0 ? kept : Math.max(0, Math.min(cursor, rows.length - 1));
   return keyList.set(state, {

@@ -93,6 +93,7 @@ export async function continueScan(
       found: keepFirst([...scan.found, ...matches.filter(({ rank }) => rank > least)]),
     };
   }
+
   return scan;
 }
 

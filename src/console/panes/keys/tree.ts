@@ -28,6 +28,7 @@ export function treeOf(state: State): Tree {
   const folder = rows.findIndex(
     ({ item, key, index }) => item === null && key === openFolder && index === cursor - first,
   );
+
   return {
     rows,
     cursor:
@@ -147,6 +148,7 @@ export const isMarked = (state: State, row: TreeRow): boolean =>
 export function toggleMark(state: State): State {
   const row = rowUnderCursor(state);
   if (row === undefined) return notify(state, 'No key under the cursor.');
+
   const own = selectRow(state, row);
   const wasMarked = isMarked(state, row);
   const others = marks.get(state).selections.filter((each) => !isSame(each, own));
@@ -157,6 +159,7 @@ export function toggleMark(state: State): State {
       `The whole ${around[0].name === '' ? 'list' : `folder ${quoteWordIfNeeded(around[0].name)}`} is marked. Unmark it first.`,
     );
   }
+
   const selections = others.map((each) => {
     const { except = [] } = each;
     return around.includes(each)
@@ -166,11 +169,13 @@ export function toggleMark(state: State): State {
         }
       : each;
   });
+
   const { cursor, count, select } = treeList(
     marks.set(state, {
       selections: wasMarked || around.length > 0 ? selections : [...selections, own],
     }),
   );
+
   return select(Math.min(cursor + 1, count - 1), false);
 }
 
@@ -212,6 +217,7 @@ export function describeUnselected(state: State): readonly string[] {
   ) {
     return [];
   }
+
   return [
     `This takes 1 of ${formatWithCommas(matches)} matches. To mark them all, press Esc and ${keyFor(state.keymap, 'mark-all-keys')}.`,
   ];

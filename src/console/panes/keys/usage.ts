@@ -56,10 +56,12 @@ const levelOf = (state: State, { key, parent }: TreeRow): string =>
 export function loadUsage(state: State): State {
   const { levels, loading } = usage.get(state);
   if (levels === null || loading !== null || !showsUsage(state)) return state;
+
   const prefix = treeOf(state)
     .rows.map((row) => levelOf(state, row))
     .find((level) => !levels.has(level));
   if (prefix === undefined) return state;
+
   return load(state, usage, {
     name: 'usage',
     run: async ({ driver }) =>
@@ -97,6 +99,7 @@ export function usageColumns(state: State): Columns<TreeRow> {
       const found = level?.rows.find(({ prefix }) => prefix === name);
       return level === undefined || found === undefined ? '' : text(found, level);
     };
+
   const hasBytes = [...levels.values()].some((level) => bytesOf(level) > 0);
   const hasWrites = [...levels.values()].some(({ recentWrites }) => recentWrites > 0);
   return [

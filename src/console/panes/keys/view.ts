@@ -76,6 +76,7 @@ export function renderKeysView(
       ? editor
       : [...fitRows(listRows(state, width, rest, glyphs), rest), ...editor];
   }
+
   const list = fitRows(listRows(state, width, plan.list, glyphs), plan.list);
   return plan.value === 0 ? list : [...list, ...valuePane(state, width, plan.value, glyphs)];
 }
@@ -129,15 +130,18 @@ function valuePane(state: State, width: number, height: number, glyphs: Glyphs):
 function folderPane(state: State, width: number, glyphs: Glyphs): readonly Row[] {
   const row = rowUnderCursor(state);
   if (row === undefined) return [panelTitle('VALUE', width, glyphs)];
+
   const count =
     row.item === null || isKey(row.item)
       ? []
       : [dim(formatCountWithNoun(row.item.keyCount, 'key'))];
+
   const subject = keyList.get(state).search === '' ? 'all keys in it' : 'the matches in it';
   const hint = (action: string, text: string): Row => {
     const key = findOfferedKey(state, action);
     return key === null ? [] : [span(` ${key.padEnd(6)}`, 'key'), dim(text)];
   };
+
   return [
     panelTitle(`FOLDER ${sanitizeUntrustedText(row.key, width)}`, width, glyphs, count),
     hint('open', row.item === null ? 'closes it' : 'opens it'),

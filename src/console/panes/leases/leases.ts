@@ -122,18 +122,21 @@ function renderLeasesView(state: State, { width, height }: Area, glyphs: Glyphs)
     return [title, textRow(` ${problem}`, 'bad'), textRow(' Trying again every second.', 'dim')];
   }
   if (overview === null) return [title, textRow(' Loading the leases', 'dim')];
+
   const names = (overview.names ?? []).filter(({ name, claims }) =>
     matchesWords(
       `${name} ${claims.map(({ lease }) => lease).join(' ')}`,
       filterOf(state, 'leases'),
     ),
   );
+
   const locks = names.length === 0 ? [] : nameRows(state, names, width, glyphs);
   const max = Math.floor(height / 2);
   const more = textRow(
     `  ${glyphs.ellipsis} and ${locks.length - max + 1} more: the command locks lists all`,
     'dim',
   );
+
   const upper = locks.length <= max ? locks : [...locks.slice(0, max - 1), more];
   return [
     ...upper,
@@ -154,6 +157,7 @@ function nameRows(
       ? textRow('none', 'dim')
       : textRow(`${others.length}: ${text}`, 'warn');
   };
+
   const columns: Columns<LockOrElectionClaims> = [
     column('  NAME', 100, ({ name }) => `  ${sanitizeUntrustedText(name, width)}`, {
       style: 'bold',
@@ -166,6 +170,7 @@ function nameRows(
     rightColumn('LEFT', 80, ({ claims }) => renderTimeLeft(state, claims[0]?.lease)),
     column('WAITING', 90, waiting, { shrinkTo: 8 }),
   ];
+
   return [
     panelTitle(`LOCKS AND ELECTIONS ${names.length}`, width, glyphs),
     ...table(names, columns, width, glyphs),
@@ -199,6 +204,7 @@ function leaseRows(
   if (leases.length === 0) {
     return [title, textRow(' No lease matches. Esc clears the filter.', 'dim')];
   }
+
   const columns: Columns<ListedLease> = [
     column('LEASE', 100, ({ id }) => String(id), { style: 'bold' }),
     rightColumn('LEFT', 95, ({ id }) => renderTimeLeft(state, id)),
@@ -211,5 +217,6 @@ function leaseRows(
       { shrinkTo: 10 },
     ),
   ];
+
   return [title, ...listTable(leases, columns, { cursor }, { width, height: height - 1 }, glyphs)];
 }

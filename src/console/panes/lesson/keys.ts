@@ -96,6 +96,7 @@ export function lessonKeys(
   const range = answers.every(({ length }) => length === 1)
     ? `a-${answers.at(-1) ?? 'd'}`
     : answers.join(' ');
+
   const labelFor = (key: string): string => (key.length === 1 ? labelOf(key) : key);
   return LESSON_KEY_BINDINGS.filter(
     ({ key, on }) => (key !== 'X' || hasExercise) && (on === null || on.includes(shown)),

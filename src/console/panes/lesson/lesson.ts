@@ -141,6 +141,7 @@ function onAnswerKey(state: State, lesson: LessonState, name: string): State | n
 function keyEntries(current: State): readonly HelpEntry[] {
   const { lesson } = current;
   if (lesson === null) return [];
+
   return lessonKeys(
     lesson.shown.kind,
     lesson.shown.past,

@@ -44,6 +44,7 @@ export function renderLessonPane(
   const page = dim(`${shown.step}/${shown.of}`);
   const title = panelTitle(headline(shown), width, glyphs, [page]);
   if (folded) return [title];
+
   // A figure needs the whole width.
   const border = Number(shown.figure === null && width >= FRAME_FROM && body > MIN_VIEW + 2);
   const rows = pageRows(shown, typed, Math.min(width - 2 - 2 * border, MAX_CELLS), glyphs, labelOf);
@@ -52,10 +53,12 @@ export function renderLessonPane(
     Math.min(usual, body - 1),
     Math.min(rows.length, shown.figure === null ? body - MIN_VIEW - border : body - 1),
   );
+
   const height = Math.max(1, room);
   const cut =
     rows.length > height ? [...rows.slice(0, height - 1), [dim(` ${glyphs.ellipsis}`)]] : rows;
   if (border === 0) return [title, ...fitRows(cut, height)];
+
   const box = {
     width,
     height: height + 2,
@@ -63,6 +66,7 @@ export function renderLessonPane(
     remark: [page],
     style: 'key',
   } as const;
+
   return drawBox(box, cut, glyphs);
 }
 

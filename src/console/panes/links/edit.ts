@@ -100,6 +100,7 @@ export function editLink(
     if (draft !== null && (draft.from !== link.from || draft.to !== link.to)) {
       return editLink(sendDraft(state), change);
     }
+
     const fault =
       draft === null ? findNewestLinkFault(state.status, link.from, link.to) : draft.fault;
     const rule = editedRule(state, link);
@@ -135,12 +136,14 @@ export function shifted(
 export function sendDraft(state: State): State {
   const draft = draftOf(state);
   if (draft === null) return state;
+
   const { from, to, rule } = draft;
   const sent = linkCursor.set(state, { edit: { ...draft, sentAt: state.now } });
   const fault = findNewestLinkFault(state.status, from, to);
   const text = formatLinkImpairment(rule);
   if (text === (fault === null ? '' : formatLinkImpairment(fault.action))) return dropDraft(state);
   if (text === '' && fault !== null) return healFault(sent, fault.id);
+
   // A fault in both directions keeps the order in which its command names the nodes.
   const ends: Link =
     rule.bothWays && fault?.action.from === to ? { from: to, to: from } : { from, to };
@@ -148,6 +151,7 @@ export function sendDraft(state: State): State {
     fault?.until == null
       ? null
       : Math.max(1_000, Math.round((fault.until - state.wall) / 1_000) * 1_000);
+
   const durationFlag = forMs === null ? '' : ` --for ${formatDuration(forMs)}`;
   return actBehindOverlay(sent, `link ${ends.from} ${ends.to} ${text} --instead${durationFlag}`, {
     ...rule,
@@ -177,6 +181,7 @@ export function resetLink(state: State, { from, to }: Link): State {
 export function toggleCut(state: State, link: Link): State {
   const fault = findNewestLinkFault(state.status, link.from, link.to);
   if (fault !== null) return healFault(state, fault.id);
+
   const cut: ClusterAction = {
     type: 'link',
     ...link,
@@ -186,6 +191,7 @@ export function toggleCut(state: State, link: Link): State {
     duplicate: 0,
     forMs: null,
   };
+
   return act(state, `cut ${link.from} ${link.to}`, cut);
 }
 

@@ -169,6 +169,7 @@ function renderLinksView(state: State, { width, height }: Area, glyphs: Glyphs):
     span(`lost${glyphs.linkLost}`, 'warn'),
     dim(' no connection'),
   ];
+
   const rows = [
     panelTitle('LINKS', width, glyphs, [
       ...filterRemark(filterOf(state, 'nodes')),
@@ -182,6 +183,7 @@ function renderLinksView(state: State, { width, height }: Area, glyphs: Glyphs):
     [],
     ...selectedLink(state, width, glyphs),
   ];
+
   const keys = [[], editKeys(state)];
   const below = rows.length + keys.length + 2 <= height ? [...keys, [], legend] : keys;
   return rows.length + below.length <= height ? [...rows, ...below] : rows.slice(0, height);
@@ -219,6 +221,7 @@ function selectedLink(state: State, width: number, glyphs: Glyphs): readonly Row
       ],
     ];
   }
+
   const link = linksOf(state).get(`${from}>${to}`);
   const back = linksOf(state).get(`${to}>${from}`);
   const details = [
@@ -228,10 +231,12 @@ function selectedLink(state: State, width: number, glyphs: Glyphs): readonly Row
       : `${formatByteSize(link.queuedBytes)} queued`,
     back === undefined ? '' : `the other direction ${nameLinkState(back.state)}`,
   ].filter((part) => part !== '');
+
   const said = [
     span(` ${from} ${glyphs.arrow} ${to} `, 'bold'),
     span(describeLinkState(link?.state ?? 'unknown')),
   ];
+
   const full = [...said, dim(`   ${details.join(', ')}`)];
   return [
     ...(rowWidth(full) <= width ? [full] : [said, [dim(` ${details.join(', ')}`)]]),
@@ -256,6 +261,7 @@ function setOnLink(state: State, from: NodeId, to: NodeId, glyphs: Glyphs): read
     return [[span(` new setting: ${becomes}`, 'warn'), dim(stays)]];
   }
   if (fault === null) return [];
+
   const back = fault === status.faults.at(-1) ? describeLinkFaultAfterUndo(fault) : null;
   const undoes = back === null ? '' : `, ${keyFor(keymap, 'undo')} goes back to ${back}`;
   const heals = `   ${keyFor(keymap, 'cut-link')} heals it${undoes}`;

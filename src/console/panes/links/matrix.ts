@@ -36,6 +36,7 @@ export function linkMatrix(
     ids + 1,
     CELL_WIDTH,
   );
+
   const label = (id: string): string => nodeLabel(state, id, glyphs, ids);
   const header: Row = [
     dim(padEndToWidth('  FROM', ids + 6)),
@@ -44,6 +45,7 @@ export function linkMatrix(
       return span(padStartToWidth(text, cellWidth), id === column ? 'key' : 'dim');
     }),
   ];
+
   const rows = visibleNodes(state).map((from) => {
     const line: Row = [
       ...cursorAndMark(from.id === state.nodeCursor, false, glyphs),
@@ -55,9 +57,11 @@ export function linkMatrix(
         return clickable(cell, { type: 'node', node: from.id, to: to.id });
       }),
     ];
+
     const shown = from.id === state.nodeCursor ? highlight(line, width, glyphs.ellipsis) : line;
     return clickable(shown, { type: 'node', node: from.id });
   });
+
   return [header, ...rows];
 }
 

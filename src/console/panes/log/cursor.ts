@@ -43,10 +43,12 @@ function nextTermChange(state: State, from: number, step: 1 | -1): number | null
   const { status } = state;
   const judge = findLeaderNode(status) ?? status.nodes[0] ?? null;
   if (judge?.status == null) return null;
+
   const termOf = (index: number): number => logMatrixCellAt(judge, index, logsOf(state)).term;
   const starts = listLogBorders(logsOf(state)).filter(
     (index) => termOf(index - 1) > 0 && termOf(index) > termOf(index - 1),
   );
+
   return (
     (step === 1
       ? starts.find((index) => index > from)

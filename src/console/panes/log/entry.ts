@@ -46,6 +46,7 @@ export function describeStatus(state: State, index: number): readonly string[] {
   const at = (node: ObservedNode): LogMatrixCell => logMatrixCellAt(node, index, logsOf(state));
   const judge = findHolder(state, index);
   if (judge === null) return [];
+
   const own = at(judge);
   const others = describeOtherEntries(status, at, own.term);
   if (own.state === 'absent') {
@@ -57,11 +58,13 @@ export function describeStatus(state: State, index: number): readonly string[] {
   if (own.term === 0) {
     return [index <= (judge.status?.commitIndex ?? 0) ? 'Committed.' : 'This entry is not loaded.'];
   }
+
   const { disks, writing } = findNodesWithLogEntry(
     status,
     index,
     (node) => at(node).term === own.term,
   );
+
   const needed = majority(listVoters(status).length);
   const where =
     disks.length === status.nodes.length ? 'on all nodes' : `on ${joinWithConjunction(disks)}`;
@@ -76,20 +79,24 @@ export function describeStatus(state: State, index: number): readonly string[] {
       ...others,
     ];
   }
+
   const voterCopies = listVoters(status).filter((id) => disks.includes(id)).length;
   const enough = voterCopies >= needed;
   const count = enough ? 'which is a majority' : `${needed - voterCopies} short of a majority`;
   const copies =
     disks.length === 0 ? `not yet on any disk (${needed} needed)` : `${where}, ${count}`;
   const waits = explainPendingCommit(status, { index, term: own.term }, at, enough);
+
   // The table lists these nodes too.
   const stopped = status.nodes.filter(
     (node) => node.state !== 'up' && at(node).term === own.term && !disks.includes(node.id),
   );
+
   const unsure =
     stopped.length === 0
       ? ''
       : `; ${joinWithConjunction(stopped.map(({ id }) => id))} stopped while writing it`;
+
   return [`Not committed yet: ${copies}${unwritten}${unsure}. ${waits}`, ...others];
 }
 

@@ -35,6 +35,7 @@ export function renderReplicationView(
       ),
     ];
   }
+
   const { commitIndex, lastIndex, peers, term } = leader.status;
   const columns: Columns<(typeof peers)[number]> = [
     column(
@@ -55,17 +56,21 @@ export function renderReplicationView(
     rightColumn('IN FLIGHT', 60, ({ inflight }) => formatWithCommas(inflight)),
     rightColumn('ROUND TRIP', 70, ({ id }) => roundTripCell(leader, id)),
   ];
+
   const [header = [], ...rows] = table(peers, columns, width, glyphs);
   const lines = rows.map((line, i) =>
     peers[i]?.id === state.nodeCursor ? highlight(line, width, glyphs.ellipsis) : line,
   );
+
   const title = panelTitle(`REPLICATION from ${leader.id}, term ${term}`, width, glyphs, [
     dim(`commit ${commitIndex}  last ${lastIndex}`),
   ]);
+
   const isHidden = peers.length === 0 && status.nodes.length > 1;
   const body = isHidden
     ? [textRow(` ${leader.id} does not report its followers' progress on this port.`, 'dim')]
     : [header, ...lines];
+
   return [title, ...body, [], ...explanation(state, width, glyphs)].slice(0, height);
 }
 

@@ -43,19 +43,23 @@ export function renderLogView(state: State, { width, height }: Area, glyphs: Gly
   if (!doesClusterReportLogEntries(state.status)) {
     return renderReplicationView(state, { width, height }, glyphs);
   }
+
   const newest = newestVisibleLogIndex(state.status);
   if (newest === 0) {
     return [panelTitle('LOG', width, glyphs), textRow(' The logs are empty.', 'dim')];
   }
+
   const index = cursorIndex(state);
   const logs = drawLogs(state, { width, height: Math.max(2, height - 3) }, glyphs, {
     cursor: index,
     isFollowing: logCursor.get(state).index === null,
   });
+
   const title = panelTitle(`LOG ${index} of ${newest}`, width, glyphs, [
     ...filterRemark(filterOf(state, 'nodes')),
     ...drawLogLegend(),
   ]);
+
   const words = drawEntry(state, selectedEntry(state, index), width, glyphs);
   const spare = height - 1 - logs.length - Math.max(words.length, 2 + SENTENCE_ROWS);
   return [
@@ -119,6 +123,7 @@ function drawEntries(
     ({ index, term }) =>
       index === selected.index && (term === selected.term || selected.term === 0),
   );
+
   const rowOf = (entry: Held): LogRow | null => findLoadedEntry(logsOf(state), entry);
   const names = state.status.nodes.map(({ id }) => [id, nodeLabel(state, id, glyphs, 8)] as const);
   const columns: Columns<Held> = [
@@ -141,6 +146,7 @@ function drawEntries(
       { shrinkTo: 12 },
     ),
   ];
+
   // An index may have several rows, so a click names the index and not the row.
   const rows = listTable(entries, columns, { cursor }, { width, height: height - 1 }, glyphs).map(
     (row) =>
@@ -150,11 +156,13 @@ function drawEntries(
           : each,
       ),
   );
+
   const compacted = findLeaderNode(state.status)?.status?.compactedIndex ?? 0;
   const follow =
     logCursor.get(state).index === null
       ? [dim('following')]
       : drawPressOffer(state, 'follow', 'to follow');
+
   const remark = state.moment === null ? follow : [dim('commands are not recorded')];
   return [
     panelTitle(

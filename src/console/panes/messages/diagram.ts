@@ -57,30 +57,36 @@ export function drawDiagram(
   const rows = lines.slice(top, top + room).map((line, i) => {
     const lanes = drawLanes(line, layout);
     const text = describeLine(line, layout);
+
     // Beside a date, the column has no room for seconds, and beside a year none for the time.
     const time =
       left === TIME_CELLS
         ? formatTraceTime(state, line.time).replace(/^(\w{3} \d\d \d\d:?\d\d).*/, '$1')
         : '';
+
     const row = [
       span(top + i === cursor ? glyphs.cursor : ' ', 'key'),
       dim(`${time} `.padStart(left - 1)),
       ...lanes,
       ...text,
     ];
+
     return clickable(top + i === cursor ? highlight(row, width, glyphs.ellipsis) : row, {
       type: 'row',
       index: top + i,
     });
   });
+
   const heads = ids.map((id) =>
     span(id.slice(1 - pitch).padEnd(pitch), id === state.nodeCursor ? 'key' : 'bold'),
   );
+
   const title = [
     dim((left === TIME_CELLS ? 'time' : '').padEnd(left - 2)),
     ...heads,
     span('WHAT HAPPENED', 'title'),
   ];
+
   return drawBox(
     { ...box, title },
     rows.length === 0 && state.lesson !== null ? [textRow(' Nothing yet.', 'dim')] : rows,
@@ -92,6 +98,7 @@ export function drawDiagram(
 function drawLanes(line: TraceLine, layout: Layout): Row {
   const lanes = drawEmptyLanes(layout, line.type === 'fold' ? ':' : layout.glyphs.vertical);
   if (line.type !== 'row') return lanes;
+
   const { row } = line;
   if (row.type === 'role') drawMark(lanes, row.node, markOf(row, layout.glyphs), layout);
   if (row.type === 'message') {
@@ -107,6 +114,7 @@ function drawLanes(line: TraceLine, layout: Layout): Row {
       layout,
     );
   }
+
   return lanes;
 }
 

@@ -27,10 +27,12 @@ export function drawElectionDock(
     Math.max(columns < ONE_ROW_COLUMNS ? 2 : 1, text.length),
     Math.floor(rows / 4),
   );
+
   const title = [
     solid(' PAST ', 'warn'),
     span(` ELECTION, STEP ${steps.length} OF ${of}`, 'title'),
   ];
+
   const box = {
     width: columns,
     height: height + 2,
@@ -38,6 +40,7 @@ export function drawElectionDock(
     remark: describeKeys(state),
     note: describePresent(state),
   };
+
   return drawBox(box, fitRows(text, height), glyphs);
 }
 

@@ -22,11 +22,13 @@ export function startTraceFeed(
   const soon = (): void => {
     cancel ??= timers.after(FRAME_MS, flush);
   };
+
   const feed = driver.followMessages?.(() => (driver.debugger === undefined ? soon() : flush()));
   if (feed === undefined) {
     store.dispatch({ type: 'trace', trace: null });
     return () => {};
   }
+
   // A past moment keeps the trace that it was opened with, since newer messages evict its own.
   const isCached = (): boolean => store.state.moment !== null && store.state.moment.wall < readAt;
   const flush = (): void => {
@@ -34,6 +36,7 @@ export function startTraceFeed(
     const trace = feed.read();
     recording.messages = trace;
     if (isCached()) return;
+
     const stamp = { now: timers.now(), wall: timers.wall() };
     readAt = stamp.wall;
     const status = driver.debugger?.status();
@@ -59,10 +62,12 @@ export function startTraceFeed(
       store.take({ type: 'trace', trace });
     }
   };
+
   const unsubscribe = store.subscribe(() => {
     feed.setDetailed(store.state.view === 'messages');
     if (recording.messages !== traceView.get(store.state).trace && !isCached()) soon();
   });
+
   flush();
   return () => {
     unsubscribe();

@@ -75,6 +75,7 @@ const buildLines = memoize(
         };
       }
     }
+
     for (const flight of [
       ...flights.filter(({ isHeld }) => !isHeld),
       ...flights.filter(({ isHeld }) => isHeld),
@@ -87,6 +88,7 @@ const buildLines = memoize(
         lines.push({ type: 'flight', key: `flight ${flight.id}`, time: flight.sentAt, flight });
       }
     }
+
     return lines;
   },
 );

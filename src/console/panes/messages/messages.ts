@@ -85,6 +85,7 @@ function lineList(state: State): List {
       hasFocus: true,
       cursor: isPastEnd && state.debug === null ? null : (lines[to]?.key ?? null),
     });
+
   return {
     cursor: cursorOf(state, lines),
     count: lines.length,
@@ -105,6 +106,7 @@ function debugHints(state: State): readonly Hint[] {
       ['Esc', 'nodes'],
     ];
   }
+
   return [
     [key('down', 'up'), 'node'],
     [key('next-change'), 'next'],
@@ -277,6 +279,7 @@ export const messagesView: View = {
       right: 'Step through the messages of a virtual cluster, drop or hold them, and step back.',
       run: (state) => runLine(state, 'debug', 'key'),
     };
+
     return debug !== null
       ? []
       : [

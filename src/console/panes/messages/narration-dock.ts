@@ -37,9 +37,11 @@ function describeGoal(
     const advice = `${problem} Press ${keyFor(state.keymap, 'take-back')} to go back.`;
     return [goal.wasSolved ? [advice, 'bold'] : [`${glyphs.broken} ${advice}`, 'bad']];
   }
+
   const done: Text[] =
     conclusion === null ? [] : [[`${glyphs.holds} ${conclusion || 'Goal reached.'}`, 'good']];
   if (reached === count) return done;
+
   return hint.get(state).at === reached
     ? [
         [text, 'bold'],
@@ -52,14 +54,17 @@ export const narrationDock: Dock = {
   render: (state, glyphs) => {
     const { debug, moment, narration, size } = state;
     if (moment?.election !== undefined) return drawElectionDock(state, moment.election, glyphs);
+
     const box = (title: string, texts: readonly Text[], remark: Row = []): readonly Row[] => {
       const all = texts.flatMap(([text, style]) =>
         paragraph(text, size.columns - 2, style, glyphs),
       );
+
       const height = Math.min(
         Math.max(size.columns < 120 ? 2 : 1, all.length),
         Math.floor(size.rows / 4),
       );
+
       return drawBox(
         { width: size.columns, height: height + 2, title: textRow(title, 'title'), remark },
         fitRows(all, height),
@@ -71,10 +76,12 @@ export const narrationDock: Dock = {
       const text = narration ?? (debug?.title || null);
       return text === null ? [] : box(debug === null ? 'NARRATION' : 'SCENARIO', [[text, 'bold']]);
     }
+
     const { reached, count, hint: help, problem, wasSolved } = debug.goal;
     if (wasSolved && problem !== null) {
       return box('DIFFERENT OUTCOME', describeGoal(state, debug.goal, glyphs));
     }
+
     const [action, offer] =
       reached === count ? ['quit', 'quit; raftkv-tui learn has more'] : ['hint', 'hint'];
     const remark = reached < count && help === '' ? [] : drawOffer(state, action, offer);

@@ -54,11 +54,13 @@ export function explainLine(state: State, line: TraceLine): string {
     if (arrivesAt === null) return `${name} is delayed by a fault on the link.`;
     return `${name} arrives in ${(arrivesAt - (state.debug?.timeMs ?? 0)).toFixed(1)} ms.`;
   }
+
   const { row } = line;
   if (row.type === 'note') return row.text;
   if (row.type === 'role') {
     return `${row.node} is ${row.role}${row.role === 'down' ? '' : ` in term ${row.term}`}: ${formatElectionReason(row.reason, row.node)}.`;
   }
+
   const isWaiting = row.end === null && state.debug !== null;
   return `${rpcNameOf(row.message)}: ${isWaiting ? `It waits for ${row.message.to} to handle it.` : explainOutcome(row)}`;
 }
@@ -77,6 +79,7 @@ export function describeLine(
   const message = messageOf(line);
   const why = explainLine(state, line);
   if (message === null) return { title: formatTraceTime(state, line.time), lines: [why] };
+
   const table = (rows: readonly (readonly string[])[]): readonly string[] =>
     alignTextColumns(rows).map((text) => `  ${text}`);
   const lower = explainLowerLine(state, line);
@@ -96,5 +99,6 @@ export function describeLine(
     }
     lines.push(...(end?.type === 'received' ? [] : ['']), times.join(', '));
   }
+
   return { title: `${rpcNameOf(message)} from ${message.from} to ${message.to}`, lines };
 }

@@ -48,11 +48,13 @@ export function renderTraceView(
     cursor: state.nodeCursor,
     steps: state.moment?.election?.steps,
   };
+
   const { most } = measureNodes(status, width);
   const cards =
     height >= CARDS_HEIGHT && most + status.nodes.length < height / 2
       ? drawNodes(scene, width, most)
       : [];
+
   const least = debug === null && state.lesson === null ? LEAST_HEIGHT : 2;
   const nodes = [
     ...cards,
@@ -63,10 +65,12 @@ export function renderTraceView(
       glyphs,
     ),
   ];
+
   const top = [
     ...nodes,
     ...drawLessonKeys(state, { width, height: height - nodes.length }, glyphs),
   ];
+
   const problem = describeProblems(state);
   const warning = problem === null ? [] : paragraph(problem, width, 'warn', glyphs).slice(0, 2);
   const explanation = paragraph(
@@ -75,12 +79,15 @@ export function renderTraceView(
     'plain',
     glyphs,
   );
+
   const room = height - top.length - warning.length;
   const usual =
     room < 5 ? room : Math.min(room - 3, debug === null ? 2 : Math.max(2, explanation.length));
+
   // On a small screen the lesson's text is the explanation.
   const why = fitRows(explanation, state.lesson !== null && room < 10 ? 0 : usual);
   const next = debug === null ? 0 : Math.min(44, Math.floor(width * 0.3));
+
   // A lesson has few messages, so the timeline and the events get the rows that they leave.
   const spare =
     state.lesson === null ? 0 : room - why.length - Math.max(LESSON_HEIGHT, past.length + 2);
@@ -88,18 +95,22 @@ export function renderTraceView(
     spare < TIMELINE_ROWS
       ? []
       : drawHistoryPanels(state, { width, height: spare }, glyphs, ['plots', 'events']);
+
   const area = { width: width - next, height: room - why.length - history.length };
   const omitted = traceView.get(state).trace?.omitted ?? 0;
   const groups = groupNodes(status).map(({ nodes }) => nodes.map(({ id }) => id).join(' '));
+
   // Nodes that a lesson has stopped belong to no side.
   const showsGroups =
     groups.length > 1 &&
     (state.lesson === null || status.nodes.every((node) => node.state === 'up'));
+
   const note = [
     ...(!showsGroups ? [] : [span(`partition ${groups.join(' / ')} `, 'bad')]),
     ...filterRemark(filterOf(state, 'messages')),
     ...(omitted === 0 ? [] : [span(`sampled: ${formatWithCommas(omitted)} left out`, 'warn')]),
   ];
+
   const diagram =
     area.height < 3 && state.lesson !== null
       ? []
@@ -110,10 +121,12 @@ export function renderTraceView(
           { ...area, note },
           glyphs,
         );
+
   const boxes =
     debug === null
       ? diagram
       : beside([diagram, drawNext(state, lines, { ...area, width: next }, glyphs)]);
+
   return [...top, ...warning, ...boxes, ...why, ...history];
 }
 
@@ -137,6 +150,7 @@ function explain(state: State, line: TraceLine | undefined): string {
   if (debug.lastStep > 0 && debug.goal === null) {
     return `Paused. ${keyFor(keymap, 'freeze')} plays the run, and ${keyFor(keymap, 'next-change')} goes to its next change. If you act, the rest of the run is replaced.`;
   }
+
   const blocks =
     'Each block is a log entry: T1 is its term, and a leader begins its term with an empty one.';
   return `Paused. ${debug.goal === null ? 'For guided exercises: raftkv-tui learn.' : 'Choose a node and act on it.'} ${blocks}`;
@@ -165,12 +179,15 @@ function drawLogBox(
 ): readonly Row[] {
   const { debug, nodeCursor, status } = state;
   if (height < 3 || status.nodes.length === 0) return [];
+
   const inner = { width: width - 2, height: height - 2 };
   const { ruler, indent, rows } = layOutLogs(state, inner, glyphs, {
     details: hasCards ? 'vote' : 'role',
   });
+
   const name = (hasCards ? 'LOGS' : 'NODES').padEnd(indent - 8);
   const selected = status.nodes.find(({ id }) => id === nodeCursor);
+
   // During a lesson the status line has the legend.
   const legend = state.lesson === null ? drawLogLegend() : [];
   const note =
@@ -181,6 +198,7 @@ function drawLogBox(
     title: [span(name, 'title'), dim('index '), ...ruler],
     note,
   };
+
   return drawBox({ ...box, remark: debug?.goal !== null ? [] : drawLogLegend() }, rows, glyphs);
 }
 
@@ -197,6 +215,7 @@ function drawActions(state: State, { nextWrite }: DebuggerStatus, node: Observed
     ['kill-or-restart', `${node.state === 'down' ? 'restart' : 'kill'} ${node.id}`, true],
     ['time-out', `time out ${node.id}`, follows],
   ] as const;
+
   return actions
     .filter(([action, , isOffered]) => isOffered && findOfferedKey(state, action) !== null)
     .flatMap(([action, text], i) => [
@@ -223,6 +242,7 @@ function drawNext(
       span(index === cursor ? glyphs.cursor : ' ', 'key'),
       span(text, isHeld ? 'warn' : 'plain'),
     ];
+
     return [
       clickable(index === cursor && hasMessageFocus(state) ? highlight(row, width - 2, '') : row, {
         type: 'row',
@@ -230,14 +250,17 @@ function drawNext(
       }),
     ];
   });
+
   const timers = state.status.nodes.flatMap(({ id, state: process, status }) =>
     process === 'up' && status?.election != null && status.role !== 'learner'
       ? { id, ms: Math.max(0, Math.round(status.election.timeoutMs - status.election.elapsedMs)) }
       : [],
   );
+
   const timer = timers
     .sort((a, b) => a.ms - b.ms)
     .map(({ id, ms }) => [dim(` ${id} ${width < 34 ? 'timeout' : 'times out'} in ${ms} ms`)]);
+
   const top = Math.max(0, cursor - (lines.length - flights.length) + 3 - height);
   const note = flights.length === 0 ? [] : [dim(`${flights.length} in flight`)];
   return drawBox(

@@ -46,6 +46,7 @@ export function renderMetricsView(
   const columns = Math.min(2, fitting);
   const room = height - 1;
   const bands = clamp(Math.floor(room / MIN_PLOT_ROWS) - 1, 0, NODE_PLOTS.length / columns);
+
   // The plots of the nodes get one row for each node if they can, and more while the first band
   // keeps a fifth of the height.
   const rowsWithin = (total: number): number =>
@@ -64,6 +65,7 @@ export function renderMetricsView(
     });
     return sideBySide(panels, glyphs);
   };
+
   const main = listClusterPlots(state.metrics);
   return [
     ...drawBand(

@@ -47,6 +47,7 @@ export function renderNodePlot(
       [dim(centre('These nodes do not report it.', width, glyphs))],
     ];
   }
+
   const ids = state.status.nodes.map(({ id }) => id);
   const nameOf = (id: string): string =>
     shortenName(id, ids, clamp(Math.floor(width / 5), 4, 20), glyphs.ellipsis);
@@ -63,6 +64,7 @@ export function renderNodePlot(
         [text, current.value === null ? 'unknown' : plot.text(current.value)],
         VALUE_CELLS,
       ) || text;
+
     const label = `${padEndToWidth(nameOf(id), nameCells)} ${value.padStart(VALUE_CELLS)}`;
     const usual = span(label, current.value === null ? 'dim' : 'plain');
     const bars = drawBars(axes, values, Math.floor(room / shown.length), glyphs);
@@ -77,15 +79,18 @@ export function renderNodePlot(
       ];
     });
   });
+
   const scale = `0 to ${plot.text(axes.top)}`;
   const about = shown.some(({ current }) => current.note === 'p99')
     ? 'p99: 99th percentile'
     : plot.about;
+
   const part = `worst ${shown.length} of ${all.length}`;
   const remarks =
     shown.length < all.length
       ? [`${about}, ${part}, ${scale}`, `${part}, ${scale}`, part]
       : [`${about}, ${scale}`, scale];
+
   return [
     panelTitle(plot.title, width, glyphs, [
       dim(firstFitting(remarks, width - plot.title.length - TITLE_MARGIN_CELLS)),

@@ -60,12 +60,14 @@ function renderNodeDetailView(
 ): readonly Row[] {
   const node = state.status.nodes.find((each) => each.id === id);
   if (node === undefined) return [textRow(' This node is no longer in the cluster.', 'warn')];
+
   const leader = findLeaderNode(state.status);
   const progress = leader?.status?.peers.find((peer) => peer.id === node.id);
   const rows = renderNodeDetails(state, node, width, glyphs);
   const links = state.status.nodes.flatMap((peer) =>
     peer === node ? [] : renderLink(state, node.id, peer.id, glyphs),
   );
+
   return [
     ...rows.slice(0, 2),
     ...renderNodeFindings(state, node.id, width, glyphs),
@@ -94,6 +96,7 @@ function renderLink(state: State, id: NodeId, peer: NodeId, glyphs: Glyphs): rea
   const link = linksOf(state).get(`${id}>${peer}`);
   const back = linksOf(state).get(`${peer}>${id}`);
   if (link === undefined || back === undefined) return [];
+
   const row = [
     span(` ${id} ${glyphs.arrow} ${peer} `, 'bold'),
     span(
@@ -107,5 +110,6 @@ function renderLink(state: State, id: NodeId, peer: NodeId, glyphs: Glyphs): rea
     dim(link.rttMs === null ? '' : `  ${describeRoundTrip(state.status, link.rttMs)}`),
     span(link.queuedBytes === 0 ? '' : `  ${formatByteSize(link.queuedBytes)} queued`, 'warn'),
   ];
+
   return [row];
 }

@@ -68,6 +68,7 @@ function brokenLines({ lines, prose }: Output, width: number, glyphs: Glyphs): r
     );
   }
   if (lines.length > WHOLE_LINES) return lines;
+
   return lines.flatMap((line) => {
     const text = sanitizeUntrustedText(line, width * 200);
     const byWord = wrapTextByWord(text, width - 2, glyphs.ellipsis);

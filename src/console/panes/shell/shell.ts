@@ -99,6 +99,7 @@ export const shellView: View = {
     if (name === 'escape' && line.search === null) {
       return candidates.length > 0 ? field.set({ ...field.prompt, candidates: [] }) : field.leave();
     }
+
     return name === 'page-up' || name === 'page-down'
       ? moveByKey(state, list(state), name)
       : typeKey(state, field, key);
@@ -128,6 +129,7 @@ function renderShellView(state: State, { width, height }: Area, glyphs: Glyphs):
     state.transcript.length === 0
       ? welcomeRows(glyphs)
       : renderTranscript(state, width - 1, glyphs);
+
   const back = Math.min(scrolled, Math.max(0, all.length - room));
   const shown = all.slice(Math.max(0, all.length - room - back), all.length - back);
   const remark: Row = back > 0 ? [span(`${back} lines below, PgDn`, 'key')] : [];
@@ -139,6 +141,7 @@ function renderShellView(state: State, { width, height }: Area, glyphs: Glyphs):
     glyphs,
     suggestFromHistory(prompt.line.text, state.history),
   );
+
   // An open overlay gets the keys.
   const row = state.overlay === null ? line : withoutTextCursor(line);
   return [title, ...[...shown, row].map((each) => [blanks(1), ...each]), ...note, ...menu];

@@ -62,6 +62,7 @@ function entryRows(
   if (entry.result === null) {
     return [shown, ...soFar, [dim(` ${glyphs.ellipsis} ${describeProgress(state, entry)}`)]];
   }
+
   const failureStyle = entry.result.exit === 3 ? 'warn' : 'bad';
   const style: Style = entry.result.exit === 0 ? 'plain' : failureStyle;
   const output = resultLines(entry.result, width, glyphs);
@@ -82,8 +83,10 @@ function resultLines(
       wrapWithHangingIndent(sanitizeUntrustedText(line, width * 8), width, glyphs.ellipsis),
     );
   }
+
   const [only = '', ...others] = lines;
   if (others.length > 0 || only.length <= width) return lines;
+
   const shown = sanitizeUntrustedText(only, width * 4);
   if (
     shown.split(' ').every((word) => measureTextWidth(word) <= width) &&
@@ -91,10 +94,12 @@ function resultLines(
   ) {
     return wrapTextByWord(shown, width, glyphs.ellipsis);
   }
+
   const rows = wrapTextByGrapheme(
     sanitizeUntrustedText(only, width * (VALUE_ROWS + 1)),
     width,
     VALUE_ROWS + 1,
   );
+
   return rows.length <= VALUE_ROWS ? rows : [...rows.slice(0, VALUE_ROWS), glyphs.ellipsis];
 }

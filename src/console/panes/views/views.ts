@@ -39,6 +39,7 @@ export const viewMenu: Overlay<ViewMenu> = {
         index,
       });
     });
+
     return [
       panelTitle('VIEWS', width, glyphs),
       ...rows.slice(scrollTop(rows.length, cursor, height - 1)),

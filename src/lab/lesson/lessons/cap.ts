@@ -146,6 +146,7 @@ const TWO_SIDES: LessonPart = {
         const read = facts.answer('at n4 get lesson:x');
         const ms = facts.tookMs('at n4 put lesson:x 2');
         if (write === null || read === null || ms === null) return null;
+
         const failure = write === FAILURE_LINES.definite ? 'refuses' : 'hangs';
         return {
           choice: write === 'OK' ? 'takes' : failure,
@@ -298,6 +299,7 @@ const NO_MAJORITY: LessonPart = {
         const written = facts.statement('put lesson:x 5');
         const led = facts.leaderAfter('heal');
         if (healed === null || written === null || led === null) return null;
+
         const ms = Math.max(1, Math.round(written.to - healed.to));
         return {
           choice: null,

@@ -158,6 +158,7 @@ const LOST: LessonPart = {
         const after = holders(facts, 'show log of n2,n4,n5', '1');
         const b = holders(facts, 'show log of n2,n4,n5', '2');
         if (before === null || after === null || b === null) return null;
+
         const truncated = formatBilingualNameList(facts.truncated('isolate n3'));
         const had = formatBilingualNameList(['n1', ...before]);
         const has = formatBilingualNameList(b);

@@ -79,6 +79,7 @@ const WAKING: LessonPart = {
       outcome: (facts) => {
         const led = facts.leaderAfter('restart all');
         if (led === null) return null;
+
         const { node, term } = led;
         const tries = facts.candidacies('restart all').length;
         const again = node === facts.node('old');
@@ -133,6 +134,7 @@ const WAKING: LessonPart = {
           .candidacies('restart all')
           .find(({ node, term }) => node === led?.node && term === led.term);
         if (won === undefined || won.voters.length < 3) return null;
+
         const voters = formatBilingualNameList(won.voters);
         return {
           choice: 'three',
@@ -225,6 +227,7 @@ const DEATH: LessonPart = {
             ),
           };
         }
+
         return {
           choice: 'soon',
           text: bilingual(
@@ -292,6 +295,7 @@ const DEATH: LessonPart = {
         const back = facts.node('first');
         const status = facts.status.nodes.find(({ id }) => id === back)?.status ?? null;
         if (status === null || (status.role !== 'leader' && status.leader === null)) return null;
+
         const { role, term, leader } = status;
         return {
           choice: role === 'leader' || role === 'follower' ? role : 'candidate',

@@ -227,6 +227,7 @@ const WRONG_SIDE: LessonPart = {
         const answer = facts.answer('get lesson:x');
         const cut = facts.truncated('heal');
         if (answer === null || cut.length === 0) return null;
+
         const who = formatBilingualNameList(cut);
         const unlessKept = answer === '"2"' ? 'lost' : null;
         return {

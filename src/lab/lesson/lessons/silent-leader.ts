@@ -116,6 +116,7 @@ export const SILENT_LEADER_LESSON_PART: LessonPart = {
         const lone = facts.node('lone');
         const status = facts.status.nodes.find(({ id }) => id === lone)?.status ?? null;
         if (status === null) return null;
+
         const { term } = facts.status;
         const asFollower = status.term > term ? 'new-term' : 'steps-down';
         return {

@@ -40,14 +40,17 @@ const READ_MS = 3_000;
 async function keysOf({ env, facts }: LessonAnimationContext): Promise<SkipListDrawing> {
   const known = facts.saved('keys');
   if (known.length > 0) return new SkipListDrawing(known);
+
   const { kvs } = await env.run(
     env.driver.kv.range({ keysOnly: true, limit: 200 }, { deadlineMs: READ_MS }),
   );
+
   const all = kvs.map(({ key }) => key);
   const own = all.filter((key) => !key.startsWith(LESSON_KEY_PREFIX)).slice(0, WORDS.length);
   const ours = all
     .filter((key) => key.startsWith(LESSON_KEY_PREFIX))
     .map((key) => key.slice(LESSON_KEY_PREFIX.length));
+
   const list = new SkipListDrawing(own.length >= WORDS.length ? own : ours);
   facts.save('keys', list.keys);
   return list;
@@ -77,6 +80,7 @@ async function* animateSearch(play: LessonAnimationContext): AsyncGenerator<Less
     rows: list.draw([], target),
     caption: bilingual(`Looking for ${target}, from the top left.`, `从左上角开始查找 ${target}。`),
   };
+
   for (const [i, { key, level }] of steps.entries()) {
     await play.pause(BREATH_MS);
     const seen = steps.slice(0, i + 1);
@@ -93,12 +97,14 @@ async function* animateSearch(play: LessonAnimationContext): AsyncGenerator<Less
       ),
     };
   }
+
   play.facts.note('comparisons', steps.length);
   play.facts.note('linked', list.keys.indexOf(target) + 1);
   let halves = 0;
   lowerBoundIndex(list.keys, target, () => {
     halves += 1;
   });
+
   play.facts.note('binary', halves);
   yield {
     rows: list.draw(steps, target, true),
@@ -165,6 +171,7 @@ const SEARCH: LessonPart = {
         const linked = facts.noted('linked');
         const binary = facts.noted('binary');
         if (count === null || linked === null || binary === null) return null;
+
         return {
           choice: null,
           value: count,
@@ -282,6 +289,7 @@ const GROWTH: LessonPart = {
         const short = facts.noted('list 1000');
         const long = facts.noted('list 100000');
         if (few === null || many === null || short === null || long === null) return null;
+
         const ratio = many / few;
         const times = ratio.toFixed(1);
         const largeGrowth = ratio < 30 ? 'ten' : 'hundred';

@@ -124,12 +124,15 @@ const SPLIT: LessonPart = {
         const candidates = rivals(facts);
         const led = facts.leaderAfter(BEGUN);
         if (candidates.length < 2) return led === null ? null : singleCandidate(led.node, led.term);
+
         const term = candidates[0]?.term ?? 0;
         const won = led?.term === term ? led.node : null;
+
         // Whether a leader of a later term proves that this term has no leader. Counting the votes
         // may not prove it: a candidate that has started a new term does not count late refusals.
         const isOver = led !== null && led.term > term;
         if (won === null && !isOver && !candidates.every(isCounted)) return null;
+
         const tally = tallyOf(candidates);
         if (won !== null) {
           const text = joinBilingualTexts(
@@ -139,6 +142,7 @@ const SPLIT: LessonPart = {
           );
           return { choice: won === 'n2' ? 'first' : null, text };
         }
+
         return {
           choice: 'nobody',
           text: joinBilingualTexts(
@@ -217,12 +221,14 @@ const SPLIT: LessonPart = {
         const led = facts.leaderAfter(BEGUN);
         const ms = facts.untilLeader(BEGUN);
         if (led === null || ms === null) return null;
+
         const terms = new Set(
           facts
             .candidacies(BEGUN)
             .filter(({ at }) => at <= led.at)
             .map(({ term }) => term),
         ).size;
+
         return {
           choice: 'chance',
           text: bilingual(

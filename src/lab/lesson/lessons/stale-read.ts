@@ -111,12 +111,14 @@ const CUT_OFF: LessonPart = {
         const led = facts.leaderAfter('isolate n1');
         const written = facts.answer('put lesson:x new');
         if (answer === null || led === null || written === null) return null;
+
         const value = answer === '"old"' ? 'old' : 'new';
         const choice = answer === FAILURE_LINES.read ? 'none' : value;
         const response =
           choice === 'none'
             ? bilingual('n1 returned no value', 'n1 没有给出答案')
             : bilingual(`n1 answered ${answer}`, `n1 的答复是 ${answer}`);
+
         return {
           choice,
           text: bilingual(
@@ -210,6 +212,7 @@ const CUT_OFF: LessonPart = {
         const healed = facts.statement('heal');
         const there = facts.statement('wait until lesson:x = new on n1');
         if (healed === null || there === null) return null;
+
         const ms = Math.max(1, Math.round(there.to - healed.to));
         return {
           choice: null,

@@ -88,6 +88,7 @@ async function* animateTimes({
     zh: renderTimesTable(title, times, 'zh'),
     caption,
   });
+
   // Measures every data structure once without using the result, because V8 first has to compile
   // the code. Otherwise the first structure would appear slower.
   for (const kind of STRUCTURE_KINDS) {
@@ -96,6 +97,7 @@ async function* animateTimes({
       signal,
     );
   }
+
   for (const [i, kind] of STRUCTURE_KINDS.entries()) {
     const name = STRUCTURE_NAMES[kind];
     yield figure(
@@ -116,6 +118,7 @@ async function* animateTimes({
     facts.note(`find ${kind}`, best.findNs);
     facts.note(`insert ${kind}`, best.insertNs);
   }
+
   yield figure(
     bilingual(
       'The average time of one operation on this machine, in the best of three rounds.',
@@ -259,6 +262,7 @@ export const DATA_STRUCTURES_LESSON_PART: LessonPart = {
         const tree = facts.noted('insert tree');
         const array = facts.noted('insert array');
         if (last === null || skip === null || tree === null || array === null) return null;
+
         const name = STRUCTURE_NAMES[last.kind];
         return {
           choice: last.kind,

@@ -51,6 +51,7 @@ export class SkipListDrawing {
     const heights = new Map(
       [...this.#places()].map((index) => [this.#list.keyAt(index), this.#list.heightAt(index)]),
     );
+
     const levels = Array.from({ length: this.height }, (_, i) => this.height - 1 - i);
     return levels.map((level) => [
       drawingSpan(`L${level} `, 'head'),

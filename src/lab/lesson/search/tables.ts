@@ -61,9 +61,11 @@ export function renderTimesTable(
     (times) => times.deleteNs,
     (times) => times.rangeNs,
   ];
+
   const best = columns.map((of) =>
     Math.min(...[...measured.values()].map((times) => of(times) ?? Number.POSITIVE_INFINITY)),
   );
+
   const rows = STRUCTURE_KINDS.map((kind) => {
     const times = measured.get(kind);
     const cells = columns.map((of, i): readonly [string, DrawingStyle] => {
@@ -75,6 +77,7 @@ export function renderTimesTable(
     });
     return createLessonTableRow(STRUCTURE_NAMES[kind][language], cells);
   });
+
   return [
     createLessonTableRow(
       title[language],

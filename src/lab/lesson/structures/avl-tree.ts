@@ -59,6 +59,7 @@ export class AvlTree<T> {
         }
       }
     };
+
     for (descend(); above.length > 0; descend()) {
       const next = above.pop();
       if (next === undefined || !visit(next.key, next.value)) return;
@@ -94,6 +95,7 @@ function without<T>(node: Branch<T>, key: string): Branch<T> {
     const right = without(node.right, next.key);
     return rebalance({ key: next.key, value: next.value, left: node.left, right, height: 0 });
   }
+
   return rebalance(node);
 }
 
@@ -113,6 +115,7 @@ function rebalance<T>(node: Node<T>): Node<T> {
     }
     return rotateLeft(node);
   }
+
   return withHeight(node);
 }
 

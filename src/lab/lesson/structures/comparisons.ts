@@ -25,17 +25,20 @@ export function countComparisons(
   const probe = (): void => {
     count += 1;
   };
+
   const list = new SkipList<object>(createSeededRandom(1), probe);
   const tree = new AvlTree<object>(probe);
   for (const key of sorted) {
     list.append(key, SAMPLE_VALUE);
     tree.set(key, SAMPLE_VALUE);
   }
+
   const mean = (run: (key: string) => void): number => {
     count = 0;
     for (const key of lookups) run(key);
     return count / lookups.length;
   };
+
   return {
     skipList: mean((key) => list.find(key)),
     avlTree: mean((key) => tree.find(key)),

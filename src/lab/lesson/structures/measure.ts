@@ -108,5 +108,6 @@ function measureChanges(
     deleteMs += watch() - insertedAt;
     calls += turn.length;
   }
+
   return { insertNs: (insertMs / calls) * 1e6, deleteNs: (deleteMs / calls) * 1e6 };
 }

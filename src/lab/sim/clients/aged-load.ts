@@ -34,6 +34,7 @@ export class AgedLoad {
         kv.close();
       }
     };
+
     await Promise.all(
       Array.from({ length: PROGRAMS_AT_ONCE }, (_, at) => runPrograms(`Aged/${at}`)),
     );
@@ -52,10 +53,12 @@ export class AgedLoad {
       onLost();
       throw new RpcError('UNKNOWN_OUTCOME');
     };
+
     const kv = this.#machine.connect(loseReply);
     const outcome = await kv
       .cas('Aged/live', null, 'live'.padEnd(LIVE_UNITS, '.'), CALL)
       .then(({ swapped }) => swapped, kindOf);
+
     kv.close();
     assert(
       outcome === true,

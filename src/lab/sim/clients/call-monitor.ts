@@ -75,6 +75,7 @@ export class CallMonitor {
     if (received.type === 'revoke-lease' && request === null) {
       referee.leases.revokedWithoutSession(received.lease);
     }
+
     const write = request === null ? undefined : this.#writes.get(nameOf(request));
     const command = write === undefined ? received : asDrawn(received, write.action);
     const { feature } = toProposal(command);
@@ -88,6 +89,7 @@ export class CallMonitor {
         'a full quota stops exactly the writes that need room',
         () => [node.id, command.type],
       );
+
     const response = propose(command);
     referee.refusals.proposed(node.id, command, response);
     const answer = await response.catch((error: unknown) => {
@@ -95,12 +97,14 @@ export class CallMonitor {
       checkQuota(!isFull || grows || node.disk.failed);
       throw error;
     });
+
     const isRetry = answer.isRetry === true && request !== null;
     checkQuota(!grows || isRetry);
     const isExpired = answer.reply.type === 'session-expired';
     const checked = isRetry
       ? { ...answer, executedAt: referee.model.indexOf(request) ?? 0 }
       : answer;
+
     // A session may have dropped the reply that the log has. The caller checks whether it was
     // allowed to.
     if (!(isRetry && isExpired)) referee.answered(checked);
@@ -122,6 +126,7 @@ function asDrawn(command: KvCommand, action: SimClientRequest): KvCommand {
   ) {
     return command;
   }
+
   return { type: 'etcd-transaction', ...action.etcd, request: command.request };
 }
 

@@ -62,6 +62,7 @@ export class ClientMachine {
       }
       return dial(options);
     };
+
     this.dial = async (options) => {
       const connection = await (this.#routes?.dial ?? this.#dialDirectly)(options);
       if (cluster.nodes.get(asNodeId(new URL(options.url).hostname))?.folder.isStranger !== true) {
@@ -105,6 +106,7 @@ export class ClientMachine {
     const entries = members
       .filter(({ id }) => id === node)
       .map((member) => ({ ...member, isAlias: false }));
+
     const { clock } = this.simProcess;
     this.#routes = new MemberRoutes({
       clock,

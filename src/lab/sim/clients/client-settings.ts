@@ -42,6 +42,7 @@ export function drawLimitedTokens(options: ClientOptions): readonly AccessToken[
     { length: Math.ceil(clients / clientsPerSession) },
     (_, at) => `c${at * clientsPerSession + 1}`,
   );
+
   return [
     ...callers.map((name) => [name, CALLER_RULES] as const),
     ...Object.entries(OTHER_RULES),

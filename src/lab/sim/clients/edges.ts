@@ -39,10 +39,12 @@ export function drawEdge(name: string, random: RandomSource): EdgeRequest {
     const value = `${name}:`.padEnd(LIMITS.valueBytes, 'x');
     return { type: 'cas', key: 'k0', expect: value, value, isLegal: false };
   }
+
   const read = {
     type: 'range',
     query: { ...SIM_ALL_KEYS_QUERY, start: 'absent', end: 'b' },
   } as const;
+
   const compare = { key: 'k0', target: 'version', result: 'greater', operand: 0 } as const;
   const reads = Array.from({ length: LIMITS.transactionOperations - 1 + over }, () => read);
   const compares = Array.from({ length: LIMITS.transactionComparisons }, () => compare);

@@ -37,12 +37,15 @@ export function inEtcdForm(
   if (action.type !== 'transaction' || isReadOnlyTransaction({ ...action, request: null })) {
     return action;
   }
+
   const steps = (operations: readonly TransactionOperation[]) =>
     operations.map((it) => stepOf(it, known, random));
+
   // No key is between `key` and this end.
   const compares = action.compares.map((it) =>
     random.next() < 0.5 ? it : { ...it, end: `${it.key}!` },
   );
+
   return {
     ...action,
     etcd: { compares, success: steps(action.success), failure: steps(action.failure) },
@@ -74,14 +77,17 @@ function stepOf(
       selection: { sortBy, created: EVERY_REVISION, modified: EVERY_REVISION },
     };
   }
+
   const { key, lease } = operation;
   const publicLease = lease === null ? '0' : (known.alias ?? String(lease));
   const put = lease === null ? operation : { ...operation, lease: null, publicLease };
   if (random.next() < 0.5) return put;
+
   const hasThatLease: readonly EtcdComparison[] = [
     { key, target: 'version', result: 'greater', operand: 0 },
     { key, target: 'public-lease', result: 'equal', operand: publicLease },
   ];
+
   return {
     type: 'nested',
     compares: hasThatLease,

@@ -29,6 +29,7 @@ export async function writeBeyondWindow(
   const fillers = Array.from({ length: WINDOW }, () =>
     kv.delete(FILLER_KEY, { deadlineMs, ordered: false }),
   );
+
   try {
     const [written] = await Promise.all([
       kv.put(LAST_WRITE_PREFIX + name, REPEATABLE_VALUE, { deadlineMs }),

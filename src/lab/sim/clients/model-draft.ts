@@ -89,8 +89,10 @@ export class ModelDraft {
         step.type === 'nested' ? choose(step) : [step],
       );
     };
+
     const operations = choose(command);
     if (changesTwice(operations)) return 'duplicate-key';
+
     const results: TransactionOperationResult[] = [];
     for (const operation of operations) {
       if (operation.type === 'put') {
@@ -107,6 +109,7 @@ export class ModelDraft {
       }
       if (readBytes(results, bytesOf) > LIMITS.transactionReadBytes) return 'reads-too-large';
     }
+
     return {
       succeeded: outcomes[0] === true,
       results,
@@ -125,12 +128,15 @@ export class ModelDraft {
     if (old === null && (put.keepsValue === true || put.keepsLease === true)) {
       return 'key-not-found';
     }
+
     const named =
       put.publicLease === undefined
         ? put.lease
         : ([...publicIds].find(([, id]) => id === put.publicLease)?.[0] ?? -1);
+
     const lease = put.keepsLease === true ? (old?.lease ?? null) : named;
     if (lease !== null && !this.#leases.has(lease)) return 'lease-not-found';
+
     this.put(put.key, put.keepsValue === true ? (old?.value ?? '') : String(put.value), lease);
     return null;
   }
@@ -139,10 +145,12 @@ export class ModelDraft {
     const found = this.#all().filter(
       ({ key }) => isWithin(key, query) && key.startsWith(query.prefix ?? ''),
     );
+
     const ordered = select(found, selection, query.reverse);
     const rows = query.countOnly
       ? []
       : ordered.slice(0, query.limit === 0 ? found.length : query.limit);
+
     const kvs = query.keysOnly ? rows.map((kv) => ({ ...kv, value: '' })) : rows;
     return {
       type: 'range',
@@ -169,12 +177,15 @@ function select(
     (kv) =>
       isIn(kv.createRevision, selection?.created) && isIn(kv.modRevision, selection?.modified),
   );
+
   const by = selection?.sortBy ?? 'key';
   if (by === 'key') return isReverse ? matching.toReversed() : matching;
+
   const order = (a: KeyValue, b: KeyValue): number =>
     by === 'value'
       ? Buffer.compare(textToBytes(a.value), textToBytes(b.value))
       : numbersOf(a)[by] - numbersOf(b)[by];
+
   return matching.sort((a, b) => (isReverse ? order(b, a) : order(a, b)));
 }
 
@@ -239,6 +250,7 @@ function holds(
   } else {
     order = numbersOf(kv)[target] - operand;
   }
+
   return { equal: order === 0, 'not-equal': order !== 0, greater: order > 0, less: order < 0 }[
     result
   ];

@@ -45,10 +45,12 @@ export function toRecordedTransaction(
       stepsOf(operation, (isTaken && answer?.results[index]) || null, keys, read),
     );
   };
+
   const lists = {
     success: answered(success, answer?.succeeded === true),
     failure: answered(failure, answer?.succeeded === false),
   };
+
   const taken = answer?.succeeded === false ? lists.failure : lists.success;
   return {
     op: 'txn',
@@ -100,6 +102,7 @@ function stepsOf(
       },
     ];
   }
+
   const { end, start } = operation.type === 'range' ? operation.query : operation;
   const meant = [...keys].filter((key) => key >= start && (end === null || key < end));
   if (operation.type === 'delete') {
@@ -115,6 +118,7 @@ function stepsOf(
       return { step: { op: 'delete', key }, result: isReported ? { deleted } : {} };
     });
   }
+
   const found =
     result?.type === 'range' ? new Map(result.kvs.map((kv) => [kv.key, String(kv.value)])) : null;
   for (const key of found === null ? [] : meant) read.set(key, found?.get(key) ?? null);

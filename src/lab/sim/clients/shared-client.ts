@@ -120,6 +120,7 @@ export class SharedClient {
   #disturb(node: string): void {
     const { cluster, random, strayShare } = this.#options;
     if (this.#isCalm || random.next() >= strayShare) return;
+
     const { network, queue } = cluster;
     const { name } = this.machine;
     const kind = random.next();
@@ -148,6 +149,7 @@ export class SharedClient {
       acknowledged: acknowledged + base,
       ...order,
     };
+
     const logged = this.machine.asLogged(request);
     observer?.onSent(logged);
     try {

@@ -125,10 +125,12 @@ export class SimCaller {
       this.#cancelPause();
       this.#operate().catch((error: unknown) => queue.fail(error));
     };
+
     const pauseMs = Math.max(
       drawMs(this.#options.random, pause),
       this.isQuiet ? QUIET_PAUSE_MS : 0,
     );
+
     this.#cancelPause = queue.after(pauseMs, () => this.#options.client.whenDue(begin));
   }
 
@@ -145,12 +147,14 @@ export class SimCaller {
       givenUp: new AbortController(),
       sent: null,
     };
+
     this.#current = operation;
     const ended = await this.#persist(operation);
     const result =
       ended instanceof RpcError
         ? this.#onFailure(operation, ended)
         : this.#onSuccess(operation, ended);
+
     const process = `${this.#name}.${this.#process}`;
     if (result.outcome === 'unknown') this.#process += 1;
     this.#current = null;
@@ -162,6 +166,7 @@ export class SimCaller {
       returnMs: queue.now,
       result,
     });
+
     this.#next();
   }
 
@@ -219,11 +224,13 @@ export class SimCaller {
   #observerOf(operation: Operation, requests: SessionRequestId[]): AttemptObserver {
     const { cluster, monitor, random } = this.#options;
     const { action, callMs, givenUp } = operation;
+
     // The refusal of a feature is the right answer while a member has not reported it, so it counts
     // as service.
     const onRefusable = (): void => {
       this.mayFailFrom = Math.max(this.mayFailFrom, callMs);
     };
+
     return {
       onSent: (request) => {
         requests.push(request);
@@ -251,19 +258,23 @@ export class SimCaller {
     const isOverLimit =
       (kind === 'TOO_LARGE' || kind === 'INVALID_PARAMS') &&
       sent?.write.answer?.reply.type !== 'refused';
+
     // A transaction that only reads has no log entry, whose reply would have been checked.
     const readsTooMuch = (): boolean =>
       action.type === 'transaction' &&
       this.#options.cluster.referee.model.readsTooMuch({ ...action, request: null }, floor);
+
     assert(!isOverLimit || action.isLegal === false || readsTooMuch(), WITHIN_LIMITS, () => [
       action.type,
       message,
     ]);
+
     assert(
       kind !== 'FORBIDDEN' || action.type === 'compact',
       'a token may do what its rules allow',
       () => message,
     );
+
     if (kind === 'LEASE_NOT_FOUND') this.#lease = null;
     return { outcome: outcome === 'unknown' ? 'unknown' : 'failed' };
   }
@@ -283,6 +294,7 @@ export class SimCaller {
         ('revision' in answer.reply && answer.reply.revision === result.revision);
       assert(isSame, 'the answer is what the log says', () => ({ answer, result }));
     }
+
     if (lease !== undefined) this.#lease = lease;
     if (action.type === 'grant-lease' && typeof lease === 'number') {
       this.#alias =
@@ -292,6 +304,7 @@ export class SimCaller {
       // An earlier attempt may have granted the lease, so its time counts from the first call.
       referee.leases.renewed(lease, action.ttlMs, callMs);
     }
+
     this.#checkKeys(action, result, floor);
     return result;
   }
@@ -303,19 +316,24 @@ export class SimCaller {
       referee.checkHappened(value, revision);
       this.#known.set(key, value);
     };
+
     if (action.type === 'put' && result.type === 'put') {
       wrote(action.key, action.value, result.revision);
     }
+
     if (action.type === 'cas' && result.type === 'cas') {
       if (result.swapped) wrote(action.key, action.value, result.revision);
       else this.#known.set(action.key, result.current?.toString() ?? null);
     }
+
     if (action.type === 'get' && result.type === 'get') {
       referee.read(action.key, result.revision, result.kv, floor);
       this.#known.set(action.key, result.kv?.value.toString() ?? null);
     }
+
     if (result.type === 'range') referee.range(result, floor);
     if (action.type !== 'transaction' || result.type !== 'transaction') return;
+
     for (const [index, step] of (result.succeeded ? action.success : action.failure).entries()) {
       const found = result.results[index];
       if (step.type === 'put') {

@@ -187,14 +187,17 @@ export class StoreModel {
   ): KvCommandReply {
     const session = this.#sessions.get(id);
     if (session === undefined) return EXPIRED;
+
     // Moves the client session to the end of the reference model's map, which is sorted by last
     // use. The first one is dropped when there are too many.
     this.#sessions.delete(id);
     this.#sessions.set(id, session);
     this.#forget(session, acknowledged);
     if (sequence <= session.forgotten) return EXPIRED;
+
     const known = session.replies.get(sequence);
     if (known !== undefined) return known;
+
     this.#indexes.set(`${id}/${sequence}`, this.#replies.length + 1);
     const before = this.#revision;
     const reply = this.#write(command);
@@ -203,6 +206,7 @@ export class StoreModel {
     if (session.replies.size > this.#limits.sessionReplies) {
       this.#forget(session, Math.min(...session.replies.keys()));
     }
+
     return reply;
   }
 
@@ -228,6 +232,7 @@ export class StoreModel {
     if (command.type === 'etcd-transaction' && this.#revision === 0) {
       this.#revision = this.#changes.push(0) - 1;
     }
+
     const draft = new ModelDraft(this.#newest, this.#leases, this.#revision + 1);
     switch (command.type) {
       case 'put':
@@ -322,6 +327,7 @@ export class StoreModel {
       this.#keys.set(key, versions);
       versions.push({ since: this.#revision, kv });
     }
+
     return this.revision;
   }
 
@@ -338,6 +344,7 @@ export class StoreModel {
         at,
       }),
     );
+
     this.#effects.set(value, at);
   }
 }

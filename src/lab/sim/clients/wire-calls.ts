@@ -43,6 +43,7 @@ export async function callAction(
     convert: (result: RpcMethodResult<M>) => SimSuccess,
   ): Promise<SimSuccess> =>
     mapWrite(kv.call(method, { ...params, ...tag } as RpcMethodParamsInput<M>, options), convert);
+
   switch (action.type) {
     case 'get':
       return { outcome: 'ok', type: 'get', ...(await kv.get(action.key, options)) };

@@ -69,11 +69,13 @@ export class SimWorkload {
       if (isSuccessfulPut(operation)) this.#wroteFrom = Math.max(this.#wroteFrom, operation.callMs);
       parts.onOperation(operation);
     };
+
     const connect = (name: string): SharedClient => {
       const isAtEdge = options.drawsEdges && this.#shared.length === 0;
       const sequenceBase = isAtEdge
         ? (SEQUENCE_BASES[options.seed % SEQUENCE_BASES.length] ?? 0)
         : 0;
+
       const { burstMs, strayShare } = options;
       const client = new SharedClient(name, {
         cluster,
@@ -84,9 +86,11 @@ export class SimWorkload {
         endsCallsBySignal: endsCallsBySignal(options, name),
         plants,
       });
+
       this.#shared.push(client);
       return client;
     };
+
     this.#callers = Array.from({ length: options.clients }, (_, i) => {
       const name = `c${i + 1}`;
       const client = this.#shared[Math.floor(i / options.clientsPerSession)] ?? connect(name);
@@ -99,20 +103,24 @@ export class SimWorkload {
           return this.#drawEdge(`${name}.${index}`, useRandom);
         }
         if (use === null) return withBytes(action);
+
         // In some seeds the first simulated client does little but keep its lease alive, and so
         // stays connected to an isolated leader.
         if (i === 0 && useRandom.next() < use.keepAlives) {
           return randomKeepAlive(use, known, useRandom);
         }
         if (useRandom.next() >= use.share) return withBytes(action);
+
         const drawn = randomStoreOperation(
           { keys, keysEnd, use, name: `${name}.${index}`, known },
           useRandom,
         );
+
         return use.etcdApi === true
           ? inEtcdForm(drawn, known, index * options.clients + i, useRandom)
           : drawn;
       };
+
       return new SimCaller(name, {
         cluster,
         client,
@@ -230,6 +238,7 @@ function drawAction(
     const expect = random.next() < 0.8 ? known.valueOf(key) : null;
     return { type: 'cas', key, expect, value: drawValue(random, name, valueUnits) };
   }
+
   return { type: 'range' };
 }
 

@@ -81,6 +81,7 @@ export class EtcdProgram {
       this.machine.runtime.clock,
       random.fork('watcher'),
     );
+
     Promise.all([this.#run(), this.#watcher.run()]).catch((error: unknown) =>
       cluster.queue.fail(error),
     );
@@ -124,12 +125,14 @@ export class EtcdProgram {
       request,
       slowdown * (this.#isFinishing ? CALM_TIMEOUT_MS : this.#pick(TIMEOUTS_MS)),
     );
+
     const error = ended instanceof EtcdError ? ended : null;
     note(this.machine.name, `${method}: ${error?.message ?? 'ok'}`);
     assert(!NEVER.includes(error?.code ?? 0), "etcd's API accepts a valid request", () => [
       method,
       error?.message,
     ]);
+
     return ended;
   }
 
@@ -150,6 +153,7 @@ export class EtcdProgram {
       if (isDefiniteEtcdError(written)) this.#neverWritten.push(value);
       return false;
     }
+
     const revision = revisionOf(written);
     this.#options.cluster.referee.checkHappened(value, revision);
     assert(revision > floor, 'a write comes after all that ended before it began', () => ({
@@ -157,6 +161,7 @@ export class EtcdProgram {
       revision,
       floor,
     }));
+
     this.#writtenAt = revision;
     return true;
   }
@@ -167,6 +172,7 @@ export class EtcdProgram {
     const serializable = this.#options.random.next() < 0.2;
     const found = await this.#call('Range', { key: Buffer.from(key), serializable });
     if (found instanceof EtcdError) return false;
+
     const [kv] = found.kvs;
     this.#options.cluster.referee.read(
       key,
@@ -174,6 +180,7 @@ export class EtcdProgram {
       kv === undefined ? null : toStored(kv),
       serializable ? 0 : floor,
     );
+
     return true;
   }
 
@@ -182,10 +189,12 @@ export class EtcdProgram {
       TTL: Math.ceil(TTL_SECONDS * this.#options.slowdown),
     });
     if (lease instanceof EtcdError) return false;
+
     const stop = new AbortController();
     this.#renew(lease.ID, stop.signal).catch((error: unknown) =>
       this.#options.cluster.queue.fail(error),
     );
+
     const key = await this.#acquire(lease.ID);
     if (key !== null) await this.#pause(HOLD);
     if (key !== null && this.#options.random.next() < 0.7) await this.#call('Unlock', { key });
@@ -210,6 +219,7 @@ export class EtcdProgram {
       this.#checkOwner(key.toString(), revisionOf(held));
       return key;
     }
+
     return null;
   }
 
@@ -224,6 +234,7 @@ export class EtcdProgram {
         .allAt(revision)
         .filter((kv) => kv.key.startsWith(`${LOCK_NAME}/`))
         .sort((a, b) => a.createRevision - b.createRevision)[0]?.key;
+
     let revision = from;
     while (revision <= model.revision && ownerAt(revision) !== key) revision += 1;
     assert(revision <= model.revision, 'a lock has one holder', () => ({

@@ -74,13 +74,16 @@ export class EtcdWatcher {
       assert(isNext, IN_ORDER, () => ({ key: String(kv?.key), revision, next }));
       this.revision = revision;
     }
+
     if (canceled) this.revision = Math.max(this.revision, Number(compact_revision) - 1);
     if (canceled || created) return;
+
     const reached = Number(header?.revision);
     assert(reached < this.#next, 'a watch reports no progress beyond its events', () => ({
       reached,
       next: this.#next,
     }));
+
     this.revision = Math.max(this.revision, reached);
   }
 }

@@ -94,6 +94,7 @@ export class SimEtcdClient {
         ended: Promise.resolve(unavailable('connection refused')),
       };
     }
+
     const { requestSerialize, responseDeserialize } = grpcMethod(method);
     const { promise: ended, resolve } = Promise.withResolvers<EtcdError | null>();
     const { calls, socket } = channel;
@@ -106,6 +107,7 @@ export class SimEtcdClient {
       if (channel !== this.#channel && calls.size === 0) socket.close();
       resolve(error);
     };
+
     const cancelTimer = this.#clock.after(timeoutMs, () => end(deadlineError()));
     const receive = (message: Buffer): void =>
       void (calls.has(end) && onResponse(responseDeserialize(message)));
@@ -116,14 +118,17 @@ export class SimEtcdClient {
       timeoutMs,
       needsLeader: this.pinned?.needsLeader ?? this.#random.next() < 0.5,
     };
+
     calls.add(end);
     socket.transmit(() => {
       node = channel.open?.(headers, { receive, end });
     });
+
     const send = (request: Init<RequestOf<M>>): void => {
       const message = requestSerialize(request);
       if (calls.has(end)) socket.transmit(() => node?.receive(message));
     };
+
     return { send, cancel: () => end(cancelledError()), ended };
   }
 
@@ -137,20 +142,24 @@ export class SimEtcdClient {
     const { committedMembers, network, nodes } = this.#cluster;
     const id =
       this.pinned?.node ?? committedMembers[this.#random.integer(0, committedMembers.length)];
+
     // The reference model knows only one history, so it could not judge the answers of a node on a
     // foreign folder.
     const port =
       id === undefined || nodes.get(id)?.folder.isStranger !== false ? null : this.#ports.find(id);
     if (port === null) return null;
+
     const socket = network.ports.connect(this.#machine.simProcess, port.owner);
     const channel: Channel = { socket, open: null, calls: new Set() };
     socket.transmit((other) => {
       channel.open = port.accept(other);
     });
+
     socket.on('close', () => {
       this.#leave(channel);
       for (const end of channel.calls) end(unavailable('connection closed'));
     });
+
     this.#channel = channel;
     return channel;
   }

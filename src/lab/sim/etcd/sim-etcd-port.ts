@@ -106,6 +106,7 @@ export class SimEtcdPort implements EtcdListener {
       this.#connections.delete(connection);
       for (const call of calls) call.cancel();
     });
+
     return (headers, responses) => {
       const call = new ServedCall(socket, responses);
       calls.add(call);
@@ -136,6 +137,7 @@ export class SimEtcdPort implements EtcdListener {
       isCancelled: () => !served.isOpen,
       onClose: (listener) => served.onClose(listener),
     };
+
     served.onClose(connection.track((error) => served.end(error)));
     await (isStream(method)
       ? this.#serveStream(method, call, served)
@@ -146,12 +148,14 @@ export class SimEtcdPort implements EtcdListener {
     const { requestDeserialize, responseSerialize: encode } = grpcMethod(method);
     const { value: message } = await served.read((bytes) => bytes).next();
     if (message === undefined) return;
+
     const reservation = {
       bytes: message.length,
       isGranted: true,
       complete: () => {},
       release: () => {},
     };
+
     const send = (parts: readonly Buffer[]): void => served.send(Buffer.concat(parts));
     await answerUnary(this.#api, call, {
       method,

@@ -28,6 +28,7 @@ export function drawAimedFaults(
     const atMs = Math.floor(random.next() * random.next() * endMs);
     if (random.next() < share) faults.push(...actions.map((action) => ({ ...action, atMs, when })));
   };
+
   aim('new-leader', 0.2);
   aim('snapshot-rename', 0.3);
   aim('segment-deletion', 0.7);
@@ -43,6 +44,7 @@ export function drawAimedFaults(
     aim('bare-quorum', 1, loss());
     aim('bare-quorum', 0.5, loss());
   }
+
   if (options.memberChanges === 0) return faults;
   for (const window of MEMBER_WINDOWS) aim(window, 0.6);
   for (const window of ['new-leader', 'uncommitted-configuration'] as const) {
@@ -50,11 +52,13 @@ export function drawAimedFaults(
       { kind: random.next() < 0.5 ? 'remove-member' : 'update-member', node: draw.target() },
     ]);
   }
+
   // A learner may then know of its promotion without being able to store it.
   aim('joint-configuration', 0.3, [
     { kind: 'full-peers', node: 'trigger', forMs: draw.ms(300, 2_500) },
     { kind: 'crash', node: 'trigger', downMs: draw.ms(300, 2_500) },
   ]);
+
   // The leader then has the only copy of the entry that removes it, and the other voter cannot win
   // without it.
   faults.push({
@@ -65,6 +69,7 @@ export function drawAimedFaults(
     atMs: 0,
     when: 'removed-from-pair',
   });
+
   // A leader completes its own removal only if no other node takes over.
   if (random.next() < 0.7) faults.push({ kind: 'lost-handover', forMs: endMs, atMs: 0 });
   return faults;
@@ -95,5 +100,6 @@ function drawActions(draw: FaultRandomizer): readonly SimFaultAction[] {
       },
     ],
   ];
+
   return choices[draw.random.integer(0, choices.length)] ?? [];
 }

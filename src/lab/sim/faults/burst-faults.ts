@@ -16,6 +16,7 @@ export function drawBurstFaults(
     { nodes: createSimNodeIds(nodes), clocksRunAlike: false },
     random,
   );
+
   const drawEarly = (): number => Math.floor(random.next() * random.next() * endMs);
   const drawStop = (): ScheduledSimFault => {
     const atMs = random.integer(0, endMs);
@@ -27,12 +28,14 @@ export function drawBurstFaults(
       atMs,
     };
   };
+
   const when = 'large-revision';
   const faults: ScheduledSimFault[] = [
     drawStop(),
     drawStop(),
     { kind: 'snapshot', node: 'trigger', when, atMs: 0 },
   ];
+
   if (random.next() < 0.3) {
     faults.push({
       kind: 'crash',
@@ -42,6 +45,7 @@ export function drawBurstFaults(
       atMs: drawEarly(),
     });
   }
+
   // A large revision shows that the client's writes arrive, so the next ones will meet the quota.
   if (quotaBytes === null) {
     faults.push({
@@ -52,5 +56,6 @@ export function drawBurstFaults(
       atMs: 0,
     });
   }
+
   return faults;
 }

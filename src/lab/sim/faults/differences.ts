@@ -59,6 +59,7 @@ export function randomDifferences(
   if (random.next() >= 0.15 || node === undefined || ids.length < 3) {
     return { timeouts, wrongList: null };
   }
+
   const others = ids.filter((id) => id !== node);
   const first = random.integer(0, others.length);
   const second = others[(first + 1) % others.length];
@@ -67,6 +68,7 @@ export function randomDifferences(
     ...others.slice(first, first + 1),
     ...(random.next() < 0.5 || second === undefined || ids.length < 4 ? [] : [second]),
   ];
+
   return { timeouts, wrongList: { node, voters } };
 }
 
@@ -104,12 +106,14 @@ export class SimNodeRaftSettingsSource {
       heartbeatMs: pick(HEARTBEATS_MS, USUAL.heartbeatMs),
       electionMs: pick(ELECTIONS_MS, USUAL.electionMs),
     };
+
     const slow = { ...USUAL, electionMs: 3 * USUAL.electionMs };
     const fixed = timeouts === id ? slow : common;
     const times = timeouts === 'each process' ? own : fixed;
     const isWrong = wrongList?.node === id && !this.#isCorrected && random.next() < 0.5;
     const listed = isWrong ? wrongList.voters : (this.#joined.get(id) ?? this.#ids);
     const lacks = older?.node === id && !this.#isCorrected ? older.lacks : null;
+
     // Releases 0.3.0 to 0.6.0 have each added one of these.
     const recent: readonly (string | null)[] = [
       ETCD_RAFT_FEATURE,
@@ -117,10 +121,12 @@ export class SimNodeRaftSettingsSource {
       BATCH_FEATURE,
       ANY_KEYS_FEATURE,
     ];
+
     const missing = [lacks, ...recent.slice(recent.indexOf(lacks) + 1)];
     const features = SUPPORTED_RAFT_FEATURES.filter(
       (feature) => lacks === null || !missing.includes(feature),
     );
+
     return {
       ...times,
       members: listed.map((member) => ({ id: member, url: `ws://${member}` })),

@@ -142,6 +142,7 @@ export class SimFaultInjector {
       this.#inside.delete(node);
       return;
     }
+
     const { referee } = this.#options.cluster;
     const hasCommitted = referee.isCommitted({ index: status.commitIndex, term: status.term });
     const configurations = referee.membership.heldBy(id);
@@ -152,9 +153,11 @@ export class SimFaultInjector {
       hasCommitted,
       isQuotaFull: node.isQuotaFull,
     });
+
     for (const window of inside) {
       if (!this.#inside.get(node)?.includes(window)) this.#onWindow(node, window);
     }
+
     this.#inside.set(node, inside);
   }
 

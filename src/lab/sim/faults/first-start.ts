@@ -35,6 +35,7 @@ const LONGEST_DELAY_MS = 1_500;
 export function randomFirstStart(seed: number, nodes: number): SimClusterFirstStartPlan {
   const random = createSeededRandom(seed).fork('first start');
   if (random.next() < 0.5) return SIM_IMMEDIATE_FIRST_START;
+
   const isConfirmed = random.next() < 0.4;
   const isTogether = random.next() < 0.3;
   const first = majority(nodes);
@@ -44,6 +45,7 @@ export function randomFirstStart(seed: number, nodes: number): SimClusterFirstSt
     if (isTogether || (isConfirmed && index < first)) return random.next() * 20;
     return random.next() * LONGEST_DELAY_MS;
   };
+
   return {
     isConfirmed,
     campaigns: isConfirmed,

@@ -93,6 +93,7 @@ export class FolderOperator {
     const isReady = (): boolean =>
       nodes.every((node) => this.#isPlain(node) && node.hasEntries) &&
       cluster.canLoseDisks(nodes.map(({ id }) => id));
+
     const areRefused = (): boolean =>
       nodes.every(({ replica }) => replica?.halted?.cause === 'older-disk');
     const silenceWitnesses = (): void => {
@@ -107,11 +108,13 @@ export class FolderOperator {
       }
       for (const node of absent) node.start();
     };
+
     const restore = (copies: ReadonlyMap<SimNode, SimFolder>): void => {
       for (const [node, copy] of copies) this.#install(node, copy, 'outdated');
       for (const node of nodes) node.start();
       this.#when(areRefused, silenceWitnesses);
     };
+
     this.#when(isReady, () => {
       cluster.folders.watchReports();
       for (const node of absent) node.crash();
@@ -128,6 +131,7 @@ export class FolderOperator {
     const copy = this.#copyOf(node, age);
     const machine = `${node.id}-clone`;
     if (copy === null || [...this.#strangers].some((other) => other.machine === machine)) return;
+
     const { folders, network } = this.#cluster;
     copy.kind = 'clone';
     const clone = this.#cluster.createStranger(node.id, copy, {
@@ -135,6 +139,7 @@ export class FolderOperator {
       machine,
       host: hasOwnAddress ? machine : node.id,
     });
+
     folders.suspect(clone, copy.durability.reach, 0);
     this.#note(machine, 'starts with a copy of the folder');
     this.#run([clone], forMs);
@@ -148,6 +153,7 @@ export class FolderOperator {
         this.#cluster.exchangeFolder(node, new SimFolder(node.id), 'its folder is swapped'),
       );
     }
+
     for (const [node, other] of [
       [a, b],
       [b, a],
@@ -157,6 +163,7 @@ export class FolderOperator {
       this.#cluster.exchangeFolder(node, folder, 'its folder is swapped');
       node.start();
     }
+
     this.#later(forMs, () => this.#mountVolumes([a, b]));
   }
 
@@ -183,6 +190,7 @@ export class FolderOperator {
   detach(node: SimNode): void {
     const { life, parts } = node;
     if (node.state !== 'up' || !this.#isPlain(node)) return;
+
     node.disk.detach();
     this.#later(NOTICE_MS, () => {
       if (node.life !== life || node.state === 'paused') return;
@@ -206,6 +214,7 @@ export class FolderOperator {
       this.#later(POLL_MS, () => this.unmountAll(elections, gapMs));
       return;
     }
+
     for (const node of nodes) {
       const empty = new SimFolder(node.id);
       empty.kind = 'other-life';
@@ -214,6 +223,7 @@ export class FolderOperator {
         this.#cluster.exchangeFolder(node, empty, 'it boots without its volume'),
       );
     }
+
     for (const node of nodes) node.start();
     this.#liveAnotherLife(nodes, elections, gapMs);
   }
@@ -233,6 +243,7 @@ export class FolderOperator {
       this.#later(POLL_MS, () => this.rehearse(node, forMs, newDisks));
       return;
     }
+
     cluster.folders.watchReports();
     const copiedAt = node.folder.durability.reach;
     const network = cluster.createOtherNetwork(`rehearsal at ${cluster.queue.now}`);
@@ -241,6 +252,7 @@ export class FolderOperator {
       copy.kind = 'forked';
       return cluster.createStranger(id, copy, { network, machine: id, host: id });
     });
+
     this.#run(cast, forMs);
     const keepsPace = newDisks.length > 0;
     const waiting = [...newDisks];
@@ -254,9 +266,11 @@ export class FolderOperator {
       else if (lag('term') < 0) this.#changeLeader(originals);
       if (waiting[0] !== undefined && this.#replaceDisk(waiting[0])) waiting.shift();
     };
+
     for (let atMs = REHEARSED_TERM_MS; atMs < forMs; atMs += REHEARSED_TERM_MS) {
       this.#later(atMs, step);
     }
+
     this.#later(forMs, () => {
       const folder = cast.find(({ id }) => id === node.id)?.folder;
       if (folder === undefined || !this.#isPlain(node) || !cluster.canLoseDisks([node.id])) return;
@@ -281,6 +295,7 @@ export class FolderOperator {
       !folders.isMisled(peer) &&
       folders.isWitness(peer, node) &&
       !haveOtherLives(peer, node);
+
     return all.some(
       (node) =>
         node.folder.kind === 'outdated' &&
@@ -394,6 +409,7 @@ export class FolderOperator {
       const volume = this.#volumes.get(node);
       return volume === undefined ? [] : [{ node, volume }];
     });
+
     const isSuperseded = ({ folder }: SimNode): boolean =>
       !folder.isStranger && folder.kind !== 'misplaced' && folder.durability.reach.term > 0;
     for (const { node } of mounts) node.crash('its volume is mounted again');
@@ -407,6 +423,7 @@ export class FolderOperator {
         this.#cluster.exchangeFolder(node, volume, 'its volume is mounted again');
       }
     }
+
     for (const { node } of mounts) node.start();
   }
 

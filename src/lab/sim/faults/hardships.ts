@@ -51,6 +51,7 @@ export async function slowAllDisks({
   const { referee, voters } = cluster;
   const leader = cluster.leader();
   if (leader === null || !hasSpareVoter(cluster)) return;
+
   const ms = random.integer(...SLOW_MS);
   note('sim', `all disks take ${ms} ms`);
   for (const { disk } of voters) disk.slow([ms, ms]);
@@ -64,6 +65,7 @@ export async function slowAllDisks({
       referee.isCommitted({ index: status.commitIndex, term: status.term })
     );
   });
+
   for (const { disk } of voters) disk.slow(null);
   leader.enable();
   await expect('healed nodes become equal', () => cluster.hasConverged());
@@ -119,6 +121,7 @@ export async function writeSteadily({
 }: HardshipContext): Promise<void> {
   const slow = cluster.voters[random.integer(0, cluster.voters.length)];
   if (slow === undefined || !hasSpareVoter(cluster)) return;
+
   note(slow.id, 'has a slow disk under a steady writer');
   slow.disk.slow([SLOW_MS[0], SLOW_MS[0]]);
   const command = encodeKvCommand({ type: 'delete', key: 'Absent', request: null });
@@ -129,6 +132,7 @@ export async function writeSteadily({
     leader?.replica?.propose(command, simDeadlineFromNow(leader.clock, STEADY_MS), () => {});
     cluster.queue.after(WRITE_EVERY_MS, write);
   };
+
   write();
   await cluster.pass(STEADY_MS);
   slow.replica?.requestSnapshot();

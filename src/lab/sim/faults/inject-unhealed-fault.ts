@@ -33,15 +33,18 @@ export async function injectUnhealedSimFault(
     () => cluster.isSettled && ableNow().length === cluster.voters.length,
     RECOVERY_MS,
   );
+
   const nodes = cluster.voters;
   const able = ableNow();
   const leader = cluster.leader();
   const node = ofLeader ? leader : (able.find((each) => each !== leader) ?? null);
   if (node === null || !cluster.isSettled || able.length - 1 < majority(nodes.length)) return null;
+
   const rules = rulesOf(kind, node, leader ?? node, cluster);
   if (rules !== null) cluster.setLinks(rules);
   else if (kind === 'hung-disk') node.disk.hang(true);
   else node.pause();
+
   if (isHandedLead && leader !== node) leader?.replica?.transferLeadership(node.id);
   return () => {
     cluster.setLinks([]);

@@ -25,6 +25,7 @@ export async function floodNarrowLinks(
   const leader = cluster.leader();
   const units = TRANSFER_MS * (distances?.bytesPerMs ?? Number.POSITIVE_INFINITY);
   if (leader === null || units > LIMITS.valueBytes) return;
+
   const { elections } = cluster;
   // The comparison fails, so the store stays small.
   const data = encodeKvCommand({
@@ -34,6 +35,7 @@ export async function floodNarrowLinks(
     value: '',
     request: null,
   });
+
   const outcomes: string[] = [];
   leader.enter(leader.life, () => {
     const deadline = asMillis(leader.clock.now() + LIMITS.requestDeadlineMs);
@@ -43,6 +45,7 @@ export async function floodNarrowLinks(
       );
     }
   });
+
   await cluster.until(() => outcomes.length === WRITES, 2 * LIMITS.requestDeadlineMs);
   const hasStayed = cluster.leader() === leader && cluster.elections === elections;
   assert(
@@ -50,6 +53,7 @@ export async function floodNarrowLinks(
     'a leader whose bytes are arriving is not deposed',
     () => outcomes,
   );
+
   const known = outcomes.filter((outcome) => outcome === 'ok' || outcome === 'OVERLOADED');
   assert(
     known.length >= WRITES - MAX_UNKNOWN,

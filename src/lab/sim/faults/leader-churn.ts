@@ -104,21 +104,25 @@ export class LeaderChurn {
     const unreached = [...this.#cluster.nodes.keys()].filter(
       (id) => id !== leader.id && this.#random.next() >= reach,
     );
+
     const restore = this.#undoOnce(
       unreached.map((id) => this.#cluster.network.sever(leader.id, id)),
     );
+
     const awayMs = drawMs(this.#random, storm.awayMs);
     const end = (): void => {
       if (!restore() || leader.life !== life || this.#storms.size === 0) return;
       if (storm.crash) this.#crash(leader, awayMs);
       else this.#isolate(leader, awayMs);
     };
+
     if (storm.untilCommit) {
       this.#leaderships.set(leader, {
         commitIndex: leader.replica?.coreStatus().commitIndex ?? 0,
         end,
       });
     }
+
     this.#cluster.queue.after(drawMs(this.#random, storm.reignMs), end);
   }
 

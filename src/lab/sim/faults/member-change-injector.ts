@@ -87,15 +87,18 @@ export class SimMemberChangeInjector {
       again();
       return;
     }
+
     const request = { node: leader, life: leader.life };
     this.#unanswered.add(request);
     leader.enter(leader.life, () => {
       const { replica } = leader;
       if (replica === null) return;
+
       const noteOutcome = this.#cluster.referee.membership.refusals.requested(
         change,
         replica.coreStatus(),
       );
+
       replica.members.change({
         change,
         isForced,

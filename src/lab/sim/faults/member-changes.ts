@@ -42,6 +42,7 @@ export function randomMemberChanges(
   const times = Array.from({ length: count }, () => random.integer(fromMs, endMs)).toSorted(
     (a, b) => a - b,
   );
+
   const later = random.fork('later');
   let named = members.length;
   return times.flatMap((atMs): readonly ScheduledSimFault[] => {
@@ -56,6 +57,7 @@ export function randomMemberChanges(
         ? [removal]
         : [removal, { kind: 'reuse-name', atMs: later.integer(atMs, endMs) }];
     }
+
     named += 1;
     const added = asNodeId(`n${named}`);
     present.push(added);
@@ -65,11 +67,13 @@ export function randomMemberChanges(
       staysLearner: random.next() < 0.15,
       atMs,
     };
+
     const kind = later.next();
     if (kind < 0.25 && node !== undefined && members.length >= 3) {
       return [addition, ...missChange(node, added, atMs, endMs)];
     }
     if (kind < 0.5) return [addition];
+
     return [
       addition,
       {

@@ -35,6 +35,7 @@ export function randomFaultSchedule(
     { nodes: createSimNodeIds(options.nodes), clocksRunAlike },
     random,
   );
+
   const faults: ScheduledSimFault[] = [];
   const { storm } = options;
   const endMs = Math.max(QUIET_MS + 1, options.seconds * 1_000 - QUIET_MS);
@@ -50,16 +51,19 @@ export function randomFaultSchedule(
     const kind = storm !== null && i % STORM_EVERY === 0 ? storm : drawn;
     faults.push({ ...randomFault(kind, draw), atMs });
   }
+
   const members = {
     all: draw.shuffledNodes(random.fork('new disks')),
     damageable: draw.damageable,
   };
+
   faults.push(
     ...randomDiskLosses(options.lostDisks, random.fork('lost disks'), members, {
       fromMs: QUIET_MS,
       endMs,
     }),
   );
+
   faults.push(...randomFileErrors(options.nodes, endMs, random.fork('file errors')));
   const between = { fromMs: QUIET_MS, endMs };
   const shrinks =
@@ -67,6 +71,7 @@ export function randomFaultSchedule(
     options.nodes > 1 &&
     options.nodes <= 3 &&
     random.fork('shrinks').next() < 0.45;
+
   const changing = shrinks
     ? [
         ...faults.map((fault) => ({
@@ -80,10 +85,12 @@ export function randomFaultSchedule(
         ...faults,
         ...randomMemberChanges(options.memberChanges, random.fork('members'), members.all, between),
       ];
+
   const all =
     options.leases === null
       ? changing
       : isolateSlowLeader(changing, options.differences, options.seconds);
+
   const aimed = drawAimedFaults(options, draw, endMs);
   const spaceErrors = randomSpaceErrors(options.nodes, endMs, random.fork('space errors'));
   const forBursts = options.bursts ? drawBurstFaults(options, endMs, random.fork('bursts')) : [];
@@ -91,6 +98,7 @@ export function randomFaultSchedule(
   const pauses = options.shortPauses
     ? drawShortPauses(options.nodes, endMs, random.fork('short pauses'))
     : [];
+
   return [...all, ...forBursts, ...aimed, ...spaceErrors, ...ofFolders, ...pauses].toSorted(
     (a, b) => a.atMs - b.atMs,
   );

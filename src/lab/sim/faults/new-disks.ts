@@ -41,6 +41,7 @@ export function randomDiskLosses(
       },
     ];
   }
+
   const faults: ScheduledSimFault[] = [];
   for (let left = random.integer(1, MAX_LOSSES + 1); left > 0; left -= 1) {
     // In a simulated cluster of two nodes `damageable` is empty. Then only the first of them may
@@ -67,5 +68,6 @@ export function randomDiskLosses(
         : { kind: 'crash', ...shortlyBefore, downMs: forMs },
     );
   }
+
   return faults;
 }

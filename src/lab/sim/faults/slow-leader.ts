@@ -31,5 +31,6 @@ export function isolateSlowLeader(
       },
     ],
   );
+
   return [...faults.filter((_, index) => index % 2 === 0), ...isolations.flat()];
 }

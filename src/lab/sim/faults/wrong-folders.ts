@@ -64,6 +64,7 @@ export function drawFolderFaults(
       atMs: draw.ms(endMs >> 4, endMs >> 2),
     }));
   }
+
   const faults: ScheduledSimFault[] = damageable.flatMap((node) =>
     [draw.ms(0, FIRST_START_MS), draw.ms(0, endMs >> 2), draw.ms(0, endMs)].map((atMs) => ({
       kind: 'copy-folder',
@@ -71,12 +72,14 @@ export function drawFolderFaults(
       atMs,
     })),
   );
+
   for (let left = random.integer(1, MAX_MISTAKES + 1); left > 0; left -= 1) {
     const node = damageable[random.integer(0, damageable.length)];
     if (node !== undefined) {
       faults.push({ ...drawMistake(node, draw), atMs: draw.ms(endMs >> 3, endMs) });
     }
   }
+
   // The leader and these nodes have the only copies of some committed entries then.
   for (const atMs of [draw.ms(0, endMs), draw.ms(0, endMs)]) {
     const actions: readonly SimFaultAction[] = [
@@ -87,6 +90,7 @@ export function drawFolderFaults(
       faults.push(...actions.map((action) => ({ ...action, atMs, when: 'bare-quorum' as const })));
     }
   }
+
   return faults;
 }
 
@@ -104,6 +108,7 @@ function drawStory(
   if (extent === 'majority') {
     return [{ kind: 'roll-back-folders', nodes: most, absent: [], silence: 'reboot' }];
   }
+
   return first.map((node) => ({
     kind: 'rehearsal-folder',
     node,
@@ -138,5 +143,6 @@ function drawMistake(node: NodeId, draw: FaultRandomizer): SimFaultAction {
     { kind: 'unmount-in-use', node: first },
     { kind: 'rehearsal-folder', node, forMs: draw.ms(500, 2_500) },
   ];
+
   return choices[random.integer(0, choices.length)] ?? drawRestore(node, draw);
 }

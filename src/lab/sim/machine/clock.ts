@@ -69,6 +69,7 @@ export class SimClock {
       this.#timers.delete(timer);
       run();
     };
+
     const cancel = this.#queue.after(this.virtual(localMs), fire);
     const timer: Timer = {
       dueAt: this.now() + localMs,
@@ -76,6 +77,7 @@ export class SimClock {
       fire,
       cancel,
     };
+
     this.#timers.add(timer);
     return () => {
       this.#timers.delete(timer);

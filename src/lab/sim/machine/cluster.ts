@@ -121,12 +121,14 @@ export class SimCluster {
       options.valuesRepeat,
       options.replicaSettings,
     );
+
     this.network = this.#createNetwork();
     this.folders = new FolderMonitor(
       this.network,
       (machine) => this.#nodes.get(asNodeId(machine)),
       this.referee,
     );
+
     const ids = createSimNodeIds(options.nodes);
     const differences = options.differences ?? ({ timeouts: 'none', wrongList: null } as const);
     this.#settings = new SimNodeRaftSettingsSource(
@@ -134,6 +136,7 @@ export class SimCluster {
       differences,
       options.random.fork('settings'),
     );
+
     this.#nodes = new Map(ids.map((id) => [id, this.#createNode(id)]));
   }
 
@@ -228,15 +231,18 @@ export class SimCluster {
     // If all simulated nodes are down, the configuration is unknown, and these may be the disks of
     // all voters.
     if (statuses.length === 0) return false;
+
     const intact = new Set(
       statuses
         .map(({ id }) => id)
         .filter((id) => this.#nodes.get(id)?.keepsVote && !ids.includes(id)),
     );
+
     const halves = statuses.flatMap(({ configuration: { outgoing, voters } }) => [
       voters,
       outgoing,
     ]);
+
     return halves.every(
       (half) => half.length === 0 || 2 * half.filter((id) => intact.has(id)).length > half.length,
     );
@@ -249,11 +255,13 @@ export class SimCluster {
   canLoseDisks(ids: readonly NodeId[]): boolean {
     const nodes = [...this.nodes.values()];
     const others = nodes.filter(({ id }) => !ids.includes(id));
+
     // Simulated nodes that never stored anything count as lost disks, too.
     const withEntries = others.filter(({ hasEntries }) => hasEntries).length;
     const isMinority = (few: number): boolean => few <= Math.max(1, (nodes.length - 1) >> 1);
     const staysInScope = isMinority(nodes.length - withEntries) === isMinority(ids.length);
     if (withEntries === 0 || !staysInScope || !this.canSpareDisks(ids)) return false;
+
     // A node that still repairs has no vote either, and a cluster must halt if these are a
     // majority.
     return (
@@ -368,6 +376,7 @@ export class SimCluster {
         ),
       };
     };
+
     const options = this.#optionsOf(id);
     const random = options.random.fork(`${machine} at ${this.queue.now}`);
     const node = new SimNode({
@@ -380,6 +389,7 @@ export class SimCluster {
       onSent: (self, message) => this.#messages.sent(self, message),
       onDiskStep: (self, step) => this.folders.diskStepped(self, step),
     });
+
     node.exchangeFolder(folder, 'it gets its folder');
     this.folders.noteFolder(folder);
     return node;
@@ -531,6 +541,7 @@ export class SimCluster {
       note,
       onRecord,
     } = this.#options;
+
     const network = new SimNetwork({
       queue: this.queue,
       random: random.fork('network'),
@@ -552,8 +563,10 @@ export class SimCluster {
       deliverLate: (machine, message) =>
         this.nodes.get(asNodeId(machine))?.replica?.peers.receive(message),
     });
+
     network.onFrameSent = ({ from }, text) => this.#onFrameSent(from, text);
     if (onRecord === undefined) return network;
+
     const release = (message: RaftMessage): void => this.nodes.get(message.from)?.release(message);
     network.flights = new SimFlights({
       queue: this.queue,
@@ -561,6 +574,7 @@ export class SimCluster {
       release,
       onRecord,
     });
+
     return network;
   }
 
@@ -596,6 +610,7 @@ export class SimCluster {
       replicaSettings,
       note,
     } = this.#options;
+
     return {
       id,
       queue: this.queue,
@@ -642,11 +657,14 @@ export class SimCluster {
   #onRecovered(node: SimNode, recovered: RecoveredNodeState): void {
     const { id, folder } = node;
     this.folders.restarted(node, recovered);
+
     // A process may start its node again by itself.
     this.referee.ended(id);
     if (folder.isStranger) return;
+
     this.referee.restarted(id, recovered);
     if (recovered.damage === null) return;
+
     this.#repairs.begun += 1;
     this.#options.note(
       id,
@@ -661,10 +679,12 @@ export class SimCluster {
       this.#repairs.done += 1;
       note(id, `has repaired its log since term ${event.since}`);
     }
+
     if (event.type === 'snapshot') {
       if (event.state !== 'sending') this.#snapshots[event.state] += 1;
       note(id, `snapshot ${event.state} at ${event.index}`);
     }
+
     if (event.type !== 'role') return;
     if (event.role === 'leader') this.#elections += 1;
     onRole?.(id, event.role);

@@ -197,8 +197,10 @@ export class SimDisk {
       at -= size;
       return false;
     });
+
     const path = paths[found];
     if (path === undefined || !this.#memory.flip(path, at, bit)) return null;
+
     this.#folder.flips += 1;
     return `${path} byte ${at} bit ${bit}`;
   }
@@ -248,6 +250,7 @@ export class SimDisk {
       this.#stuck.push(step);
       return;
     }
+
     const point = this.#crashPoint;
     if (point?.files.test(step.path) === true) {
       if (point.left === 0) {
@@ -256,6 +259,7 @@ export class SimDisk {
       }
       point.left -= 1;
     }
+
     this.#options.onStep?.(step);
     this.unfinished.delete(step);
     memory.carryOut(step);

@@ -27,6 +27,7 @@ export function drawDistances(seed: number, isDistant: boolean | undefined): Dis
   const random = createSeededRandom(seed).fork('distances');
   const isDrawn = random.next() < SHARE_OF_SEEDS;
   if (!(isDistant ?? isDrawn)) return null;
+
   const roundTripMs = ROUND_TRIPS_MS[random.integer(0, ROUND_TRIPS_MS.length)] ?? 0;
   const oneWayMs = REGIONS.map(() => REGIONS.map(() => 0));
   for (const [from, to] of [
@@ -39,9 +40,11 @@ export function drawDistances(seed: number, isDistant: boolean | undefined): Dis
     oneWayMs[from]?.splice(to, 1, thereMs);
     oneWayMs[to]?.splice(from, 1, totalMs - thereMs);
   }
+
   const regions = Array.from({ length: 9 }, (_, index) =>
     index < 2 ? index : random.integer(0, REGIONS.length),
   );
+
   return {
     roundTripMs,
     oneWayMs,

@@ -50,6 +50,7 @@ export class DurabilityChecker {
         for (const { index, term: at } of batch.entries) {
           this.#history.push({ index, term: at, isReset: false });
         }
+
         store.append(batch, (error, lacksRoom) => {
           if (error === null) {
             this.#acknowledge(lacksRoom === true);
@@ -91,6 +92,7 @@ export class DurabilityChecker {
       }));
       this.#checkRepairing(recovered);
     }
+
     this.#continueFrom(recovered);
   }
 
@@ -155,6 +157,7 @@ export class DurabilityChecker {
     const { term: now, votedFor, repairFrom } = recovered.hardState;
     const known = Math.max(this.#hardState.term, ...this.#terms);
     const isNewTerm = now > known && votedFor === null && repairFrom === now;
+
     // A simulated disk that was never used has lost nothing, so the node begins no repair of its
     // log.
     const isUnused = known === 0 && now === 0 && repairFrom === null;
@@ -165,11 +168,13 @@ export class DurabilityChecker {
       votedFor,
       repairFrom,
     }));
+
     const given = lastMatchingWrite(this.#history, recovered);
     assert(given !== null, 'what remains of a damaged log is an earlier state of that log', () => ({
       node: this.#node,
       recovered: endOf(recovered),
     }));
+
     this.#history.length = given;
   }
 
@@ -184,6 +189,7 @@ export class DurabilityChecker {
         recovered,
         last === null || (log[last.index - 1] ?? -1) === last.term ? log : termsAfterSnapshot(last),
       ) || isEqual(recovered, log);
+
     let expected: readonly Term[] = this.#terms;
     let found = fits(expected);
     for (const batch of this.#pending) {
@@ -191,12 +197,14 @@ export class DurabilityChecker {
       expected = appended(expected, batch);
       found = fits(expected);
     }
+
     assert(found, 'what the disk acknowledged is there after a restart', () => ({
       node: this.#node,
       acknowledged: this.#terms.length,
       pending: this.#pending.length,
       recovered: endOf(recovered),
     }));
+
     const states = this.#written();
     const known = states.some((state) => isSame(state, hardState));
     assert(known, 'term and vote are there after a restart', () => ({
@@ -281,6 +289,7 @@ function lastMatchingWrite(history: readonly WrittenEntry[], found: Found): numb
     }
     if (isEqual(found, log)) last = at + 1;
   }
+
   return last;
 }
 

@@ -126,6 +126,7 @@ export class SimFlights {
         this.#record(record);
       },
     });
+
     return {
       sent: (message) => {
         const { records } = this;
@@ -174,6 +175,7 @@ export class SimFlights {
       term: 0,
       reason,
     });
+
     for (const tracked of this.#open.values()) {
       const { message, route, state } = tracked;
       const isPostponed = state === 'postponed';
@@ -219,6 +221,7 @@ export class SimFlights {
       arrivesAt: null,
       state: 'flying',
     };
+
     this.#open.set(tracked.id, tracked);
     return tracked;
   }

@@ -140,11 +140,13 @@ export function loadSimConfig(json: SimNodeJson, files: FileReader): LoadedNodeC
       return readQuota() ?? undefined;
     },
   };
+
   const secrets = {
     tokens: SIM_TOKENS,
     accessTokens: [...ACCESS_TOKENS, ...(json.limitedTokens ?? [])],
     tls: null,
   };
+
   return {
     config,
     dataDir: DATA_DIR,

@@ -128,19 +128,23 @@ export class SimNetwork implements SimCarrier {
       other.noteArrival();
       return link.epoch === epoch && other.owner?.isAlive === true;
     };
+
     const deliver = (received: RaftMessage): void =>
       other.owner?.enter(() => this.#deliver(received, other));
     const arrive = (): void => {
       if (isOpen()) deliver(decode());
     };
+
     const sendMs = link.distanceMs === 0 ? 0 : sendTimeOf(this.#options.distances, message);
     const travelMs = this.#travelMs(link, this.latency(), sendMs);
     const arriveInPart = (): void => {
       if (isOpen()) other.owner?.enter(other.receivePart);
     };
+
     for (let leftMs = sendMs - PART_MS; leftMs > 0; leftMs -= PART_MS) {
       queue.after(travelMs - leftMs, arriveInPart);
     }
+
     if (this.flights === null) queue.after(travelMs, arrive);
     else this.flights.carry(message, { isOpen, decode, deliver }, travelMs);
     if (this.echo !== null && random.next() < this.echo.probability) {
@@ -256,6 +260,7 @@ function encode(message: RaftMessage, asFrame: boolean): () => RaftMessage {
       return decoded.message;
     };
   }
+
   const frame = encodeRaftFrame(message);
   const bytes = Buffer.byteLength(frame);
   assert(bytes <= LIMITS.peerFrameBytes, 'a message fits into a frame', () => ({
@@ -264,6 +269,7 @@ function encode(message: RaftMessage, asFrame: boolean): () => RaftMessage {
     type,
     bytes,
   }));
+
   return lazyValue(() => {
     const decoded = decodeRaftFrame(frame, from, to);
     assert(

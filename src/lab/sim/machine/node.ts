@@ -235,6 +235,7 @@ export class SimNode {
       log: (_level, message, detail = {}) =>
         self.isAlive && onLog(`logs: ${message} ${JSON.stringify(detail)}`),
     });
+
     const json = {
       ...settings,
       id,
@@ -243,6 +244,7 @@ export class SimNode {
       leaseReads: replicaSettings.leaseMs !== undefined,
       readQuota: () => this.#quotaBytes,
     };
+
     const firstStart = this.#firstStart && { isNewCluster: true, ...this.#firstStart };
     const onFatal = (error: Error): void => this.#inPromise(self, () => this.#fatal(error));
     this.#started = startNode(host, loadSimConfig(json, host.files), { ...firstStart, onFatal });

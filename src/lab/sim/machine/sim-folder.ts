@@ -82,6 +82,7 @@ export class SimFolder {
       'a node does not start with the folder of another member',
       () => this.#member,
     );
+
     const damaged = this.memory.paths().filter((path) => DAMAGED_SNAPSHOT.test(path));
     if (this.isBeingSetAside) {
       this.#startOver(recovered);
@@ -90,6 +91,7 @@ export class SimFolder {
       const isExplained = this.flips > 0 || damaged.length === this.#damagedSnapshots;
       assert(isExplained, 'only rot damages a snapshot', () => [this.#member, damaged]);
     }
+
     this.#damagedSnapshots = damaged.length;
     this.flips -= flipsAtStart;
   }

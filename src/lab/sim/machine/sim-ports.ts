@@ -136,21 +136,25 @@ export class SimPorts {
       reject(error);
       near.terminate();
     };
+
     const abort = (): void => giveUp(unreachableNode(url, 'the connection was given up'));
     const cancelTimeout = owner.clock.after(timeoutMs, () =>
       giveUp(unreachableNode(url, `no answer within ${timeoutMs} ms`)),
     );
+
     const settle = (): void => {
       isWaiting = false;
       cancelTimeout();
       signal?.removeEventListener('abort', abort);
     };
+
     let isWaiting = true;
     signal?.addEventListener('abort', abort);
     near.on(
       'close',
       () => isWaiting && giveUp(unreachableNode(url, 'it closed the connection (ECONNRESET)')),
     );
+
     const onAnswer = (answer: Answer): void => {
       if (!isWaiting) return;
       if (answer?.ok !== true) {
@@ -162,10 +166,12 @@ export class SimPorts {
       rememberConnectionFeatures(near, null, answer.headers);
       take(near);
     };
+
     const request = requestOf(owner.machine, address, options);
     const arrive = (): void => {
       if (isWaiting && owner.isAlive) this.#accept(near.other, request, onAnswer);
     };
+
     this.resolveName(owner, address.hostname, () => this.#network.transmit(near.link, arrive));
   }
 
@@ -193,6 +199,7 @@ export class SimPorts {
       answer(null);
       return;
     }
+
     const { accepted, gate, options, owner } = port;
     this.#attach(socket, owner);
     owner.enter(() => {
@@ -207,6 +214,7 @@ export class SimPorts {
       if (member !== null && member !== options.self) {
         return this.#relay(port, member, socket, direct, answer);
       }
+
       answer({ ok: true, headers: verdict.identity.role === 'peer' ? {} : gate.clientHeaders });
       socket.readyState = socket.OPEN;
       accepted.add(socket);
@@ -232,11 +240,13 @@ export class SimPorts {
         hint,
         headers: { ...own, [RELAY_FAILURE_HEADER]: hint },
       });
+
     const url = options.memberUrl?.(asNodeId(member)) ?? null;
     if (url === null) {
       fail(`${member} is not a member`);
       return;
     }
+
     const { host, hostname } = new URL(url);
     const upstream = this.#createConnection(owner, hostname);
     const onAnswer = (answered: Answer): void => {
@@ -244,12 +254,14 @@ export class SimPorts {
       else answer({ ...answered, headers: { ...answered.headers, ...own } });
       upstream.pipe(socket);
     };
+
     socket.pipe(upstream);
     const repeated = {
       ...request,
       headers: { ...request.headers, host },
       socket: { remoteAddress: owner.machine },
     };
+
     this.#network.transmit(upstream.link, () => this.#accept(upstream.other, repeated, onAnswer));
   }
 }

@@ -27,6 +27,7 @@ export function checkSynced(
     );
     assert(isSynced, 'term and vote are synced before the log acknowledges them', () => hardState);
   }
+
   if (reset !== undefined) {
     assert(
       hasSyncedSnapshot(memory, reset.last.index),
@@ -34,6 +35,7 @@ export function checkSynced(
       () => reset.last,
     );
   }
+
   if (entries.length === 0) return;
   const segment = memory.paths().findLast((path) => SEGMENT.test(path)) ?? '';
   assert(

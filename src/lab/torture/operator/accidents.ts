@@ -31,6 +31,7 @@ export async function clone(op: Operator): Promise<void> {
     const { halted, leader: followed } = await op.statusAt(oldUrl);
     return halted !== undefined || followed !== null;
   });
+
   await op.stop(absent, ...(isBeside ? [id] : []));
   await op.tryWrite();
   await op.stop(leader, leftover);
@@ -57,6 +58,7 @@ export async function revert(op: Operator): Promise<void> {
       `the reverted ${id} and ${lagging} elect a leader without the writes that only ${intact} has`,
     );
   }
+
   op.site.start(intact);
 }
 
@@ -75,16 +77,19 @@ export async function rewind(op: Operator): Promise<void> {
     `${intact} does not apply a write`,
     async () => (await op.status(intact)).revision >= revision,
   );
+
   // A node stores how far it has committed only with its next entry.
   await writeUnrecorded(op, 'later');
   await op.stop(id, intact);
   revertDisk(op, id);
   op.site.start(id, lagging);
   await op.settle();
+
   // A further election gives the new history a later term than the lost one.
   if (op.flip()) for (const each of [id, lagging]) await op.makeLeader(each);
   await writeUnrecorded(op, 'forked');
   op.site.start(intact);
+
   // If both histories have the same term, their logs look equal, and only the hashes of the data
   // differ.
   const { id: stopped } = await op.until(
@@ -99,12 +104,14 @@ export async function rewind(op: Operator): Promise<void> {
       );
     },
   );
+
   const saved = await backUp(op, stopped);
   if (saved < revision) {
     throw new Error(
       `the backup of ${stopped} ends at revision ${saved}, before its write at ${revision}`,
     );
   }
+
   await op.stop(stopped);
   op.site.erase(stopped);
   op.site.start(stopped);
@@ -124,17 +131,20 @@ export async function erase(op: Operator): Promise<void> {
     async () => !(await op.tryWrite()),
     NOTICE_MS,
   );
+
   for (const each of hit) {
     await op.until(
       `${each} does not say that its files are gone`,
       async () => (await op.status(each)).halted !== undefined,
     );
   }
+
   if (!isEverywhere) {
     await op.stop(id);
     op.site.erase(id);
     return op.site.start(id, absent);
   }
+
   const statuses = await Promise.all(hit.map((each) => op.status(each)));
   await backUp(op, statuses.toSorted((a, b) => b.revision - a.revision)[0]?.id ?? id);
   await op.stop(...hit);

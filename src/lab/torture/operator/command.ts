@@ -28,6 +28,7 @@ export async function runOperatorCommand({
       next: 'choose with --procedures and --steps',
     });
   }
+
   const selected = flags.procedures?.split(',').map(parseProcedure);
   const steps = flags.steps ?? selected?.length ?? DEFAULT_STEPS;
   const seed = flags.seed ?? randomInt(2 ** 32);
@@ -36,6 +37,7 @@ export async function runOperatorCommand({
   const onProcedure = (name: string): void => {
     if (!globals.quiet) io.err.write(`seed ${seed}: ${name}\n`);
   };
+
   const interrupt = installInterruptHandler();
   const options = {
     seed,
@@ -46,6 +48,7 @@ export async function runOperatorCommand({
     signal: interrupt.signal,
     onProcedure,
   };
+
   const report = await runOperator(options).finally(() => interrupt.done());
   const { acked, interruptedCommands, procedures, seconds, verdict, violation } = report;
   const lines = [
@@ -56,6 +59,7 @@ export async function runOperatorCommand({
     `report and steps: ${folder}`,
     `the same steps again: raftkv-tui torture --operator --seed ${seed} --steps ${steps}${selected === undefined ? '' : ` --procedures ${selected.join(',')}`}`,
   ];
+
   await printLinesOrJson(io, globals, lines, { ...report, folder });
   return EXIT[verdict];
 }

@@ -86,6 +86,7 @@ export class Operator {
     const interruption = this.flip()
       ? { folders: writes, changes: this.#random.integer(1, MAX_CHANGES_BEFORE_KILL) }
       : null;
+
     let output = '';
     for (let attempt = 1; ; attempt += 1) {
       const { exit, text } = await this.site.run(line, attempt === 1 ? interruption : null);
@@ -211,6 +212,7 @@ export class Operator {
       }
       return all;
     };
+
     const found = await this.programs.ackedWrites.check(read).finally(() => client.close());
     const violations =
       found.length > 0 ? found : await this.programs.checkWatchesAndLocks(this.signal);
@@ -235,12 +237,14 @@ export class Operator {
         return false;
       }
     };
+
     const result = await poll(attempt, {
       timeoutMs: withSlowdown(timeoutMs),
       intervalMs: withSlowdown(POLL_MS),
       signal: this.signal,
     });
     if (result === null) throw new Error(violation + cause);
+
     return result.value;
   }
 

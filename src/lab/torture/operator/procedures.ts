@@ -59,6 +59,7 @@ async function reinstall(op: Operator): Promise<void> {
       `${lost} and ${lagging} elect a leader without the writes that only ${intact} has`,
     );
   }
+
   op.site.start(intact);
 }
 
@@ -97,9 +98,11 @@ async function move(op: Operator): Promise<void> {
     hasHandedOver,
     HANDOVER_MS,
   );
+
   await op.write();
   await op.stop(id);
   if (op.flip()) return op.site.install(id);
+
   op.site.copy(id);
   op.site.start(id);
 }
@@ -115,15 +118,18 @@ async function migrate(op: Operator): Promise<void> {
     op.site.start(id);
     await op.settle();
   }
+
   await op.until(
     'a running client does not ask for the members',
     op.programs.haveAll('memberLists'),
   );
+
   await op.stop(leader);
   await op.until(
     'a running client does not follow the members to their new addresses',
     op.programs.haveAll('writes'),
   );
+
   op.site.start(leader);
 }
 
@@ -137,6 +143,7 @@ async function readdress(op: Operator): Promise<void> {
     op.site.path('prod/access.json'),
     encodeConnectionConfig({ ...op.programs.access, members }),
   );
+
   await op.prod('renew');
   for (const id of ids) {
     op.site.copy(
@@ -144,6 +151,7 @@ async function readdress(op: Operator): Promise<void> {
       readdirSync(op.site.path('prod', id)).filter((name) => name !== 'data'),
     );
   }
+
   op.programs.reconfigure();
   op.site.start(...ids);
   await op.settle();
@@ -164,11 +172,13 @@ async function credentials(op: Operator): Promise<void> {
       op.site.reload(each);
     }
   };
+
   await op.prod('renew');
   await distribute(`${tokens}\n${guest} guest\n`);
   const connection = await op.until(`${id} refuses a new token`, () =>
     op.dial(op.urlOf(id), guest),
   );
+
   await distribute(`${tokens}\n`);
   await op.until(`${id} keeps the connection of a removed token`, async () => !connection.open);
 }
@@ -184,6 +194,7 @@ async function restore(op: Operator): Promise<void> {
     op.programs.ackedWrites.giveUp(op.programs.access.clusterId, (ack) => ack.revision <= revision);
     await createCluster(op, 'restore saved', nodes);
   }
+
   await op.startPrograms();
   await op.check();
   await reinstall(op);
@@ -201,20 +212,24 @@ async function recover(op: Operator): Promise<void> {
     writes: [folder, `${folder}/data`],
     done: /needs no recovery/,
   });
+
   const index = lastNumber(plan, /up to entry (\d+)/g);
   const term = lastNumber(plan, /of term (\d+)/g);
   op.programs.ackedWrites.giveUp(
     op.programs.access.clusterId,
     (ack) => ack.index <= index && ack.term <= term,
   );
+
   op.site.start(survivor);
   await op.check();
   op.site.start(...lost);
   for (const id of lost) {
     await op.until(`${id} does not start`, async () => (await op.status(id)).leader !== null);
   }
+
   const { exit } = await op.site.run('put mixed 1 --cluster ./prod');
   if (exit === 0) throw new Error('a command writes although two clusters answer');
+
   await op.prod(`sync ${survivor}`);
   await op.stop(...lost);
   await op.startPrograms();
@@ -233,6 +248,7 @@ async function grow(op: Operator): Promise<void> {
   await op.add();
   await op.add();
   await op.stop(first);
+
   // The old copy serves until a member reaches it, so the manual keeps clients away from it.
   op.programs.blocked.add(op.urlOf(first));
   op.site.install(first, copy);
@@ -240,6 +256,7 @@ async function grow(op: Operator): Promise<void> {
     `an old copy of ${first} leads beside the cluster`,
     async () => (await op.status(first)).divergence?.stopped === true,
   );
+
   await op.stop(first);
   op.programs.blocked.clear();
   op.site.install(first);

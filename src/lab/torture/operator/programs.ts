@@ -90,6 +90,7 @@ export class Programs {
           connection.close();
           throw new RpcError('NO_QUORUM');
         });
+
       return {
         get open(): boolean {
           return connection.open;
@@ -106,6 +107,7 @@ export class Programs {
         },
       };
     };
+
     const client = this.connect({ dial, defaultDeadlineMs: withSlowdown(deadlineMs) });
     const write = async (): Promise<void> => {
       count += 1;
@@ -114,6 +116,7 @@ export class Programs {
       this.ackedWrites.add(ignoresIds ? null : name, { ...written, key, cluster });
       answered.writes += 1;
     };
+
     return { client, answered, write };
   }
 
@@ -179,12 +182,14 @@ export class Programs {
         await pause(withSlowdown(WRITE_PAUSE_MS), stop.signal);
       }
     };
+
     const done = loop();
     this.#stops.push(() => {
       stop.abort();
       client.close();
       return done;
     });
+
     return client;
   }
 }

@@ -44,6 +44,7 @@ export async function runOperator(options: OperatorOptions): Promise<OperatorRep
   const schedule = Array.from({ length: rounds }, () => op.shuffle(options.procedures))
     .flat()
     .slice(0, options.steps);
+
   const procedures: string[] = [];
   let violation: string | null = null;
   try {
@@ -59,6 +60,7 @@ export async function runOperator(options: OperatorOptions): Promise<OperatorRep
   } finally {
     await op.close();
   }
+
   if (violation === null && !options.keep) rmSync(root, { recursive: true });
   const withoutViolation = signal.aborted ? 'interrupted' : 'held';
   const verdict = violation === null ? withoutViolation : 'violated';
@@ -71,6 +73,7 @@ export async function runOperator(options: OperatorOptions): Promise<OperatorRep
     ...counts,
     seconds: (performance.now() - startedAt) / 1_000,
   } as const;
+
   writeFileSync(join(folder, 'report.json'), `${JSON.stringify(report, null, 2)}\n`);
   return report;
 }

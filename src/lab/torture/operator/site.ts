@@ -77,9 +77,11 @@ export class Site {
       left -= 1;
       if (left === 0) child.kill('SIGKILL');
     };
+
     const watchers = (interruption?.folders ?? []).map((folder) =>
       watch(this.path(folder), onChange),
     );
+
     const child = spawn(locateRuntime(), [programFile(), ...line.split(' ')], {
       cwd: this.#root,
       env: this.env,
@@ -88,11 +90,13 @@ export class Site {
       killSignal: 'SIGKILL',
       signal: this.#signal,
     });
+
     for (const stream of [child.stdout, child.stderr]) {
       stream.on('data', (part) => {
         text += part;
       });
     }
+
     try {
       const [exit] = await once(child, 'close');
       if (exit !== 0) this.#log(exit === null ? '  interrupted' : `  exit ${exit}: ${text.trim()}`);

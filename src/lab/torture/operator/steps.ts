@@ -29,6 +29,7 @@ export async function electsLeader(op: Operator, ids: readonly string[]): Promis
     );
     return statuses.some(({ role }) => role === 'leader');
   };
+
   return (
     (await probe()) ||
     (await poll(probe, {

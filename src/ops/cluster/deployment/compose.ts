@@ -100,14 +100,17 @@ function nodeService(config: NodeConfig, all: readonly NodeConfig[], hasLabels: 
       `With Compose, the name ${OPERATOR} is taken by the service that runs commands.`,
     );
   }
+
   const portsOf = (node: NodeConfig): readonly number[] => [
     node.listen.port,
     ...(node.etcdApi ? [node.etcdApi.port] : []),
   ];
+
   // If several nodes use a port, the first one publishes it.
   const published = portsOf(config).filter(
     (port) => all.find((node) => portsOf(node).includes(port)) === config,
   );
+
   const probe = `https.get('https://localhost:${listen.port}/readyz', { ca: fs.readFileSync('${CONFIG_DIR}/ca.crt') }, (response) => process.exit(response.statusCode === 200 ? 0 : 1))`;
   return `  ${yaml(id)}:
     <<: *container

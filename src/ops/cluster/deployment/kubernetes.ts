@@ -58,6 +58,7 @@ export function podAddresses(
   if (!NAMESPACE.test(namespace)) {
     throw new ClusterError(`"${namespace}" cannot name a namespace of Kubernetes.`);
   }
+
   return Array.from({ length: count }, (_, at) => {
     const id = `${name}-${first + at}`;
     return { id, host: `${id}.${name}-peers.${namespace}.svc`, port: PORT };
@@ -83,6 +84,7 @@ export function kubernetesFiles(
 ): readonly DeploymentFile[] {
   const [config] = configs;
   if (config === undefined) return [];
+
   const set = { name: config.clusterName, namespace: deployment.namespace };
   return [
     {
@@ -164,15 +166,18 @@ function kustomization(
     ...sharedFiles(hasLimitedTokens),
     ...ids.flatMap((id) => OWN_FILES.map((file) => `${podOf(id)}.${file}=${id}/${file}`)),
   ];
+
   const mounted = fixedTemplate
     ? podAddresses(set, Math.max(LIMITS.maxNodes, first + pods.length)).map(({ id }) => id)
     : ids.map(podOf);
+
   const items = mounted.flatMap((pod) => [
     ...sharedFiles(hasLimitedTokens || fixedTemplate).map(
       (file) => `{ key: ${file}, path: ${pod}/${file} }`,
     ),
     ...OWN_FILES.map((file) => `{ key: ${pod}.${file}, path: ${pod}/${file} }`),
   ]);
+
   return `${REWRITTEN}
 # Make your own changes in kubernetes.yaml.
 apiVersion: kustomize.config.k8s.io/v1beta1
@@ -230,6 +235,7 @@ function objects(
   const portList = (field: string): string =>
     `[${ports.map(([id, port]) => `{ name: ${id}, ${field}: ${port} }`).join(', ')}]`;
   const probe = (path: string): string => `httpGet: { scheme: HTTPS, port: raftkv, path: ${path} }`;
+
   // docs/reference/operations.md explains these sizes.
   const memory = `${256 + Math.ceil((3 * quotaBytes) / MIB)}Mi`;
   const storage = `${Math.max(10, 1 + Math.ceil((2 * quotaBytes) / GIB))}Gi`;

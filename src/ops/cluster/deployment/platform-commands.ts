@@ -79,6 +79,7 @@ export function platformCommands(deployment: Deployment): PlatformCommands {
   if (deployment.platform !== 'kubernetes') {
     return deployment.platform === 'systemd' ? SYSTEMD : COMPOSE;
   }
+
   const kubectl = `kubectl -n ${deployment.namespace}`;
   const restart = (id: string): string => `${kubectl} delete pod ${podOf(id)}`;
   return {

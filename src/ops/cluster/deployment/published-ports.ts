@@ -27,6 +27,7 @@ export async function createFolderDialer(
     const url = new URL(request.url);
     // If several nodes use a port, the first one publishes it.
     if (members.find(({ port }) => port === url.port)?.host !== url.host) return dial(request);
+
     url.hostname = '127.0.0.1';
     try {
       return await dial({ ...request, url: url.href });

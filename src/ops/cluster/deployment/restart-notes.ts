@@ -39,6 +39,7 @@ export function describeRestarts(
   ) {
     return [];
   }
+
   return [
     'Applying this folder restarts every pod, even while another one is not ready.',
     `To prevent that, first run: kubectl -n ${deployment.namespace} patch statefulset ${name} -p ${PATCH_ON_DELETE}`,

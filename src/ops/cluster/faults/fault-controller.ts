@@ -115,6 +115,7 @@ export class FaultController {
       if (!this.#host.isLenient && ledger.faults.length >= MAX_ACTIVE_FAULTS) {
         throw new ClusterError(`${MAX_ACTIVE_FAULTS} faults are active: heal some first.`);
       }
+
       switch (action.type) {
         case 'kill':
           return this.#kill(ledger, action);
@@ -273,11 +274,13 @@ export class FaultController {
       (node) => this.#host.isLenient || states.get(node) !== 'down',
     );
     if (alive.length === 0) throw new ClusterError(`${describe(action.nodes, states)} already.`);
+
     const fault = this.#record('kill', `kill ${alive.join(',')}`, alive, action.forMs);
     const next = addFaultToLedger(
       removeNodesFromLedger(ledger, alive, [...DOWN_KINDS, 'pause']),
       fault,
     );
+
     await this.#host.write(next.ledger);
     const pids = await Promise.all(alive.map((node) => this.#host.control(node, 'kill')));
     return { text: `killed ${withPids(alive, pids)}`, fault: next.id };
@@ -314,12 +317,14 @@ export class FaultController {
       const rotten = [...new Set([...ledger.rotten, ...action.nodes])].filter((node) =>
         this.#nodes.includes(node),
       );
+
       if (!this.#host.isLenient) refuseMajority(rotten, voters, action.force);
       await this.#host.recordEnded([createBriefFault('rot', action.nodes, this.#host.now())]);
       await this.#host.write({
         ...removeNodesFromLedger(ledger, action.nodes, [...DOWN_KINDS, 'pause']),
         rotten,
       });
+
       const random = createSeededRandom(action.seed ?? randomInt(2 ** 32));
       const words: string[] = [];
       for (const node of action.nodes) {
@@ -327,6 +332,7 @@ export class FaultController {
         words.push(`${node} (${await this.#host.corrupt(node, random.fork(node))})`);
         await this.#host.control(node, 'start');
       }
+
       return { text: `damaged ${words.join(', ')}`, fault: null };
     });
   }
@@ -359,16 +365,19 @@ export class FaultController {
       listNodesAffectedByFault(action),
       action.forMs,
     );
+
     const whole = {
       ...record,
       ...buildFaultRules(action, this.#nodes, record.until, `${ledger.nextId}-${record.since}`),
     };
+
     const changes = action.type === 'link' && action.instead === true;
     const next = changes ? addOrReplaceLinkFault(ledger, whole) : addFaultToLedger(ledger, whole);
     if (!this.#host.isLenient) refuseTooMany(combineActiveFaultRules(next.ledger));
     await this.#host.write(next.ledger);
     const unreached = await this.#push(next.ledger);
     if (unreached === '') return { text: command, fault: next.id };
+
     return { text: `${command} (${unreached})`, unreached, fault: next.id };
   }
 
@@ -380,14 +389,17 @@ export class FaultController {
     if (this.#host.clientFaultSupport === undefined) throw new ClusterError(NO_CLIENT_FAULTS);
     const states = await this.#states(this.#nodes);
     const running = this.#nodes.filter((node) => states.get(node) === 'up');
+
     // A node that does not answer is asked again before it is sent the rules.
     const answers = await Promise.all(
       running.map((node) => this.#host.clientFaultSupport?.(node).catch(() => null)),
     );
+
     const selects = buildFaultRules(action, this.#nodes, null).clients?.some(isSelective) === true;
     const older = running.filter(
       (_, at) => answers[at] === 'none' || (selects && answers[at] === 'plain'),
     );
+
     const what = selects ? '--prefix, --method, --nth and --seed' : 'Faults of clients';
     if (older.length > 0) {
       throw new ClusterError(
@@ -423,6 +435,7 @@ export class FaultController {
   ): Promise<ClusterActionResult> {
     const over = ledger.faults.filter(ended);
     if (over.length === 0) return { text: 'no fault is active', fault: null };
+
     const left = removeFaultsFromLedger(ledger, ended);
     const hasFault = (node: NodeId, kinds: readonly ClusterFaultKind[]): boolean =>
       left.faults.some(({ kind, nodes }) => kinds.includes(kind) && nodes.includes(node));
@@ -433,6 +446,7 @@ export class FaultController {
       [
         ...new Set(over.filter(({ kind }) => kinds.includes(kind)).flatMap(({ nodes }) => nodes)),
       ].filter((node) => !hasFault(node, holding));
+
     const resumed = affected(['pause'], ['pause']);
     const endedAt = this.#host.now();
     await Promise.all(resumed.map((node) => this.#host.control(node, 'resume')));
@@ -440,6 +454,7 @@ export class FaultController {
     const ruled = over.some(
       ({ links, disks, clocks, clients = [] }) => [links, disks, clocks, clients].flat().length > 0,
     );
+
     const unreached = await this.#push(left, ruled ? this.#nodes : resumed);
     // Healing a fault also restarts the nodes that are down because of it. Disk faults are
     // included, since a node stops by itself when its disk fails.
@@ -447,6 +462,7 @@ export class FaultController {
     const down = [...states].flatMap(([node, state]) => (state === 'down' ? [node] : []));
     if (down.length > 0) await this.#host.assertCanStart?.();
     await Promise.all(down.map((node) => this.#host.control(node, 'start')));
+
     // A disk fault that is still active may rightly keep its node from starting.
     onStarted?.(down.filter((node) => !hasFault(node, ['disk'])));
     return {
@@ -471,6 +487,7 @@ export class FaultController {
         ),
       ),
     );
+
     return results.filter((result) => typeof result === 'string').join('; ');
   }
 

@@ -98,11 +98,13 @@ export async function spawnFaultCleanupGuard(
     owner,
     ...(options.stopNodes ? ['--stop-nodes'] : []),
   ];
+
   const { input } = await spawnDetachedCli(args, {
     logFile: clusterFilePaths.guardLog(dir),
     piped: true,
   });
   if (input === null) throw new TypeError('a guard without standard input');
+
   return new ClusterCleanupGuardPipe(input);
 }
 

@@ -40,14 +40,17 @@ export async function runFaultCleanupGuardProcess(
   if (options.at !== null && options.fault !== null) {
     return waitForTime(options.dir, options.at, options.fault);
   }
+
   const words = await readToEnd();
   if (words.includes(GUARD_RELEASE) || options.owner === null) return 0;
+
   const { cleanUpClusterAfterConsole } = await import('./guard-work.ts');
   await cleanUpClusterAfterConsole(
     options.dir,
     options.owner,
     options.stopNodes && !words.includes(GUARD_KEEP_NODES),
   );
+
   return 0;
 }
 
@@ -86,6 +89,7 @@ function timeOrChange(dir: string, at: number, isActive: () => Promise<boolean>)
       stopWatching();
       resolve();
     };
+
     const timer = setTimeout(end, clamp(at - Date.now(), 0, LONGEST_TIMER_MS));
     const stopWatching = watchFileIn(
       dir,

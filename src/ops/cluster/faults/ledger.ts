@@ -81,11 +81,14 @@ export async function recordEndedFaults(dir: string, added: readonly EndedFault[
 async function readLedgerFile(path: string): Promise<FaultLedger> {
   const text = await readPrivateFile(path, LEDGER_BYTES);
   if (text === null) return EMPTY_LEDGER;
+
   const { activeFaultLedgerSchema, parseJsonFileTextOrNull } = await import(
     '../files/file-schemas.ts'
   );
+
   const whole = parseJsonFileTextOrNull(activeFaultLedgerSchema(), text);
   if (whole === null) return EMPTY_LEDGER;
+
   const { nextId, rotten, faults } = whole;
   return {
     nextId,
@@ -139,6 +142,7 @@ export async function writeLedger(
     dir,
     findEndedFaults((await readLedger(dir)).faults.map(toActiveFault), ledger.faults, endedAt),
   );
+
   const durable = ledger.rotten.length > 0;
   const { clients, ...plan } = combineActiveFaultRules(ledger);
   const clientPlan = join(dir, CLIENT_PLAN_FILE);
@@ -146,6 +150,7 @@ export async function writeLedger(
     ...fault,
     clients: fault.clients?.map(toStoredRule),
   }));
+
   await Promise.all([
     replacePrivateFile(clusterFilePaths.plan(dir), `${JSON.stringify(plan)}\n`, { durable: false }),
     clients === undefined
@@ -271,10 +276,12 @@ export function addOrReplaceLinkFault(
     ({ kind, links }) => kind === 'link' && rules(links) === rules(fault.links),
   );
   if (old === undefined) return addFaultToLedger(ledger, fault);
+
   const { command, links, until } = old;
   const replaced = [...(old.replaced ?? []), { command, links, until }].slice(
     -MAX_LINK_FAULT_UNDO_STEPS,
   );
+
   return addFaultToLedger(
     removeFaultsFromLedger(ledger, (each) => each === old),
     { ...fault, replaced },

@@ -62,6 +62,7 @@ export function localFaults(
     startCommand: (nodes) => cliCommandForCluster(dir, `fault restart ${nodes.join(',')}`),
     assertCanLosePower: (node) => readDiskOperationLog(dir, node),
   };
+
   return new FaultController(host, owner);
 }
 

@@ -22,6 +22,7 @@ export async function corruptNodeLog(
   const names = (await readdir(folder)).filter((name) => parseLogSegmentNumber(name) !== null);
   const name = names[random.integer(0, Math.max(1, names.length))];
   if (name === undefined) throw new ClusterError(`${id} has no log yet.`);
+
   const path = join(folder, name);
   const used = stripTrailingZeroBytes(await readFile(path));
   const bits = random.integer(1, MAX_BITS + 1);
@@ -35,6 +36,7 @@ export async function corruptNodeLog(
   } finally {
     await file.close();
   }
+
   // The log of disk operations is deleted, since replaying it would undo the flipped bits. The node
   // starts a new one with a copy of its current files.
   await rm(clusterFilePaths.operations(dir, id), { force: true });

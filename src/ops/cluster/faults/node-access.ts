@@ -74,6 +74,7 @@ export function proxiedMemberAccess(dir: string, file: ClusterConfig): NodeAcces
     proxyWork = result.catch(() => null);
     return result;
   };
+
   return {
     start: async (node) => {
       await assertClientPortFree(file, node);

@@ -97,6 +97,7 @@ class Replay {
       default:
         this.#stepInFile(operation, bytes);
     }
+
     this.disk.run();
   }
 

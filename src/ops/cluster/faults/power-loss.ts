@@ -31,6 +31,7 @@ export async function simulatePowerLoss(
     await mkdir(dirname(join(draft, path)), { recursive: true, mode: 0o700 });
     await writeFile(join(draft, path), left.peek(path), { mode: 0o600 });
   }
+
   // The log of disk operations is deleted after the simulated power loss. The node's next one
   // begins with a copy of the remaining files, which then count as durable.
   await rm(clusterFilePaths.operations(dir, id));

@@ -56,6 +56,7 @@ export async function createCertificateAuthority(clusterName: string): Promise<C
       await SubjectKeyIdentifierExtension.create(keys.publicKey),
     ],
   });
+
   return { certificate: certificate.toString('pem'), key: await exportKey(keys.privateKey) };
 }
 
@@ -149,6 +150,7 @@ async function issue(
       await AuthorityKeyIdentifierExtension.create(issuer),
     ],
   });
+
   return { certificate: certificate.toString('pem'), key: await exportKey(keys.privateKey) };
 }
 

@@ -80,6 +80,7 @@ export async function createClusterDir(home: string, config: ClusterConfig): Pro
       `Windows reserves the name '${config.name}' for a device. Choose another one.`,
     );
   }
+
   await ensureClustersHome(home);
   const dir = clusterDirPath(home, config.name);
   const draft = join(home, `.new-${config.name}-${randomBytes(6).toString('hex')}`);
@@ -105,6 +106,7 @@ export async function createClusterDir(home: string, config: ClusterConfig): Pro
     }
     throw error;
   }
+
   return dir;
 }
 
@@ -145,16 +147,19 @@ export async function readClusterConfig(
     if (systemErrorCodeOf(error) === 'ENOENT') return null;
     throw error;
   }
+
   const path = clusterFilePaths.cluster(dir);
   const text = await readPrivateFile(path, FILE_BYTES);
   if (text === null) return null;
   if (written !== null && text === textOf(written)) return written;
+
   const { ClusterConfig, parseJsonFileOrThrow } = await import('./file-schemas.ts');
   const next = `Its data is kept. Make this folder a cluster of its own with: ${cliCommandForCluster(dir, 'separate')}`;
   const file = parseJsonFileOrThrow(ClusterConfig, text, path, next);
   if (file.name !== basename(dir)) {
     throw new ClusterError(`${path} says '${file.name}', not '${basename(dir)}'. ${next}`);
   }
+
   return file;
 }
 
@@ -283,10 +288,12 @@ export async function writeNodeConfigs(
         ...etcdApiConfigOf(file, id),
         ...clientLimitsIn(before),
       };
+
       const text = `${JSON.stringify(config, null, 2)}\n`;
       // An unchanged configuration file of a node is not rewritten: a full disk has no space for
       // that.
       if (before === text) return;
+
       await replacePrivateFile(path, text, { durable: false });
     }),
   );

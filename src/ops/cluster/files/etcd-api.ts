@@ -51,11 +51,13 @@ export async function completeEtcdApi(
 ): Promise<ClusterConfig> {
   const { etcdApi } = config.options;
   if (etcdApi === undefined) return config;
+
   if (etcdApi.noLogin !== true) await createCertificates(dir, config.name);
   const free = await findFreePorts(2 * config.nodes.length);
   const spare = free.filter((port) =>
     config.nodes.every((node) => port !== node.port && port !== etcdApi.ports?.[node.id]),
   );
+
   const ports: Record<string, number> = {};
   for (const { id } of config.nodes) {
     const selected =
@@ -67,6 +69,7 @@ export async function completeEtcdApi(
     }
     ports[id] = known === undefined || isTaken ? (spare.pop() ?? 0) : known;
   }
+
   const isSame = JSON.stringify(ports) === JSON.stringify(etcdApi.ports);
   return isSame
     ? config
@@ -76,6 +79,7 @@ export async function completeEtcdApi(
 async function createCertificates(dir: string, cluster: string): Promise<void> {
   const folder = etcdApiFolder(dir);
   if (existsSync(join(folder, 'node.crt'))) return;
+
   const { createCertificateAuthority, issueNodeCertificate } = await import('./certificates.ts');
   const authority = await createCertificateAuthority(cluster);
   await mkdir(folder, { recursive: true, mode: 0o700 });

@@ -82,5 +82,6 @@ function formatEtcdConfig(
     logger: 'zap',
     'log-level': 'warn',
   };
+
   return `${JSON.stringify(config, null, 2)}\n`;
 }

@@ -161,8 +161,10 @@ export function parseJsonFileOrThrow<T>(
       `${path} is ${text === '' ? 'empty' : `not JSON: line ${found?.line}: ${found?.problem}`}. ${advice}`,
     );
   }
+
   const checked = schema.safeParse(value);
   if (checked.success) return checked.data;
+
   const issue = checked.error.issues[0];
   throw new ClusterError(
     `${path} is damaged at '${issue?.path.join('.') ?? ''}': ${issue?.message ?? 'unknown'}. ${advice}`,

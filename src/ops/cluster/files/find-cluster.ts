@@ -77,6 +77,7 @@ const MAX_NAMED = 5;
 async function unknownCluster(which: ClusterSelector): Promise<string> {
   const name = which.name ?? DEFAULT_CLUSTER_NAME;
   const hint = name === DEFAULT_CLUSTER_NAME ? '' : folderHint(name);
+
   // The error message for an unknown cluster lists other names. It lists none if the folder with
   // all clusters cannot be read.
   const names = await listClusterNames(resolveClustersHome(which)).catch(() => []);
@@ -87,16 +88,19 @@ async function unknownCluster(which: ClusterSelector): Promise<string> {
     others.length === 0
       ? ''
       : ` Existing clusters: ${others.slice(0, MAX_NAMED).join(', ')}${more} (--cluster NAME).`;
+
   const guess =
     name === DEFAULT_CLUSTER_NAME || similar.length === 0
       ? ''
       : ` Did you mean ${similar.join(' or ')}?`;
+
   const advice = guess + hint;
   const start = advice === '' ? ' Start one' : `${advice} Or start a new cluster`;
   const flags = {
     ...clusterFlagsOfFolder(resolveClusterDir(which)),
     ...(name === DEFAULT_CLUSTER_NAME && { cluster: null }),
   };
+
   return `There is no cluster '${name}'.${here}${start} with: ${formatLine('argv', 'start', [], flags)}`;
 }
 

@@ -39,6 +39,7 @@ export async function readFolderSettings(
       schema,
       (await readPrivateFile(path, MAX_FILE_BYTES).catch(() => null)) ?? '',
     );
+
   const folders = new Map<string, ClusterSettings>();
   const hostNames = new Map<string, readonly string[]>();
   for (const { id } of access.members) {
@@ -47,6 +48,7 @@ export async function readFolderSettings(
     folders.set(id, clusterSettingsOf(config));
     hostNames.set(id, config.hostNames ?? []);
   }
+
   const members = statuses.filter(({ id }) => access.members.some((member) => member.id === id));
   const running = new Map(
     members.map((status) => [
@@ -54,24 +56,29 @@ export async function readFolderSettings(
       status.settings ?? guessSettings(status, folders.get(status.id)),
     ]),
   );
+
   const record = await read(
     z.object({ written: clusterSettingsSchema(), running: clusterSettingsSchema() }),
     paths.synced(dir),
   );
+
   const resolved = resolveSettings({
     home: access.settings,
     record,
     folders: [...folders.values()],
     running,
   });
+
   const known = [...running, ...folders].flatMap(([id, { etcdApi }]) =>
     etcdApi?.port === undefined ? [] : [[id, etcdApi.port] as const],
   );
+
   const { etcdApi } = resolved.settings;
   const etcdPorts =
     etcdApi === undefined
       ? new Map()
       : assignPorts(access.members, etcdApi.port ?? DEFAULT_ETCD_PORT, new Map(known));
+
   return {
     ...resolved,
     etcdPorts,

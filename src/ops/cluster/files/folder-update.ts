@@ -107,23 +107,28 @@ export async function planFolderUpdate(
     ca: await readOperatorFile(paths.authority(dir)),
     caKey: await read(paths.authorityKey(dir)),
   };
+
   const deployment = planDeployment(await readDeployment(dir), access, options);
   let source: Source = { ...options, ...authority, dir, access, settings, deployment };
   if (options.renews === true) {
     source = { ...source, ca: await renewAuthority(authorityOf(source)) };
   }
+
   // A new node cannot be started before all other folders know of it.
   const members = access.members.toSorted(
     (a, b) => Number(a.id === options.target) - Number(b.id === options.target),
   );
+
   const changes = await planConfigs(source, members);
   const writes = await Promise.all(changes.map((change) => planNode(source, change)));
   const configs = access.members.flatMap(
     ({ id }) => changes.find(({ member }) => member.id === id)?.config ?? [],
   );
+
   const files = deploymentFiles(deployment, configs, {
     hasLimitedTokens: existsSync(join(dir, LIMITED_TOKEN_FILE)),
   });
+
   const tokenNotes = options.copiesTokens === true ? await describeChangedTokens(source) : [];
   const rolloutNotes = await describeRollout(source, files);
   const write = async (): Promise<void> => {
@@ -135,12 +140,15 @@ export async function planFolderUpdate(
         await writeIfChanged(file, text);
       }
     }
+
     if (deployment !== null) {
       await writeIfChanged(paths.deployment(dir), `${JSON.stringify(deployment)}\n`);
     }
+
     await writeIfChanged(paths.access(dir), encodeConnectionConfig(access));
     await writeIfChanged(paths.synced(dir), encodeSettingsRecord(settings.record));
   };
+
   return { access, deployment, notes: [...settings.notes, ...rolloutNotes, ...tokenNotes], write };
 }
 
@@ -172,6 +180,7 @@ async function describeRollout(
       notes.push(...describeRestarts(deployment, access.clusterName, { path, before, after }));
     }
   }
+
   if (
     notes.length === 0 ||
     deployment.platform !== 'kubernetes' ||
@@ -179,6 +188,7 @@ async function describeRollout(
   ) {
     return notes;
   }
+
   return [
     ...notes,
     `To make that the last such restart, add "fixedTemplate": true to ${paths.deployment(dir)}, and run sync --offline before you apply it.`,
@@ -191,10 +201,12 @@ async function planConfigs(
 ): Promise<readonly NodeChange[]> {
   const { access, addedNames = [], deployment, settings } = source;
   const existing = await Promise.all(members.map(({ id }) => readConfig(source, id)));
+
   // A new member gets the names that all others have, such as that of their load balancer.
   const [first = [], ...others] = existing
     .filter((config) => config !== null)
     .map(({ hostNames = [] }) => hostNames);
+
   const hostNames = first.filter((name) => others.every((names) => names.includes(name)));
   return members.map((member, at) => {
     const found = existing[at] ?? null;
@@ -214,20 +226,24 @@ async function planNode(source: Source, change: NodeChange): Promise<Write | nul
   const data = paths.data(dir, member.id);
   const isTarget = member.id === source.target;
   if (found === null && !isTarget && source.caKey === null) return null;
+
   const configError = findConfigProblem(config);
   if (configError !== undefined) {
     throw new ClusterError(
       `${member.id} could not start with the settings in ${paths.access(dir)}, so nothing was changed: ${configError}`,
     );
   }
+
   const files = await planCertificate(source, change, isTarget || found === null);
   if (isTarget || found === null || source.copiesTokens === true) {
     for (const [name, text] of await readTokens(dir, folder)) files.set(name, text);
   }
+
   const isOtherHistory = found !== null && found.clusterId !== access.clusterId;
   const hasChanged =
     source.renews !== true &&
     (isTarget || isOtherHistory || !isSameList(found?.members ?? [], access.members, 'url'));
+
   // A node writes members.json when it starts. Data without it come from `restore`, and contain the
   // first members.
   const hasOldData = isOtherHistory || (hasChanged && !existsSync(join(folder, MEMBERS_FILE_NAME)));
@@ -237,6 +253,7 @@ async function planNode(source: Source, change: NodeChange): Promise<Write | nul
       formatMembersFile({ members: access.members, configured: access.members }),
     );
   }
+
   files.set('node.json', `${JSON.stringify(config, null, 2)}\n`);
   return async () => {
     if (hasOldData && existsSync(data)) await moveDataAside(data, `${folder}-data`);
@@ -263,6 +280,7 @@ async function describeChangedTokens({
       notes.push(`${kind}.token has changed: ${step}.`);
     }
   }
+
   return notes;
 }
 
@@ -284,19 +302,23 @@ async function readConfig({ dir, access, ca }: Source, id: string): Promise<Node
   const folder = paths.node(dir, id);
   const path = paths.config(dir, id);
   if (!existsSync(folder)) return null;
+
   await assertWritable(folder);
   const text = await read(path);
   if (text === null) return null;
+
   const config = parseJsonFileOrThrow(
     NodeConfig,
     text,
     path,
     'Correct it, or move its folder away.',
   );
+
   // `recover` changes the cluster id, but not the authority.
   const isOurs =
     config.clusterId === access.clusterId || isSignedBy(await read(join(folder, 'node.crt')), ca);
   if (isOurs && config.id === id) return config;
+
   throw new ClusterError(
     `${folder} belongs to another node or cluster, so nothing was changed. Move it away.`,
   );
@@ -307,6 +329,7 @@ function updateConfig(found: NodeConfig | null, fresh: NodeConfig, member: Membe
   if (found === null) return { ...fresh, joins: true };
   const { clusterId, members } = fresh;
   const stays = found.members.some(({ id, url }) => id === member.id && url === member.url);
+
   // Only the first members may begin a cluster. With `joins`, an empty disk never votes before the
   // others have answered.
   const isFirst = found.clusterId === clusterId && isSameList(found.members, members, 'id');
@@ -334,12 +357,14 @@ async function planCertificate(
     }
     if (!isNeeded && source.caKey === null) return new Map();
   }
+
   const { certificate, key } = await issueNodeCertificate(
     authorityOf(source),
     id,
     host,
     ...(config.hostNames ?? []),
   );
+
   return new Map(Object.entries({ 'ca.crt': source.ca, 'node.key': key, 'node.crt': certificate }));
 }
 

@@ -31,14 +31,17 @@ export async function rememberLife(
     text ?? '',
   );
   if (known?.clusterId === clusterId || known?.configuredId === clusterId) return known.life;
+
   const life = reported.find(
     (one) => reported.filter((other) => other === one).length >= majority(memberCount),
   );
+
   // Commands also work from a folder that they cannot write to.
   if (life !== undefined) {
     await replacePrivateFile(path, `${JSON.stringify({ clusterId, configuredId, life })}\n`, {
       durable: true,
     }).catch(() => {});
   }
+
   return life;
 }

@@ -37,6 +37,7 @@ export function parseMachineAddresses(texts: readonly string[]): readonly Machin
       next: 'write each node as NAME=HOST:PORT, like n1=host1:7000',
     });
   }
+
   return machines;
 }
 
@@ -84,9 +85,11 @@ function parseMachineAddress(text: string): MachineAddress | string {
     return /^[^=]+=[^:]+$/.test(text) ? 'has no port' : 'is not in the form NAME=HOST:PORT';
   }
   if (!NODE_ID.test(id)) return 'has an invalid node name: use at most 32 letters, digits, _ and -';
+
   const isHost =
     bracketed === undefined ? isIP(host) === 4 || HOST_NAME.test(host) : isIP(host) === 6;
   if (!isHost) return 'has an invalid host name or address';
+
   const port = Number(digits);
   return port >= 1 && port <= MAX_PORT
     ? { id, host: host.toLowerCase(), port }

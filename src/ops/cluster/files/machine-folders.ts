@@ -99,6 +99,7 @@ export async function createMachineFolders(
     })),
     settings: options.settings ?? {},
   };
+
   const configs = options.machines.map((machine) => nodeConfigOf(machine, access, options));
   for (const config of configs) {
     const problem = findConfigProblem(config);
@@ -106,10 +107,12 @@ export async function createMachineFolders(
       throw new ClusterError(`${config.id} could not start with these options: ${problem}`);
     }
   }
+
   const files = deploymentFiles(options.deployment ?? null, configs, {
     image: options.image,
     hasManualRollout: options.hasManualRollout === true,
   });
+
   await refuseUsedFolder(dir);
   await mkdir(dirname(dir), { recursive: true });
   const draft = join(dirname(dir), `.new-${basename(dir)}-${randomBytes(6).toString('hex')}`);
@@ -130,6 +133,7 @@ export async function createMachineFolders(
     }
     throw error;
   }
+
   return { ...access, dir };
 }
 
@@ -143,6 +147,7 @@ async function fillDraft(
     authority,
     tokens: { client: createAccessToken(), admin: createAccessToken(), peer: createAccessToken() },
   };
+
   await writeSecrets(draft, secrets);
   await createPrivateFile(operatorFolderPaths.authorityKey(draft), authority.key);
   await createPrivateFile(operatorFolderPaths.access(draft), encodeConnectionConfig(access));
@@ -155,6 +160,7 @@ async function fillDraft(
       `${JSON.stringify(deployment)}\n`,
     );
   }
+
   const members = formatMembersFile({ members: access.members, configured: access.members });
   for (const machine of options.machines) {
     await writeNodeFolder(draft, machine, secrets, nodeConfigOf(machine, access, options));
@@ -181,6 +187,7 @@ async function writeNodeFolder(
     host,
     ...(config.hostNames ?? []),
   );
+
   await createPrivateDir(folder);
   await createPrivateDir(operatorFolderPaths.data(dir, id));
   await writeSecrets(folder, secrets);
@@ -221,6 +228,7 @@ export function nodeConfigOf(
   const index = access.members
     .filter((member) => machineOf(member).host === machine.host)
     .findIndex(({ id }) => id === machine.id);
+
   return {
     id: machine.id,
     clusterId: access.clusterId,

@@ -44,18 +44,21 @@ export async function readNodeFolderAccess(dir: string): Promise<NodeFolderAcces
   }).catch((error: unknown) => {
     throw new ClusterError(errorMessageOf(error));
   });
+
   const host = LOOPBACK_FOR[config.listen.host] ?? config.listen.host;
   const ownUrl = `${tls === null ? 'ws' : 'wss'}://${host.includes(':') ? `[${host}]` : host}:${config.listen.port}/`;
   const nodes = config.members.map(({ id, url }) => ({
     id: asNodeId(id),
     url: id === config.id ? ownUrl : url,
   }));
+
   // A certificate from another tool may name only the node, and not its loopback address.
   const dial: DialHost['dial'] = (options, take) =>
     REAL_DIAL_HOST.dial(
       options.url.startsWith(ownUrl) ? { ...options, node: asNodeId(config.id) } : options,
       take,
     );
+
   return {
     urls: nodes.map(({ url }) => url),
     token: tokens.client,

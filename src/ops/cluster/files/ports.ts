@@ -59,6 +59,7 @@ export async function reservePorts(): Promise<{
     if (areFree.every(Boolean)) return { basePort: port + 1, release: () => closeServer(server) };
     await closeServer(server);
   }
+
   throw new ClusterError(`There are no free ports on ${HOST} from ${BLOCKS.first} on.`);
 }
 

@@ -87,6 +87,7 @@ export async function readPrivateFile(path: string, maxBytes: number): Promise<s
     }
     throw error;
   }
+
   try {
     const found = fstatSync(file);
     if (!found.isFile()) throw new ClusterError(`${path} is not a plain file.`);
@@ -145,6 +146,7 @@ export async function replacePrivateFile(
     await unlink(temporary).catch(() => undefined);
     throw error;
   }
+
   if (options.durable) await fsyncDir(dirname(path));
 }
 
@@ -168,6 +170,7 @@ async function openToOthers(path: string, folder: string, mode: string): Promise
       `${path} is open to other users. Fix it with: chmod ${mode} ${quoteForPosixShell(path)}`,
     );
   }
+
   const what = `${path} and ${open} ${open === 1 ? 'file' : 'files'} ${folder === path ? 'in' : 'beside'} it are open to other users`;
   return new ClusterError(`${what}. Fix all with: chmod -R go= ${quoteForPosixShell(folder)}`);
 }

@@ -20,9 +20,11 @@ export async function withNodeDataLocked<T>(
     dir,
     ids.filter((_, index) => processes[index]?.state !== 'down'),
   );
+
   const locks = await Promise.allSettled(
     ids.map((id) => acquireDataDirLock(clusterFilePaths.data(dir, id))),
   );
+
   try {
     refuseRunning(
       dir,

@@ -132,6 +132,7 @@ export async function launchClusterNodes(
   options.signal?.throwIfAborted();
   const launched = await launchMissing(dir, options, created, onProgress);
   if (options.detach !== false) return { ...launched, hold: null };
+
   const owner = createConsoleOwnerId();
   const ownsNodes = launched.wasDown;
   try {
@@ -167,6 +168,7 @@ async function launchMissing(
   if (missing.length === 0) {
     return { file: found, launched: [], problems: [], wasDown: false, wasEmptied: false };
   }
+
   const wasEmptied = wasDown && hasLostAllData(dir, found, engine);
   if (!wasDown) options.beforeChange?.();
   if (created === null) await assertNoRunningClusterCopy(dir, found, processes);
@@ -177,9 +179,11 @@ async function launchMissing(
           ...options,
           fixedPortsReason: engine.fixedPortsReason,
         });
+
   const file = await completeEtcdApi(dir, withPorts, wasDown);
   if (file !== withPorts) await writeClusterConfig(dir, file);
   const free = missing.filter((id) => blocked.every(({ node }) => node !== id));
+
   // Faults end when all nodes are down, so a start then clears the fault ledger. Old faults in it
   // could keep the cluster from starting.
   if (wasDown) {
@@ -190,6 +194,7 @@ async function launchMissing(
       removeNodesFromLedger(await readLedger(dir), missing.map(asNodeId), ['kill', 'power-loss']),
     );
   }
+
   const failed = await launchNodes(
     dir,
     file,
@@ -197,6 +202,7 @@ async function launchMissing(
     { engine, isNewCluster: created !== null && wasDown },
     onProgress,
   );
+
   const problems = [...blocked, ...failed];
   const launched = free.filter((id) => failed.every(({ node }) => node !== id));
   try {
@@ -205,6 +211,7 @@ async function launchMissing(
     await stopNodes(dir, launched);
     throw error;
   }
+
   return { file, launched, problems, wasDown, wasEmptied };
 }
 
@@ -248,6 +255,7 @@ async function launchNodes(
       }
     }),
   );
+
   return problems.filter((problem) => problem !== null);
 }
 
@@ -318,6 +326,7 @@ function assertSameSizeAndEngine(
     );
   }
   if (options.count === undefined || options.count === config.nodes.length) return;
+
   throw new ClusterError(
     `'${config.name}' has ${formatCountWithNoun(config.nodes.length, 'node')}, not ${options.count}. Resume it with: ${cliCommandForCluster(dir, `start ${config.nodes.length}`)};` +
       ` or start another with --cluster NAME; or delete it with: ${cliCommandForCluster(dir, 'rm')}`,

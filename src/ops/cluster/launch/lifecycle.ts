@@ -88,6 +88,7 @@ export async function createClusterFolder(
   if (options.basePort !== undefined) {
     assertNoOccupiedPorts(await findNodesWithOccupiedPorts(nodes));
   }
+
   const {
     heartbeatMs,
     electionMs,
@@ -97,6 +98,7 @@ export async function createClusterFolder(
     operationLog,
     quotaBytes,
   } = options;
+
   const file: ClusterConfig = {
     name: options.name ?? DEFAULT_CLUSTER_NAME,
     clusterId: randomBytes(16).toString('hex'),
@@ -112,6 +114,7 @@ export async function createClusterFolder(
       ...(options.etcdApi && { etcdApi: options.etcdApi }),
     },
   };
+
   return { dir: await createClusterDir(resolveClustersHome(options), file), file };
 }
 
@@ -132,6 +135,7 @@ export async function startCluster(
   ).catch(async (error: unknown) => {
     throw await endFailedStart(dir, error, memory, NOTHING_SAVED);
   });
+
   const { file, hold, wasEmptied } = launched;
   try {
     // The cluster's files are synced to disk while the nodes start, instead of before, so that the
@@ -214,9 +218,11 @@ export async function stopAllNodes(dir: string): Promise<readonly string[]> {
         results[index]?.status === 'fulfilled' ? removeNodeProcessRecord(dir, id) : null,
       ),
     );
+
     await syncProxy(dir);
     const failure = results.find(({ status }) => status === 'rejected');
     if (failure?.status === 'rejected') throw failure.reason;
+
     return ids.filter((_, index) => results[index]?.status === 'fulfilled' && results[index].value);
   });
 }
@@ -237,6 +243,7 @@ export async function removeCluster(
       if (CAN_MOVE_OPEN_FOLDERS) await remove(dir);
     }),
   );
+
   // The locks are open files, so they had to be released. If another process has taken one since,
   // the system refuses to move the folder.
   if (!CAN_MOVE_OPEN_FOLDERS) await remove(dir);
@@ -275,6 +282,7 @@ async function createOrFind(
 ): Promise<{ readonly dir: string; readonly created: ClusterConfig | null }> {
   const dir = resolveClusterDir(options);
   if ((await readClusterConfig(dir)) !== null) return { dir, created: null };
+
   await assertConfigNotLost(dir);
   try {
     return { dir, created: (await createClusterFolder(options)).file };

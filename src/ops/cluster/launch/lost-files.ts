@@ -73,6 +73,7 @@ export function findMissingConfig(dir: string, id: string): StartProblem | null 
       remedy: `if ${describeRepair(dir, id, refillCommand)}`,
     };
   }
+
   const remedy = `write it again with: ${cliCommandForCluster(dir, `fault restart ${id}`)}`;
   return {
     topic,
@@ -112,5 +113,6 @@ export async function findFailedEtcdStarts(
       return [{ node, reason: `cannot start: ${reason}${advice}` }];
     }),
   );
+
   return found.flat();
 }

@@ -47,6 +47,7 @@ async function findAnsweringNode(
     readAccessToken(dir, 'client'),
     import('../../../client/dial.ts'),
   ]);
+
   const responses = await Promise.all(
     nodes.map(async (node) => {
       const request = {
@@ -62,5 +63,6 @@ async function findAnsweringNode(
       return connection === null ? null : node;
     }),
   );
+
   return responses.find((node) => node !== null) ?? null;
 }

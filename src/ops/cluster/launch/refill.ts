@@ -72,10 +72,12 @@ export async function refillNodeFromLeader(
       dir,
       removeNodesFromLedger(await readLedger(dir), [node], ['kill', 'power-loss', 'pause']),
     );
+
     await stopNode(dir, node);
     // The folder may have been deleted under the running node.
     await mkdir(clusterFilePaths.data(dir, node), { recursive: true, mode: 0o700 });
     const kept = await moveDataAside(clusterFilePaths.data(dir, node));
+
     // The node's log of disk operations describes the old data folder, which was moved aside, so
     // the log is deleted.
     await rm(clusterFilePaths.operations(dir, node), { force: true });
@@ -85,6 +87,7 @@ export async function refillNodeFromLeader(
     await spawnNodeProcess(dir, node);
     return kept;
   });
+
   const oldData = movedTo === null ? 'was already gone' : `is in ${movedTo}`;
   const leader = await waitUntilEqual(options, node, oldData);
   return { text: `refilled ${node} from ${leader}; its old data ${oldData}`, fault: null };
@@ -175,6 +178,7 @@ async function waitUntilEqual(
     );
     await sleep(POLL_MS);
   }
+
   throw new ClusterError(
     `${node} was restarted with an empty folder and is still catching up; status shows its progress. Its old data ${oldData}`,
   );

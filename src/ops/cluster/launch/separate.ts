@@ -61,6 +61,7 @@ export async function assignNewClusterIdentity(
           ...(etcdApi && { etcdApi: { noLogin: etcdApi.noLogin } }),
         },
       };
+
       await removeFolder(etcdApiFolder(dir));
       await replaceClusterIdentity(dir, file);
       await clearLedger(dir);
@@ -77,11 +78,13 @@ async function clusterOfData(dir: string, ids: readonly string[]): Promise<strin
     const owner = await readDataOwner(dataDir).catch(() => null);
     if (owner !== null) return owner.clusterId;
   }
+
   if (dataDirs.some(mayHoldData) || ids.some((id) => existsSync(etcdWalPath(dir, id)))) {
     throw new ClusterError(
       `Nothing was changed: the data in ${dir} cannot be read without their cluster.json. Put that file back.`,
     );
   }
+
   throw new ClusterError(
     `No node in ${dir} has data that could be kept. Delete the folder with: ${cliCommandForCluster(dir, 'rm')}`,
   );

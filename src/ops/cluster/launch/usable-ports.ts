@@ -47,11 +47,13 @@ export async function replaceOccupiedNodePorts(
       `'${file.name}' runs on other ports. Stop it before you move it to --base-port ${wanted}.`,
     );
   }
+
   const nodes = moved
     ? consecutivePorts(wanted, file.nodes.length).map((port, index) =>
         createMemberConfig(`n${index + 1}`, port),
       )
     : file.nodes;
+
   const taken = await findNodesWithOccupiedPorts(nodes.filter(({ id }) => missing.includes(id)));
   if (moved) assertNoOccupiedPorts(taken);
   const isFixed = basePort !== null || !allDown || fixedPortsReason !== undefined;
@@ -62,6 +64,7 @@ export async function replaceOccupiedNodePorts(
     return { file, blocked: taken.map((node) => portProblem(node, alternative)) };
   }
   if (taken.length === 0 && !moved) return { file, blocked: [] };
+
   beforeChange?.();
   const fresh = await findFreePorts(taken.length);
   const replacement = new Map(taken.map(({ id }, index) => [id, fresh[index]]));
@@ -70,6 +73,7 @@ export async function replaceOccupiedNodePorts(
     nodes: nodes.map(({ id, port }) => createMemberConfig(id, replacement.get(id) ?? port)),
     options: { ...file.options, basePort },
   };
+
   await writeClusterConfig(dir, changed);
   return { file: changed, blocked: [] };
 }

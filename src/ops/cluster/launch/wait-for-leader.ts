@@ -91,6 +91,7 @@ export async function waitForLeader(
     createLocalClusterClient(dir, config, 'client'),
     createLocalClusterClient(dir, config, 'admin'),
   ]);
+
   const nodes = new StartingNodes(dir, options);
   const deadline = new ProgressDeadline(NODE_PROGRESS_TIMEOUT_MS);
   let settledAt = Number.POSITIVE_INFINITY;
@@ -255,6 +256,7 @@ export function findBestElectionCandidate(
   const isIdle = ({ role, leader }: MemberStatus): boolean =>
     leader === null && (role === 'follower' || role === 'pre-candidate');
   if (statuses.length < needed || !statuses.every(isIdle)) return null;
+
   const [best] = statuses
     .filter((status) => whyNotServing(status) === null)
     .sort(
@@ -263,6 +265,7 @@ export function findBestElectionCandidate(
         other.lastIndex - one.lastIndex ||
         other.appliedIndex - one.appliedIndex,
     );
+
   const reaches =
     best === undefined ? 0 : 1 + best.links.filter(({ connected }) => connected).length;
   return best !== undefined && reaches >= needed ? best.id : null;
@@ -329,6 +332,7 @@ async function explainMissingLeader(
     damaged.length === 0
       ? []
       : [`These nodes cannot vote until their lost entries are restored: ${damaged.join(', ')}`];
+
   const damage = [...waits, ...lost].map((reason) => ` ${reason}.`).join('');
   const { faults } = await readLedger(dir);
   const active = faults.map((fault) => toActiveFault(fault).label).join(', ');
@@ -336,6 +340,7 @@ async function explainMissingLeader(
     active === ''
       ? ''
       : ` Active faults: ${active}. End them with: ${cliCommandForCluster(dir, 'fault heal')}`;
+
   const reasons = problems.map(({ node, reason }) => `\n  ${node} ${reason}`).join('');
   return `No leader of '${name}' serves, and no node has made progress for ${NODE_PROGRESS_TIMEOUT_MS / 1_000} s.${damage}${hint}${reasons}`;
 }

@@ -50,5 +50,6 @@ async function findStartProblem(
     deadline.update((await readNodeStartupProgress(dir, node)) ?? '');
     await pause(POLL_MS);
   }
+
   return `${node} was started, but does not answer, and has made no progress for ${NODE_PROGRESS_TIMEOUT_MS / 1_000} s.`;
 }

@@ -81,16 +81,20 @@ export async function readLiveAccess(
       ? null
       : { ...leader, members: locateMembers(leader, responses, urls) };
   };
+
   const awaitLeader = (): Promise<NodeResponse | null> => {
     onWait(`waiting up to ${ELECTION_WAIT_MS / 1_000} s for a leader to answer`);
     return poll(findLeader, { timeoutMs: ELECTION_WAIT_MS, intervalMs: RETRY_MS });
   };
+
   const leader = (await findLeader()) ?? (await awaitLeader());
   if (leader === null) throw new ClusterError(explainNoLeader(responses));
+
   // A relay does not pass on a peer token.
   const direct =
     [leader, ...responses].find(({ url }) => parseRelayPath(new URL(url).pathname) === null) ??
     leader;
+
   await Promise.all((['client', 'peer'] as const).map((role) => assertAccepted(dir, role, direct)));
   const statuses = responses.map(({ status }) => status);
   const { clusterId, configuredId = clusterId, members } = leader;
@@ -150,6 +154,7 @@ async function survey(
       return [];
     }
   };
+
   const responses = (await Promise.all(urls.map(visit))).flat();
   const [entry] = responses;
   if (entry === undefined) {
@@ -159,10 +164,12 @@ async function survey(
         "To write only the tokens and settings into the nodes' folders, as before the first start, use sync --offline.",
     );
   }
+
   // Behind a forwarded port, only one node can be reached directly.
   const unreached = entry.members.filter(
     ({ id }) => id === entry.status.leader && responses.every(({ status }) => status.id !== id),
   );
+
   return [
     ...responses,
     ...(await Promise.all(unreached.map(({ id }) => visit(relayUrlOf(entry.url, id))))).flat(),
@@ -208,6 +215,7 @@ function selectCluster(
   if (from !== null && 'clusterId' in from) {
     return responses.filter(({ clusterId }) => clusterId === from.clusterId);
   }
+
   const node = from?.id;
   const isContact = ({ status, url }: NodeResponse): boolean =>
     status.id === node && url === (from?.url ?? url);
@@ -218,9 +226,11 @@ function selectCluster(
       `${node} has halted, because a restore or a recovery has replaced its cluster. Name another node.`,
     );
   }
+
   const running = responses.every(isReplaced)
     ? responses
     : responses.filter((response) => !isReplaced(response));
+
   const clusters = [...Map.groupBy(running, ({ clusterId }) => clusterId).values()];
   const [only, ...others] = clusters.filter((nodes) => from === null || nodes.some(isContact));
   if (only === undefined) {
@@ -229,9 +239,11 @@ function selectCluster(
     );
   }
   if (others.length === 0) return only;
+
   const groups = clusters
     .map((nodes) => nodes.map(({ status }) => status.id).join(', '))
     .join(' | ');
+
   throw new ClusterError(
     `Nodes of different clusters answer (${groups}), so nothing was changed. ` +
       `Name a node of the right one, such as the recovered node: ${formatLine('argv', 'sync NODE[=HOST:PORT]', [], { cluster: dir })}`,

@@ -96,13 +96,16 @@ async function addLocalMember(
     await spawnNodeProcess(dir, member.id);
     return member;
   });
+
   await waitUntilRunning(control, asNodeId(added.id));
   const where = `${added.id} runs at ${added.url}`;
   if (action.staysLearner) return { text: `${where}; it is a learner without a vote`, fault: null };
+
   const hasVote = await waitUntilVoter(control, asNodeId(added.id));
   const vote = hasVote
     ? 'has caught up and has a vote'
     : 'gets its vote once it has caught up; see member ls';
+
   return { text: `${where}; it ${vote}`, fault: null };
 }
 
@@ -166,17 +169,20 @@ async function removeLocalMember(
       // member from the cluster, but not its process.
       if (!isRefusedAs(error, 'unknown-member')) throw error;
     });
+
     const next = { ...file, nodes: file.nodes.filter(({ id }) => id !== node) };
     await writeLedger(
       dir,
       removeNodesFromLedger(await readLedger(dir), [node], ['kill', 'power-loss', 'pause']),
     );
+
     await stopNode(dir, node);
     await writeMembers(dir, next);
     admin.replaceMembers(next.nodes);
     if (!existsSync(clusterFilePaths.node(dir, node))) {
       return { text: `removed ${node} and stopped it`, fault: null };
     }
+
     const movedTo = `${clusterFilePaths.node(dir, node)}-removed`;
     await rename(clusterFilePaths.node(dir, node), movedTo);
     return {
@@ -201,6 +207,7 @@ async function moveLocalMember(
       ...file,
       nodes: file.nodes.map((each) => (each.id === node ? { ...each, ...member } : each)),
     };
+
     const wasUp = (await findNodeProcess(dir, node)).state !== 'down';
     if (wasUp) await recordEndedFaults(dir, [createBriefFault('restart', [node], Date.now())]);
     await stopNode(dir, node);
@@ -209,6 +216,7 @@ async function moveLocalMember(
     if (wasUp) await spawnNodeProcess(dir, node);
     return { url: member.url, wasUp };
   });
+
   if (wasUp) await waitUntilRunning(control, node);
   return { text: `${node} ${wasUp ? 'runs' : 'will run'} at ${url}`, fault: null };
 }

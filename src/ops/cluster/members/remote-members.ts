@@ -83,14 +83,17 @@ async function add(
   if (node === null || address === null) {
     throw new ClusterError('Give the name and address of the new node: member add n4=host4:7000');
   }
+
   const dir = control.operatorDir;
   const { readDeployment } = await import('../deployment/deployment.ts');
   if (dir === null || (await readDeployment(dir))?.platform !== 'kubernetes') {
     return addAs(control, action, { ...address, id: node });
   }
+
   const pod = podOf(node);
   const present = control.nodes().find(({ id }) => podOf(id) === pod);
   if (present !== undefined) return addAs(control, action, { ...address, id: present.id });
+
   // The folders of former members may have been deleted, and the cluster forgets their ids in a
   // recovery. So both are asked.
   const refused = new Set<string>();
@@ -126,6 +129,7 @@ async function addAs(
       return { members: same === undefined ? [...present, { id, url }] : present, send };
     },
   );
+
   const then = staysLearner
     ? 'It stays a learner without a vote.'
     : 'It gets its vote once it has caught up.';
@@ -133,10 +137,12 @@ async function addAs(
     const names = members.map((member) => member.id).join(', ');
     return `${id} may join. Start it with a node.json that has "joins": true and the members ${names}. ${then}`;
   }
+
   const [command] = await findApplyCommands(control.operatorDir, { id, ...address });
   if (command !== undefined) {
     return [`${id} may join. ${then} Start it with:`, `  ${command}`, ...notes];
   }
+
   const folder = resolve(control.operatorDir, id);
   return [
     `${id} may join. Copy ${folder} to ${address.host} and start it there: raftkv-tui node --config ${id}/node.json. ${then}`,
@@ -160,10 +166,12 @@ async function remove(
       next: `the members are ${members.map((member) => member.id).join(', ')}`,
     });
   });
+
   const commands = await findRetireCommands(
     control.operatorDir,
     listed.find((member) => member.id === id),
   );
+
   return [
     `removed ${id}. Stop it if it still runs; its data can then be deleted.`,
     ...commands.map((line) => `  ${line}`),
@@ -179,6 +187,7 @@ async function move(
   if (address === null) {
     throw new ClusterError(`Say where ${id} will run: member update ${id}=host9:7000`);
   }
+
   const url = urlOf(control, address);
   const former = control.nodes().find((node) => node.id === id)?.url ?? url;
   const { members: moved } = await change(control, { target: id }, (present) => {
@@ -186,18 +195,22 @@ async function move(
     const members = present.map((member) => (member.id === id ? { id, url } : member));
     return { members, send: () => request(control, 'cluster.updateMember', { id, url, force }) };
   });
+
   const update =
     control.operatorDir === null
       ? 'set listen and its entry under members in its node.json'
       : `copy the files of ${resolve(control.operatorDir, id)} into it, except for data`;
   if (former === url && moved.length === 1) return `${id} stays at ${url}`;
+
   const [command] = await findApplyCommands(control.operatorDir, { id, ...address });
   if (command !== undefined && former !== url && moved.length > 1) {
     return `${id} moves to ${url}. Stop it, move its data to ${address.host} if that is another machine, and run: ${command}`;
   }
+
   const steps = `${id} moves to ${url}. If it is not running there yet, stop it, move its folder with its data to ${address.host}, ${update}, and start it.`;
   if (moved.length > 1) return steps;
   if (control.operatorDir === null) return steps;
+
   const back = formatLine(
     'argv',
     `sync ${id}=${formatHostAndPort(machineOf({ id, url: former }))}`,
@@ -206,6 +219,7 @@ async function move(
       cluster: control.operatorDir,
     },
   );
+
   return `${steps} Until then, commands do not reach it. To keep the old address: ${back}`;
 }
 
@@ -227,6 +241,7 @@ async function change(
     await send?.();
     return { members, notes: [] };
   }
+
   const { planFolderUpdate } = await import('../files/folder-update.ts');
   const { clusterId, urls } = await findCluster(control, dir);
   const { access, statuses } = await readLiveAccess(dir, { clusterId }, urls);
@@ -236,6 +251,7 @@ async function change(
     { ...access, members },
     { ...options, statuses, previous: access.members },
   );
+
   await send?.();
   await write();
   return { members, notes };
@@ -292,6 +308,7 @@ async function findCluster(
     id,
     url,
   });
+
   const access = await readConnectionConfig(dir);
   const {
     id,
@@ -301,15 +318,18 @@ async function findCluster(
   } = await Promise.any(nodes().map(query)).catch(() => {
     throw new ClusterError('No node answers, so nothing was changed. See status.');
   });
+
   answered.abort();
   // After `recover`, a node of the folder answers with a new id.
   const isRecovered = nodes().some((node) =>
     access.members.some((member) => member.id === node.id && member.url === node.url),
   );
+
   const isRelayed = routeOf?.(id) !== undefined;
   if (configuredId === access.clusterId || isRecovered) {
     return { clusterId, urls: isRelayed ? entryUrls : [...entryUrls, url] };
   }
+
   throw new ClusterError(
     `${dir} is the folder of another cluster, so nothing was changed. Name the right one with --out.`,
   );

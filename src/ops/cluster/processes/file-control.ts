@@ -28,6 +28,7 @@ export const FILE_CONTROL: ProcessControl = {
     if (inherited === null) {
       throw new ClusterError(`Another program is starting the node in ${folder}.`);
     }
+
     try {
       return { pid: await spawn(inherited), started };
     } finally {

@@ -88,6 +88,7 @@ export async function readLastLogFileLines(
   } catch {
     return [];
   }
+
   try {
     const { size } = await file.stat();
     const length = Math.min(size, MAX_BYTES);

@@ -129,6 +129,7 @@ export async function findConnectionOwner(
     const { stdout } = await promisify(execFile)('lsof', args).catch(() => ({ stdout: '' }));
     return pids.find((pid) => stdout.split('\n').includes(String(pid))) ?? null;
   }
+
   const portOf = (address = ''): number => Number.parseInt(address.split(':')[1] ?? '', 16);
   // The columns are those of proc(5): slot, local address, remote address, and the inode as the
   // tenth.
@@ -138,6 +139,7 @@ export async function findConnectionOwner(
     .flatMap((row) =>
       portOf(row[1]) === from && portOf(row[2]) === to ? `socket:[${row[9]}]` : [],
     );
+
   for (const pid of pids) {
     const folder = procPath(`${pid}/fd`) ?? '';
     const names = await readdir(folder).catch(() => []);
@@ -146,6 +148,7 @@ export async function findConnectionOwner(
     );
     if (targets.some((target) => sockets.includes(target))) return pid;
   }
+
   return null;
 }
 
@@ -178,6 +181,7 @@ export interface ListedProcess {
 export async function listProcesses(): Promise<readonly ListedProcess[]> {
   const proc = procPath('');
   if (proc === null) return listProcessesWithPs();
+
   const pids = (await readdir(proc)).map(Number).filter(Number.isInteger);
   return pids.flatMap((pid) => {
     const fields = statFields(procText(`${pid}/stat`));

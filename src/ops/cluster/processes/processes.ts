@@ -61,12 +61,14 @@ export async function findNodeProcess(dir: string, id: string): Promise<ClusterN
   ) {
     return recorded;
   }
+
   const data = clusterFilePaths.data(dir, id);
   const holder = existsSync(data)
     ? await findNodeDataLockHolder(data, (pid) => CONTROL.isNode(folder, pid))
     : await findNodeWithoutFolder(dir, id);
   if (holder === null) return record === null && (await isForgotten(dir, id)) ? STOPPED : DOWN;
   if (holder.pid === null) return recorded.pid === null ? { state: 'up', pid: null } : recorded;
+
   return inspect(folder, { pid: holder.pid });
 }
 
@@ -115,6 +117,7 @@ export async function spawnNodeProcess(
   if (running.state !== 'down') {
     throw new ClusterError(`${id} is already running (pid ${running.pid}).`);
   }
+
   await forgetOldOperations(dir, id);
   // The node may acknowledge writes that the saved memory lacks.
   await removeFile(clusterFilePaths.savedMemory(dir));
@@ -125,25 +128,30 @@ export async function spawnNodeProcess(
     folder: clusterFilePaths.node(dir, id),
     variables: { [CLUSTER_FILE_ENV_VARIABLE]: resolve(clusterFilePaths.cluster(dir)) },
   };
+
   const etcdConfig = resolve(clusterFilePaths.etcdConfig(dir, id));
   const nodeArguments = launchArguments(
     resolve(clusterFilePaths.config(dir, id)),
     options.isNewCluster === true,
   );
+
   const [program, args] = existsSync(etcdConfig)
     ? ['etcd', ['--config-file', etcdConfig]]
     : [process.execPath, [nodeProgramFile(id), ...nodeArguments]];
+
   const spawn = async (inherited?: number): Promise<number> =>
     (await spawnDetachedProgram(program, args, { ...settings, inherited })).pid;
   const record = {
     ...(await CONTROL.start(settings.folder, spawn)),
     ...recordWorkingDirectory(settings.folder),
   };
+
   // The process record `pid.json` may be missing: if the disk is full, the node runs without it and
   // is found by the lock of its data.
   await replacePrivateFile(clusterFilePaths.process(dir, id), `${JSON.stringify(record)}\n`, {
     durable: false,
   }).catch(() => undefined);
+
   return record;
 }
 
@@ -245,12 +253,14 @@ async function signalNode(
       `${id} runs, but its process cannot be seen from here: it is paused or in another container. Stop it there first.`,
     );
   }
+
   try {
     await CONTROL.send(clusterFilePaths.node(dir, id), pid, request);
   } catch (error) {
     if (systemErrorCodeOf(error) === 'ESRCH') return null;
     throw error;
   }
+
   return pid;
 }
 

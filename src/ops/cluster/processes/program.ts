@@ -117,10 +117,12 @@ function spawnDetached(
       stdio: [piped ? 'pipe' : (inherited ?? 'ignore'), logFd, logFd],
       env: { ...childEnvironment(), ...variables },
     });
+
     child.once('error', reject);
     child.once('spawn', () => {
       child.unref();
       const { pid, stdin } = child;
+
       // Without this, the open pipe to the started process would keep this program from ending.
       if (stdin !== null && 'unref' in stdin && typeof stdin.unref === 'function') stdin.unref();
       if (pid === undefined) {

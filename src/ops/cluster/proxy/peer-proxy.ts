@@ -100,6 +100,7 @@ export class PeerProxy {
       direction: isStream ? 'out' : 'in',
       abort,
     };
+
     const delayMs = (): number => this.#delayOrAbort(exchange);
     const noDelay = (): number => 0;
     this.#exchanges.add(exchange);

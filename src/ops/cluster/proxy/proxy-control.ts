@@ -45,18 +45,22 @@ export async function syncProxy(dir: string): Promise<readonly ProxiedMember[]> 
       return null;
     }
     if (proxy.pid === null) return null;
+
     lastPid = proxy.pid;
     const report = await readReport(dir);
     if (report?.pid === proxy.pid && isDeepStrictEqual(report.settings, settings)) {
       return report.settings.members.filter(({ id }) => report.blocked.includes(id));
     }
+
     trySignal(proxy.pid, 'SIGHUP');
     return null;
   };
+
   const blocked = await poll(step, { timeoutMs: SYNC_MS, intervalMs: POLL_MS });
   if (blocked === null) {
     throw new ClusterError(`The proxy between the members does not respond: see ${logFile}`);
   }
+
   return blocked;
 }
 

@@ -107,6 +107,7 @@ class ProxySupervisor {
       }
       await pause(CHECK_MS, this.#wake.signal);
     }
+
     await this.#members.killIfDeleted(DIR);
     if (this.#standby?.isRunning() === true) trySignal(this.#standby.pid, 'SIGKILL');
     await Promise.all([...this.#proxies.values()].map((proxy) => proxy.close()));
@@ -120,12 +121,14 @@ class ProxySupervisor {
         .filter(needsProxy)
         .map((member) => [`${member.id} ${member.listenPort}`, member]),
     );
+
     for (const [key, proxy] of this.#proxies) {
       proxy.update(settings);
       if (wanted.has(key)) continue;
       this.#proxies.delete(key);
       await proxy.close();
     }
+
     const blocked: NodeId[] = [];
     for (const [key, member] of wanted) {
       if (this.#proxies.has(key)) continue;
@@ -133,6 +136,7 @@ class ProxySupervisor {
       if (await proxy.listen()) this.#proxies.set(key, proxy);
       else blocked.push(member.id);
     }
+
     if (this.#standby?.isRunning() !== true) {
       const args = ['etcd-proxy', '--dir', await realpath(DIR), '--standby'];
       this.#standby = await spawnDetachedCli(args, {
@@ -140,10 +144,12 @@ class ProxySupervisor {
         piped: true,
       });
     }
+
     const report = JSON.stringify({ pid: process.pid, settings, blocked } satisfies ProxyReport);
     if (report !== this.#report) {
       await replacePrivateFile(clusterFilePaths.proxy(DIR), `${report}\n`, { durable: false });
     }
+
     this.#report = report;
   }
 }

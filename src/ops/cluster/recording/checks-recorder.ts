@@ -106,6 +106,7 @@ function toRecorded({
   const lines =
     drawn ??
     (culprit === null ? [] : renderTimelineText(culprit, { width: DRAWN_CELLS, ascii: true }));
+
   const cut = (text: string | null): string | null => text?.slice(0, MAX_DETAIL) ?? null;
   return {
     promises: promises.map(({ id, state, checked, lastAt, detail: broken }) => ({

@@ -43,6 +43,7 @@ export class FrameEncoder {
     ) {
       return null;
     }
+
     return {
       time: wall,
       ...(key ? { key: true } : {}),
@@ -60,6 +61,7 @@ export class FrameEncoder {
   ): readonly RecordedNodeChange[] {
     const old = last?.nodes.find(({ id }) => id === node.id) ?? null;
     if (old === node) return [];
+
     // If the node or its status was missing in the last frame of the recording, its whole status
     // must be written again.
     if (old?.status == null) this.#fields.delete(node.id);

@@ -42,6 +42,7 @@ export function atRevision(kv: KvClient, at: number): KvClient {
       detail: `revision ${revision} did not exist at that time; the newest was ${at}`,
     });
   };
+
   return pastClient('Only keys can be read from a past state.', {
     'kv.get': (params, options) =>
       fromAnyNode(pinned(params), options, (...args) => kv.call('kv.get', ...args)),

@@ -182,6 +182,7 @@ export function applyRecordingFrame(
   for (const change of nodes) {
     known.set(change.id, applyChange(known.get(change.id) ?? null, change));
   }
+
   const order = cluster?.order ?? before?.nodes.map(({ id }) => id) ?? [];
   return {
     name: cluster?.name ?? before?.name ?? '',
@@ -206,15 +207,18 @@ function applyChange(old: ObservedNode | null, change: RecordedNodeChange): Obse
     silence = old?.silence,
     unknown = old?.unknown,
   } = change;
+
   const {
     answer = old?.answer,
     exitReason = old?.exitReason,
     route = old?.route,
     gone = [],
   } = change;
+
   const unchanged = Object.fromEntries(
     Object.entries(old?.status ?? {}).filter(([name]) => !gone.includes(name)),
   );
+
   const parsed = status == null ? null : memberStatusSchema().parse({ ...unchanged, ...status });
   return {
     id,

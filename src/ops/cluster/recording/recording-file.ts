@@ -104,6 +104,7 @@ function readLine(
   if (line.length > LIMITS.recordingLineBytes) {
     throw new InvalidRecordingError(`line ${number} is over ${LIMITS.recordingLineBytes} bytes`);
   }
+
   try {
     const earlier = recording.newestEvents;
     const status = recording.read(line);

@@ -91,12 +91,14 @@ export class ClusterRecording {
     const changes = this.#writer.write(status, events, now, wall, key);
     const checks = this.#checks.write(checked, wall, { key, hasChanges: changes !== null });
     if (changes === null && checks === null) return;
+
     this.#sinceKey = key ? 1 : this.#sinceKey + 1;
     const frame: RecordingFrame = {
       time: wall,
       ...changes,
       ...(checks === null ? {} : { checks }),
     };
+
     this.#keep({
       time: wall,
       line: JSON.stringify(frame),
@@ -117,6 +119,7 @@ export class ClusterRecording {
     if (last === undefined && frame.key !== true) {
       throw new SyntaxError('a recording begins with a key frame');
     }
+
     const before = last === undefined ? null : this.statusAt(this.#first + this.#frames.length - 1);
     const status = applyRecordingFrame(frame.key === true ? null : before, frame);
     const { time, key = false, events = [], checks, trace } = frame;
@@ -125,10 +128,12 @@ export class ClusterRecording {
       this.messages = { ...this.#loaded.trace, omitted: trace.omitted };
       return status;
     }
+
     const ended = [
       ...findEndedFaults(before?.faults ?? [], status.faults, time),
       ...events.flatMap(parseBriefFault),
     ];
+
     this.#keep({
       time,
       line,
@@ -137,6 +142,7 @@ export class ClusterRecording {
       checks: checks !== undefined,
       endedFaults: addEndedFaults(last?.endedFaults ?? [], ended),
     });
+
     this.#decoded = { frame: this.#first + this.#frames.length - 1, status };
     return status;
   }
@@ -200,6 +206,7 @@ export class ClusterRecording {
     for (const { line } of this.#frames.slice(reuse ? known + 1 : key, at + 1)) {
       status = applyRecordingFrame(status, parseRecordingFrame(line));
     }
+
     if (status === null) throw new RangeError('the recording is empty');
     this.#decoded = { frame: this.#first + at, status };
     const { endedFaults = [] } = this.#frames[at] ?? {};

@@ -81,6 +81,7 @@ function describeFolder(
   const { dir, hardState, last, owner } = found;
   const { disk: files, life, problem } = readCondition(found);
   const repairFrom = hardState?.repairFrom ?? null;
+
   // A log under repair has intact files, but lacks entries that its node has acknowledged.
   const canVote = found.start === 'starts' && repairFrom === null;
   const disk = files === 'whole' && !canVote ? 'damaged' : files;
@@ -100,9 +101,11 @@ function describeFolder(
     leases: leases.size,
     ...describeLog(found),
   };
+
   const hasLostEntries =
     (!found.isWhole && found.segments.length > 0) ||
     (repairFrom !== null && existsSync(join(dir, 'quarantine')));
+
   const state = disk === 'diverged' || hasLostEntries ? 'damaged' : disk;
   const snapshot = found.snapshot?.snapshot ?? null;
   return {
@@ -146,6 +149,7 @@ export function describeLog(
     lastTime = time;
     hasUnappliedWrites ||= kind === 'command' && index > commitIndex;
   }
+
   // A node stores its lineage only at the start of a term, so the log tells how far the last term
   // reaches.
   const stored = cutAfter(readLineage(realFiles, dir), commitIndex);
@@ -155,6 +159,7 @@ export function describeLog(
     termAt: (index) => terms.findLast((first) => first.index <= index)?.term ?? null,
     entries: () => [],
   };
+
   return {
     last,
     lastTime,

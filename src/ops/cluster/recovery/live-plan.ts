@@ -34,13 +34,16 @@ export function planLive({ failures, states }: Survey, clusterFlags?: TypedFlags
       `nodes of different clusters answer (${describeGroups(deployments)}). Stop those of the abandoned one.`,
     );
   }
+
   const copy = states.find(({ halt }) => halt === 'second-copy');
   if (copy !== undefined) throw new Obstacle(`two processes run as ${copy.id}. Stop one of them.`);
+
   const backup = formatLine('argv', 'backup FILE --from NODE', [], clusterFlags);
   const onConflict = `Save both with: ${backup}\nThen restart each wrong node with its own data folder, or an empty one.`;
   const { best, intact, longer } = planRecovery(states, onConflict);
   const named = new Set(states.flatMap(({ configuration }) => listMemberIds(configuration)));
   for (const id of best?.configuration.removed ?? []) named.delete(id);
+
   // A leader that has removed itself may have the best log.
   const members = states.filter((state) => named.has(state.id) || state === best);
   const silent = [...named].filter((id) => !idsOf(states).includes(id));
@@ -76,6 +79,7 @@ export function assertOnlyCluster(
   if (running.length > 0) {
     throw new Obstacle(`--destroyed names ${list(running)}, from which an answer came.`);
   }
+
   const unknown = [...silent].filter(([id]) => !destroyed.includes(id));
   const witnesses = idsOf(intact).filter((id) => !leftBefore.includes(id));
   const isNewest = (state: RecoveryState): boolean =>
@@ -83,6 +87,7 @@ export function assertOnlyCluster(
   const isMajority =
     intact.length > 0 && intact.every((state) => isNewest(state) && isQuorumFor(state, witnesses));
   if (unknown.length === 0 || isMajority) return;
+
   throw new Obstacle(
     [
       `there is no answer from ${list(unknown.map(([id]) => id))}, so a cluster may still be serving behind a partition.`,

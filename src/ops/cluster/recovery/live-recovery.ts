@@ -104,6 +104,7 @@ export async function recoverLive(
   );
   if ('begun' in start) return { ...(await resume(options, plan, start.begun)), plan: null };
   if (!(await confirm(plan))) return null;
+
   await beforeChanges(() => assertStillEmpty(options, plan));
   const final = await leaveAndFound(options, plan, start).catch((error: unknown) => {
     const left = 'Members that have left the old cluster keep their data, but do not serve';
@@ -114,6 +115,7 @@ export async function recoverLive(
       ? new ClusterError(`${error.message}\n${left} until you repeat the command.`)
       : error;
   });
+
   return { ...(await waitForMembers(options, attempt, final.members.map(addressOf))), plan: final };
 }
 
@@ -198,19 +200,23 @@ async function prepareRestore(
     refusal = error;
     return null;
   };
+
   let receiver: RecoveryState | null;
   try {
     receiver = admitBackup(options, restore, plan);
   } catch (error) {
     receiver = refuse(error);
   }
+
   const upload = receiver === null ? null : beginUpload(options, receiver.id);
   const giveUp = (error: unknown): void => {
     receiver = refuse(error);
   };
+
   const hash = await restore.readBackup(async (bytes) => {
     if (receiver !== null) await upload?.send(bytes).catch(giveUp);
   });
+
   if (receiver !== null) await upload?.finish().catch(giveUp);
   if (restored?.successor?.backupHash === hash) {
     if (isWorking(plan)) return { begun: restored };
@@ -221,6 +227,7 @@ async function prepareRestore(
     );
   }
   if (receiver === null) throw refusal;
+
   return { founder: receiver, hasUpload: true };
 }
 
@@ -246,6 +253,7 @@ function findRestored(plan: LivePlan, { again, mode }: LiveRestore): RecoverySta
   ) {
     return null;
   }
+
   return isWorking(plan) || countLaterChanges(best) > 0 || best.hasUnappliedWrites ? best : null;
 }
 
@@ -314,6 +322,7 @@ async function leaveAndFound(
   const after = Math.max(...shown.members.map(originOf));
   const states: RecoveryState[] = [];
   options.onStage?.('leaving');
+
   // All attempts go through the members in the same order, so the loser of a race stops at the
   // first one.
   for (const state of shown.members) {
@@ -321,18 +330,21 @@ async function leaveAndFound(
     const replaces = state.departure?.attempt ?? clusterIdOf(state);
     states.push(await calls.call(state.id, 'recovery.leave', { attempt, after, replaces }));
   }
+
   const plan = planLive({ states, failures: shown.silent }, clusterFlags);
   assertOnlyCluster(plan, destroyed, leftIn(shown));
   const isRestore = restore !== undefined;
   if (isRestore && restore.mode !== 'replace') {
     assertEmpty(plan.members, restore.advice.whileHalted);
   }
+
   if (!isRestore && losesNothing(shown) && !losesNothing(plan)) {
     throw new Obstacle('writes may be lost. Repeat the command.');
   }
   if (!isRestore && start.hasUpload && !hasSameLogs(shown, plan)) {
     throw new Obstacle('the copies are out of date. Copy them again.');
   }
+
   const founder = start.hasUpload ? start.founder : chooseSurvivor(plan, clusterFlags);
   const { joining = [], learners = [], removed = [] } = plan.best?.configuration ?? {};
   options.onStage?.('founding');
@@ -351,9 +363,11 @@ async function leaveAndFound(
     learners: learners.filter((id) => !joining.includes(id)),
     removed: [...removed.filter((id) => !idsOf(plan.members).includes(id)), ...plan.silent.keys()],
   });
+
   await founding.catch((error: unknown) => {
     // The founder closes its connections to start again, which may cut off its response.
     if (!(error instanceof RpcError) || error.kind !== 'UNKNOWN_OUTCOME') throw error;
   });
+
   return plan;
 }

@@ -77,6 +77,7 @@ export class MemberCalls {
         [...open].map(([id, members]) => ask(id, [...new Set(members.map(({ url }) => url))])),
       );
     }
+
     return {
       states: [...states.values()].sort((a, b) =>
         a.id.localeCompare(b.id, 'en', { numeric: true }),
@@ -89,6 +90,7 @@ export class MemberCalls {
   async stateOf(id: NodeId, urls: readonly string[]): Promise<RecoveryState> {
     const known = this.#connections.get(id);
     if (known?.open === true) return readState(known);
+
     const entries = [...this.#entries];
     const isSafe = (url: string): boolean =>
       entries.some((entry) => isSafeTokenDestination(url, entry));
@@ -105,6 +107,7 @@ export class MemberCalls {
       this.#connections.set(id, connection);
       return state;
     };
+
     const direct = urls.filter(isSafe).map((url) => attempt(url, 0));
     const relayed = entries.map((entry) => attempt(relayUrlOf(entry, id), HEAD_START_MS));
     return Promise.any([...direct, ...relayed]).catch(({ errors }: AggregateError) => {
@@ -158,12 +161,14 @@ export class MemberCalls {
         problems.push(errorMessageOf(error));
       }
     };
+
     await Promise.all(this.#access.urls.map(ask));
     if (states.size === 0) {
       throw new NoAnswerError(
         `No node answers, and --live needs running nodes: ${problems.join('; ')}`,
       );
     }
+
     return states;
   }
 

@@ -59,11 +59,13 @@ export function planRecovery<Disk extends DiskFacts>(
   const history = chooseHistory(disks, advice);
   const conflict = history.some(mayHaveKeys) ? describeConflict(history) : null;
   if (conflict !== null) throw new Obstacle(`${conflict} ${advice}`);
+
   const best = history.reduce<Disk | null>((a, b) => (a === null || hasMore(b, a) ? b : a), null);
   const reasonFor = (disk: Disk): PassedOverDisk['reason'] => {
     if (history.includes(disk)) return 'superseded';
     return disk.disk === 'diverged' ? 'diverged' : 'other-store';
   };
+
   return {
     best,
     intact: history.filter(({ disk }) => disk === 'whole'),
@@ -99,16 +101,19 @@ function chooseHistory<Disk extends DiskFacts>(
     trusted.length > 0
       ? trusted
       : disks.filter(({ disk, last }) => disk === 'diverged' && last.index > 0);
+
   const newest = usable.filter((disk) => originOf(disk) === Math.max(...usable.map(originOf)));
   const lives = [...Map.groupBy(newest, (disk) => `${clusterIdOf(disk)} ${disk.life}`).values()];
   const known = lives.filter(([first]) => first?.life !== undefined);
   if (known.length < 2) return newest;
+
   const withKeys = known.filter((life) => life.some(mayHaveKeys));
   if (withKeys.length > 1) {
     throw new Obstacle(
       `the members hold different stores (${describeGroups(withKeys)}). ${advice}`,
     );
   }
+
   return withKeys[0] ?? known[0] ?? [];
 }
 

@@ -69,6 +69,7 @@ export async function replaceData(
     await rename(draft, moving);
     await fsyncDir(dirname(moving));
   }
+
   if (existsSync(moving)) await moveContents(moving, dataDir, []);
   return moveOut(old, `${await realpath(dataDir)}-${stamp}`);
 }

@@ -196,6 +196,7 @@ function explainMissingLog(
       ...problems,
     ].join('\n');
   }
+
   const summary =
     'Nothing was changed: no disk has a usable snapshot, or a log that can be used from its first entry on.';
   return [summary, ...describeUnusedRecords(unused), lastResort, ...problems].join('\n');

@@ -36,6 +36,7 @@ export class UploadWindow {
       this.#link.onAcknowledged(this.#clock.now(), end);
       if (this.#inflight[0]?.offset === offset) this.#inflight.shift();
     });
+
     // A failure is reported when the parts before it are stored.
     stored.catch(() => {});
     this.#inflight.push({ offset, stored });

@@ -70,6 +70,7 @@ async function writePages(
   let encoder: BackupEncoder | null = null;
   let at = 0;
   let keys = 0;
+
   /** The id in the backup of each lease. Hexadecimal ids do not fit, so they are numbered. */
   const leaseIds = new Map<number, number>();
   const withSavedLease = (each: KeyValue): KeyValue => {
@@ -79,6 +80,7 @@ async function writePages(
     leaseIds.set(each.lease, lease);
     return lease === each.lease ? each : { ...each, lease };
   };
+
   for await (const page of pages()) {
     if (encoder === null) {
       at = page.revision;
@@ -90,6 +92,7 @@ async function writePages(
     keys += page.kvs.length;
     onProgress(keys, page.count);
   }
+
   if (encoder === null) throw new Error('the nodes answered without a page');
   const { bytes, keysHash } = encoder.end(await readLeaseTtls(work, leaseIds));
   await target.write(bytes);
@@ -122,5 +125,6 @@ async function readLeaseTtls(
     }
     more = page.more && page.leases.length > 0;
   }
+
   return ttlsMs;
 }

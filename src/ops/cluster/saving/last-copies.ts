@@ -117,6 +117,7 @@ async function saveEach(
       );
     }
   }
+
   return { copies, failures };
 }
 

@@ -26,11 +26,13 @@ export async function warnOfNewerCopy(
   const copies = await Promise.all(listSavedFiles(dir, config.createdAt).map(readRevision));
   const [newest] = copies.filter((copy) => copy !== null).sort((a, b) => b.revision - a.revision);
   if (newest === undefined || newest.revision <= revision) return [];
+
   const subject = store === 'running' ? 'the store has' : 'the recovered store would have';
   const steps = [
     ...(store === 'running' ? [cliCommandForCluster(dir, 'stop')] : []),
     ...listRestoreSteps(newest.file, config, dir, { replace: true }),
   ];
+
   return [
     `warning: revision ${newest.revision} was saved from the memory of a node before it stopped, but ${subject} only revision ${revision}.`,
     'To continue with the saved keys instead, run this. It sets the present data aside, with any writes made since:',
@@ -49,6 +51,7 @@ async function readRevision(file: string): Promise<SavedRevision | null> {
     summary.add(chunk);
     hasChunk = true;
   });
+
   try {
     for await (const bytes of createReadStream(file)) {
       parser.push(bytes);

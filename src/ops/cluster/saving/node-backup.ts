@@ -46,6 +46,7 @@ export async function saveNodeAnywhere(
       reasons.push(`in ${folder}: ${errorMessageOf(error)}`);
     }
   }
+
   throw new ClusterError(reasons.join('; '));
 }
 

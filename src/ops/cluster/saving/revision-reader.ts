@@ -101,10 +101,12 @@ class RevisionReader {
       if (page.next === null) return;
       start = page.next;
     }
+
     const source =
       this.#from === null
         ? {}
         : ({ node: this.#from, consistency: 'stale', diverged: true } as const);
+
     const options = { ...this.#options, ...this.#at, ...source };
     for await (const page of readRangePages(this.#kv, { prefix: this.#prefix, start }, options)) {
       this.#at = { revision: page.revision };

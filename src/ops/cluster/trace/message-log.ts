@@ -140,6 +140,7 @@ export class MessageLog {
     const half = this.#takeOpen(key, record);
     const sent = record.type === 'sent' ? record : (half?.sent ?? null);
     const end = record.type === 'sent' ? (half?.end ?? null) : record;
+
     // The receiver's clock may be behind the sender's.
     const time = Math.max(sent?.time ?? 0, end?.time ?? 0);
     const id = half?.id ?? this.#nextId++;
@@ -152,10 +153,12 @@ export class MessageLog {
       end,
       isRoutine: isRoutine && (half?.isRoutine ?? true),
     };
+
     if (half === null) this.#open.set(key, [...(this.#open.get(key) ?? []), row]);
     if (end?.isElection === false) {
       this.#receivedOnly += Number(sent === null) - Number(half?.sent === null);
     }
+
     return row;
   }
 
@@ -170,6 +173,7 @@ export class MessageLog {
         (typeof key === 'number' || distance < PAIR_MS);
       if (fits && (best === null || distance < Math.abs(best.time - time))) best = row;
     }
+
     if (best === null) return null;
     this.#close(best);
     this.#rows.splice(this.#rows.lastIndexOf(best), 1);
@@ -186,16 +190,19 @@ export class MessageLog {
   #isRoutine(record: MessageRecord): boolean {
     const { kind, from, to, fields } = record.message;
     if (record.type === 'dropped') return record.reason !== 'by-user';
+
     const isQuiet = record.type === 'sent' || QUIET_VERDICTS.has(record.verdict);
     if (kind !== 'append-reply' && kind !== 'append' && kind !== 'heartbeat') {
       return isQuiet && ROUTINE_KINDS.has(kind);
     }
+
     const name = record.type === 'sent' ? `${from} ${to}` : `${to} ${from}`;
     if (kind !== 'append-reply') {
       // The trace may begin with this request.
       if (!this.#matched.has(name)) this.#matched.set(name, fields['prevLogIndex']);
       return isQuiet && kind === 'heartbeat';
     }
+
     const isSame =
       fields['matchIndex'] !== null && this.#matched.get(name) === fields['matchIndex'];
     this.#matched.set(name, fields['matchIndex']);
@@ -216,6 +223,7 @@ export class MessageLog {
         this.#close(row);
       }
     }
+
     this.#rows = retained.reverse();
   }
 }

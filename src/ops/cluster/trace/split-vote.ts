@@ -11,12 +11,15 @@ export function describeSplitVote({ nodes, term }: ClusterStatus): string | null
   const running = nodes.flatMap(({ state, status }) =>
     state === 'up' && status !== null ? status : [],
   );
+
   const current = running.filter((node) => node.term === term);
   const candidates = current.filter(({ id, votedFor }) => votedFor === id);
   if (candidates.length < 2 || current.some(({ leader }) => leader !== null)) return null;
+
   const free = running
     .filter((node) => node.term < term || node.votedFor === null)
     .map(({ id }) => id);
+
   const counts: string[] = [];
   for (const { id, configuration, votes } of candidates) {
     const voters = new Set([
@@ -26,6 +29,7 @@ export function describeSplitVote({ nodes, term }: ClusterStatus): string | null
     if (tallyVotes(configuration, new Set([...voters, ...free]), new Set()) === 'won') return null;
     counts.push(`${id} has ${formatCountWithNoun(voters.size, 'vote')}`);
   }
+
   const needed = majority(candidates[0]?.configuration.voters.length ?? 0);
   return `Split vote in term ${term}: ${joinWithConjunction(counts)}, but ${needed} are needed.`;
 }

@@ -45,8 +45,10 @@ export function splitBatch(
     withPossibleGaps.push(record);
     if (sample.isFull) withPossibleGaps.push(GAP);
   }
+
   const sampled = { records: kept, omitted: allOmitted };
   if (isComplete !== undefined) return { sampled, tapped: isComplete ? records : [GAP] };
+
   const areGapsLocated = omitted === 0 || withPossibleGaps.includes(GAP);
   return { sampled, tapped: areGapsLocated ? withPossibleGaps : [GAP] };
 }

@@ -44,6 +44,7 @@ export function describeRunChange(
         },
       ]
     : [];
+
   if (state === 'paused' && (isNew || old.state !== 'paused')) {
     events.push({
       severity: 'warn',
@@ -52,6 +53,7 @@ export function describeRunChange(
       action: 'pause',
     });
   }
+
   if (state !== 'up' || old.state !== 'paused' || isNew) return { events };
   const since = context.events.findLast((event) => isProcessEventOf(old, event))?.time;
   const isThisPause = (fault: ActiveFault): boolean =>
@@ -65,6 +67,7 @@ export function describeRunChange(
     action: 'resume',
   } as const;
   if (healed !== undefined) return { events: [resumed] };
+
   return {
     events: [resumed],
     outsidePause: createBriefFault('freeze', [old.id], since ?? time, time - (since ?? time)),

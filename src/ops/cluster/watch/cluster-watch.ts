@@ -98,12 +98,14 @@ export class ClusterWatch {
       node.stop();
       this.#nodes.delete(id);
     }
+
     // A local cluster is replaced when its folder says so.
     const onOtherCluster = (): void => {
       if (dir === null) {
         statuses.updateReplaced([...this.#nodes.values()].every(({ connected }) => !connected));
       }
     };
+
     for (const id of ids) {
       if (this.#nodes.has(id)) continue;
       const onConnected = (connected: boolean): void => this.#onConnection(id, connected);
@@ -123,6 +125,7 @@ export class ClusterWatch {
         }),
       );
     }
+
     this.#folder?.stop();
     if (dir !== null) this.#folder = new FolderWatch(dir, ids, () => void this.#pollAgain());
   }
@@ -262,21 +265,25 @@ export class ClusterWatch {
   async #pollAll(): Promise<void> {
     const { dir, statuses } = this.#options;
     if (dir === null) return;
+
     this.#lookedAt = performance.now();
     // A new member is known to be starting before it is listed.
     const readStarts = async (): Promise<void> => {
       const ended = await readEndedFaults(dir);
       statuses.updateFaults(statuses.status.faults, ended);
     };
+
     if (await this.#options.members.poll(readStarts)) this.#followNodes();
     const first = !this.#lookedOnce;
     const [active, ...found] = await Promise.all([
       readActiveFaults(dir),
       ...statuses.status.nodes.map(async ({ id }) => ({ id, ...(await findNodeProcess(dir, id)) })),
     ]);
+
     const ended = await readEndedFaults(dir);
     this.#lookedOnce = true;
     if (!first) this.#reportFaults(statuses.status.faults, active, ended);
+
     // The cluster status is updated with faults before processes: faults explain why a process has
     // ended.
     statuses.updateFaults(active, ended);
@@ -298,6 +305,7 @@ export class ClusterWatch {
       if (!first) await this.#reportProcess(old, { state, pid });
       if (state === 'up') this.#nodes.get(id)?.retryNow();
     }
+
     this.#judgeSilentNodes();
   }
 
@@ -313,6 +321,7 @@ export class ClusterWatch {
         this.#emit(null, 'fault', 'warn', label, { fault: id, time: since, action: kind });
       }
     }
+
     for (const fault of old) {
       if (now.some(({ id }) => id === fault.id)) continue;
       const word = now.some((each) => replaces(each, fault)) ? 'replaced' : 'healed';
@@ -329,10 +338,12 @@ export class ClusterWatch {
   ): Promise<void> {
     const { id } = old;
     if (state === old.state && pid === old.pid) return;
+
     if (state === 'down' || (old.pid !== null && pid !== old.pid)) {
       this.#words.forget(id);
       await this.#reportExit(old);
     }
+
     const { statuses } = this.#options;
     const context = {
       cluster: statuses.status,
@@ -340,11 +351,13 @@ export class ClusterWatch {
       wall: Date.now(),
       now: performance.now(),
     };
+
     const { events, outsidePause } = describeRunChange(old, { state, pid }, context);
     if (outsidePause !== undefined) statuses.addOutsidePause(outsidePause);
     for (const { severity, text, ...details } of events) {
       this.#emit(id, 'process', severity, text, details);
     }
+
     if (old.state === 'paused') this.#options.onPoll();
   }
 
@@ -360,15 +373,18 @@ export class ClusterWatch {
         time: killed?.since ?? time,
       });
     }
+
     const isRemoved =
       this.#configuration !== null && !listMembers(this.#configuration).includes(id);
     if (isRemoved) {
       return this.#emit(id, 'process', 'info', `stopped after its removal (pid ${pid})`, { time });
     }
+
     const startedAt = (status?.wallTime ?? Date.now()) - (status?.uptimeMs ?? 0);
     const isOrderly =
       statuses.node(id)?.isStopped === true || (await hasNodeStoppedInOrder(dir, id, startedAt));
     if (isOrderly) return this.#emit(id, 'process', 'warn', `stopped (pid ${pid})`, { time });
+
     const last = await findNodeExitError(dir, id);
     const cause = last === undefined ? '' : `; its log says: ${last.slice(0, 200)}`;
     this.#emit(id, 'process', 'error', `ended (pid ${pid})${cause}`, { time });
@@ -382,6 +398,7 @@ export class ClusterWatch {
       if (!connected) void this.poll();
       return;
     }
+
     if (connected) {
       this.#options.statuses.updateReplaced(false);
     } else {
@@ -390,6 +407,7 @@ export class ClusterWatch {
         this.#options.statuses.node(id)?.silence ?? 'its connection was closed',
       );
     }
+
     const via = this.#options.routeOf?.(id)?.via;
     if (connected) {
       this.#emit(
@@ -510,10 +528,12 @@ export class ClusterWatch {
       fault: null,
       ...details,
     };
+
     this.#past.push(event);
     if (this.#past.length > 2 * REMEMBERED_EVENTS) {
       this.#past = this.#past.slice(-REMEMBERED_EVENTS);
     }
+
     for (const listener of [...this.#listeners]) listener(event);
   }
 }

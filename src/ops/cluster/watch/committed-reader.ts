@@ -138,15 +138,18 @@ export class CommittedReader {
   async #readPage(): Promise<void> {
     const status = this.#status;
     if (status === null || this.#stopped || this.#upTo === null) return;
+
     this.#skipTo(status);
     const from = this.#upTo;
     const limit = Math.min(pageEnd(from), status.commitIndex) - from;
     if (limit <= 0) return;
+
     this.#reading = true;
     this.#readAt = performance.now();
     const rows = (await this.#options.read(asLogIndex(from + 1), limit).catch(() => null)) ?? [];
     this.#reading = false;
     if (this.#stopped || this.#status === null) return;
+
     const follows = ({ index }: LogRow, position: number): boolean => index === from + 1 + position;
     const page =
       rows.length <= limit && rows.every(follows) ? rows : rows.slice(0, limit).filter(follows);
@@ -156,6 +159,7 @@ export class CommittedReader {
       this.#upTo = last.index;
       this.#previous = last.term;
     }
+
     this.#schedule(last === undefined ? AFTER_FAILURE_MS : PAGE_EVERY_MS, () => this.#begin());
   }
 

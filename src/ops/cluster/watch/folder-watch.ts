@@ -23,6 +23,7 @@ export class FolderWatch {
         file: clusterFilePaths.process(dir, id),
       })),
     ];
+
     for (const { folder, file } of folders) this.#watch(folder, basename(file), onChange);
   }
 

@@ -158,6 +158,7 @@ export class LinearizabilityMonitor {
     } else if (this.#status.verdict !== 'not-linearizable') {
       this.#status = { ...this.#status, verdict: checked > 0 ? 'linearizable' : 'gave-up' };
     }
+
     this.#options.onVerdict();
   }
 

@@ -36,6 +36,7 @@ export class LiveChecks implements DriverChecks {
         this.#announce();
       },
     });
+
     this.#traffic = new LinearizabilityMonitor({
       judge: (operations) => this.#checker.checkWindows(operations).catch(() => null),
       onVerdict: () => this.#verdict(),

@@ -101,6 +101,7 @@ export class LiveInvariants {
         lastAt: null,
         detail: null,
       };
+
       const unbroken = checked === 0 ? 'not-yet' : 'holds';
       return {
         ...invariant,

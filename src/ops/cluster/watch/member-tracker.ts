@@ -58,11 +58,13 @@ export class MemberTracker {
   async onStatus({ configuration, id, role }: MemberStatus): Promise<boolean> {
     const { clients, statuses, local } = this.#options;
     if (local !== null || role !== 'leader' || this.#isFetching) return false;
+
     const members = listMemberIds(configuration);
     const known = statuses.status.nodes;
     if (members.length === known.length && known.every((node) => members.includes(node.id))) {
       return false;
     }
+
     this.#isFetching = true;
     try {
       const present =

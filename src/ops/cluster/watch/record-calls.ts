@@ -55,10 +55,12 @@ export function recordCalls<Id>(
             value: decodeRequestValue(params).toString(),
             ...(lease !== undefined && { lease: String(lease) }),
           };
+
           const send = () => call('kv.put', params, options);
           const written = await record(log, { op: 'put', ...put }, send, ({ revision }) => ({
             revision,
           }));
+
           onWritten?.(written);
           return written;
         },
@@ -82,6 +84,7 @@ export function recordCalls<Id>(
         'kv.range': (params, options) => {
           const send = () => call('kv.range', params, options);
           if (isStale(params) || params.revision !== undefined) return send();
+
           return record(
             log,
             { op: 'range', range: rangeQueryOf(params) },

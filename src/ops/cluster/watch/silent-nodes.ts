@@ -29,14 +29,17 @@ export function judgeSilentNode(
   const links = nodes
     .filter((node) => node.state === 'up' && node.silence === undefined)
     .flatMap(({ status }) => status?.links.filter(({ peer }) => peer === id) ?? []);
+
   const isHeard = links.some(isPeerHeard);
   if (isLocal) {
     if (state !== 'up') return { silence: undefined, unknown: undefined };
     return { unknown: isHeard ? undefined : `its process runs, but ${silence}` };
   }
+
   // Such a node has said itself that it does not serve.
   if (isReplacedFailure(silence)) return { state: 'down', status: null, unknown: undefined };
   if (isHeard) return { state: 'up', status: null, unknown: undefined };
+
   // Only a refused connection proves that a node is down. A silent one may serve on the other side
   // of a partition.
   const failures = [silence, ...links.flatMap(({ failure }) => failure ?? [])];

@@ -62,9 +62,11 @@ export class ClusterStatusStore {
     ) {
       return false;
     }
+
     const views = nodes.map(
       ({ id, url }): ObservedNode => ({ ...(this.node(id) ?? unseenNode(id, url)), url }),
     );
+
     this.#status = { ...this.#status, nodes: views, leader: leaderOf(views) };
     this.#announce();
     return true;
@@ -103,6 +105,7 @@ export class ClusterStatusStore {
       this.#ledgerEnded = endedFaults;
       this.#updateEndedFaults();
     }
+
     const old = this.#status.faults;
     // Only the lost replies and the nodes of an active fault can change, and `command` contains the
     // nodes.
@@ -112,6 +115,7 @@ export class ClusterStatusStore {
       lostReplies === old[at].lostReplies &&
       hits?.length === old[at].hits?.length;
     if (faults.length === old.length && faults.every(isSame)) return;
+
     this.#status = { ...this.#status, faults };
     this.#announce();
   }
@@ -201,12 +205,15 @@ function namedLeader(nodes: readonly ObservedNode[]): NodeId | null {
   const reported = nodes.filter(
     ({ silence, state, status }) => state === 'up' && silence === undefined && status !== null,
   );
+
   const newest = reported.sort(
     (one, other) => (other.status?.term ?? 0) - (one.status?.term ?? 0),
   )[0];
+
   const named = nodes.find(({ id }) => id === newest?.status?.leader);
   // A member of etcd may never be asked, if its address does not work from here.
   if (named?.unknown !== undefined && named.names !== undefined) return named.id;
+
   return named?.state === 'up' &&
     named.unknown === undefined &&
     (named.status === null || named.silence !== undefined)

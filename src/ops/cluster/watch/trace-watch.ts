@@ -127,6 +127,7 @@ export class TraceWatch implements MessageFeed {
       isTapOnly: false,
       refusal: null,
     };
+
     this.#nodes.set(id, node);
     return node;
   }
@@ -146,10 +147,12 @@ export class TraceWatch implements MessageFeed {
       this.#addToLog(node, sampled);
       node.tap?.onRecords(tapped);
     };
+
     const onEnd = (): void => {
       node.isDetailed = null;
       node.tap?.onFailure('disconnected');
     };
+
     const wanted = { isDetailed, after: node.newest };
     // A tap cannot wait for the next status, which drives the other retries.
     const options = { deadlineMs: SUBSCRIBE_MS, retry: node.tap !== null };
@@ -163,6 +166,7 @@ export class TraceWatch implements MessageFeed {
       if (refusal !== undefined) this.#setRefusal(id, node, refusal);
       else if (!mayAnotherSucceed) onEnd();
     }
+
     node.pendingRequests -= 1;
     if (node.isDetailed !== null) this.#follow();
   }

@@ -69,6 +69,7 @@ export class WriteCounter {
     const end = this.#base + this.#counts.length - 1;
     const ready = this.#waiting.filter(({ index }) => index <= end);
     if (ready.length === 0) return;
+
     this.#waiting = this.#waiting.slice(ready.length);
     for (const point of ready) {
       const from = this.#reference;

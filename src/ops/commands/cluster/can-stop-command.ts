@@ -39,10 +39,12 @@ export const CAN_STOP_COMMAND = defineCommand({
       verdict = await judgeWithLag(context, nodes);
       return verdict.canStop;
     };
+
     const timeoutMs = args.flags.wait;
     if (timeoutMs !== null && !verdict.canStop) {
       await poll(recheck, { timeoutMs, intervalMs: RETRY_MS, signal });
     }
+
     if (driver.status().nodes.some(isReporting)) {
       return {
         lines: [verdict.text, ...verdict.reasons, ...describeSecondHand(driver.status())],
@@ -51,6 +53,7 @@ export const CAN_STOP_COMMAND = defineCommand({
         prose: true,
       };
     }
+
     const text = 'No node answers, so it is unknown whether the cluster serves.';
     return { lines: [text], json: { nodes, ...verdict, text }, exit: 4, prose: true };
   },

@@ -47,6 +47,7 @@ export const CLIENTS_COMMAND = defineCommand({
     if (driver.clients === undefined) {
       throw new UsageError(NO_CLIENT_LIST, { next: 'try it after raftkv-tui start' });
     }
+
     // The number of leases comes from the status, which in a script may be old.
     if (surface === 'shell') await driver.refresh(1_000);
     const list = await driver.clients();
@@ -61,6 +62,7 @@ export const CLIENTS_COMMAND = defineCommand({
       'WATCHES',
       'LEASES',
     ];
+
     const rows = list.clients.map((each) => [
       formatClientName(each),
       each.node,
@@ -69,6 +71,7 @@ export const CLIENTS_COMMAND = defineCommand({
       formatCallRate(each),
       ...[each.calls, each.errors, each.watches, each.leases].map(formatWithCommas),
     ]);
+
     const hasAnswer = list.unlisted.length < driver.status().nodes.length;
     const withoutRows = hasAnswer ? [NO_CLIENTS] : [];
     const listed =

@@ -58,6 +58,7 @@ const nodes = defineCommand({
       node.pid === null ? '-' : String(node.pid),
       node.url,
     ]);
+
     return {
       lines: alignTextColumns([['NODE', 'STATE', 'PID', 'URL'], ...rows], [2]),
       json: {

@@ -44,26 +44,31 @@ export const DOCTOR_COMMAND = defineCommand({
     await context.driver.compareData?.(context.signal);
     const problems = listProblems({ ...readDiagnosisContext(context.driver, context.wall), audit });
     const status = context.driver.status();
+
     // An injected fault needs no search for its cause.
     const isUnexplained = problems.some(
       ({ faults = [], kind }) => faults.length === 0 && SYMPTOMS.includes(kind),
     );
+
     const members =
       flags.members || (isUnexplained && audit !== undefined) ? reportOnMembers(status, audit) : [];
     const report = members.flatMap(({ observations, summary }) => [
       summary,
       ...observations.map((line) => `   ${line}`),
     ]);
+
     const notes = [
       ...(members.length === 0 ? listRecentErrors(status, audit) : []),
       ...describeFatalErrors(status),
       ...describeSecondHand(status),
       ...listUncompared(status, audit),
     ];
+
     const lines = formatFindings(problems, context);
     const hasFailed = problems.some(
       ({ kind, severity }) => severity === 'error' || kind === 'uncompared',
     );
+
     const exitWithoutOutage = hasFailed ? 1 : 0;
     const exit = problems.some(isOutage) ? 4 : exitWithoutOutage;
     const troubles = problems.map((finding) => findingJson(finding, context));

@@ -93,11 +93,13 @@ export const MEMBER_COMMAND = defineCommand({
 function memberActionOf(context: CommandContext, args: Args): MembershipChangeAction | null {
   const change = changeOf(args);
   if (change === 'ls') return null;
+
   const [name, address] = parseNode(
     args.values.get('node') ?? null,
     change,
     context.driver.dialect,
   );
+
   const force = args.flags.force;
   const out = args.flags.out && expandHome(args.flags.out);
   if (change === 'add') {
@@ -108,8 +110,10 @@ function memberActionOf(context: CommandContext, args: Args): MembershipChangeAc
   if (change === 'remove' && context.driver.hasFolderOf?.(name) === true) {
     return { type: 'remove-member', node: asNodeId(name), force };
   }
+
   const node = parseMember(context, name, change);
   if (change === 'update') return { type: 'update-member', node, address, out, force };
+
   return change === 'remove'
     ? { type: 'remove-member', node, out, force }
     : { type: 'promote-member', node, force };
@@ -155,10 +159,12 @@ function parseNode(
       next: `member ${change} ${text.split('=')[0]}`,
     });
   }
+
   const freeName = dialect.hasFreeMemberNames ? /^\w[\w.-]*(?==)/.exec(text)?.[0] : undefined;
   const [machine] = parseMachineAddresses([
     freeName === undefined ? text : `NAME${text.slice(freeName.length)}`,
   ]);
+
   return machine === undefined
     ? [null, null]
     : [freeName ?? machine.id, { host: machine.host, port: machine.port }];
@@ -178,6 +184,7 @@ async function listMembers(driver: CommandContext['driver']): Promise<CommandRes
     url: node.url,
     ...(node.names !== undefined && { name: node.names[0], memberId: node.names[1] }),
   }));
+
   const quorum = majority(voters.length);
   const margin = observeMargin(status);
   const spare = Math.max(0, countTolerated(margin));
@@ -186,6 +193,7 @@ async function listMembers(driver: CommandContext['driver']): Promise<CommandRes
     unready.length === 0
       ? ''
       : `, since ${joinWithConjunction(unready)} ${unready.length === 1 ? 'is' : 'are'} not available`;
+
   const states = new Map(status.nodes.map((node) => [node.id, stateOf(node)]));
   const hasNames = nodes.some(({ name }) => name !== undefined);
   const rows = nodes.map(({ id, role, version, url, name = '', memberId = '' }) => [
@@ -196,6 +204,7 @@ async function listMembers(driver: CommandContext['driver']): Promise<CommandRes
     url,
     ...(hasNames ? [memberId, name] : []),
   ]);
+
   return {
     lines: [
       ...alignTextColumns([

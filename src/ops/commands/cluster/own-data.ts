@@ -44,6 +44,7 @@ export async function compareDataWithLeader(
     consistency: 'stale',
     ...(hasWithdrawn(status) ? { diverged: true } : {}),
   };
+
   const { revision } = await kv.range({ countOnly: true }, there);
   const onLeader = await leaderAt(kv, revision);
   const own = rows(kv, { ...there, revision });
@@ -69,6 +70,7 @@ export async function compareDataWithLeader(
     if (order >= 0) theirs = await others.next();
     if (order <= 0) mine = await own.next();
   }
+
   return { keys, missing, revision };
 }
 

@@ -40,6 +40,7 @@ export const REFILL_NODE_COMMAND = defineCommand({
         'refill does not work on this cluster: a member cannot rejoin without its data. To replace one, see raftkv-tui member --help.',
       );
     }
+
     await driver.refresh(REFRESH_MS);
     const node = parseSingleNodeId(getRequiredArgument(args, 'node'), nodeScope(context));
     const { leader, nodes } = driver.status();
@@ -51,6 +52,7 @@ export const REFILL_NODE_COMMAND = defineCommand({
         next: 'transfer makes another node leader',
       });
     }
+
     const isUp = nodes.some(({ id, state }) => id === node && state === 'up');
     const own = isUp ? await compareDataWithLeader(driver, node) : null;
     const uncomparedEntries = own === null ? null : countUncompared(driver.status(), node);
@@ -58,6 +60,7 @@ export const REFILL_NODE_COMMAND = defineCommand({
       own === null
         ? [`${node} is not running: what only ${node} has cannot be shown.`]
         : ownLines(node, leader, own, uncomparedEntries ?? 0);
+
     const json = {
       node,
       leader,
@@ -65,10 +68,12 @@ export const REFILL_NODE_COMMAND = defineCommand({
       missingHere: own?.missing ?? null,
       uncomparedEntries,
     };
+
     const needsFolder = nodes.some((each) => each.id === node && isOutdated(each));
     if (!driver.actionGroups?.includes('process-faults')) {
       return manualSteps(node, report, json, needsFolder);
     }
+
     return fill(context, node, report, json, args.flags.yes);
   },
 });
@@ -95,6 +100,7 @@ async function fill(
       };
     }
   }
+
   const done = new AbortController();
   const reporting = reportProgress(context, node, done.signal);
   const { text } = await driver
@@ -103,6 +109,7 @@ async function fill(
       done.abort();
       return reporting;
     });
+
   return {
     lines: [...(isAgreed ? report : []), text],
     json: { ...json, refilled: true, done: text },
@@ -153,11 +160,13 @@ function manualSteps(
           'start it again with the same configuration: the leader fills the new, empty folder',
         ]),
   ];
+
   const lines = [
     ...report,
     `This program cannot restart nodes on other machines, so do this by hand, while all other nodes run:`,
     ...steps.map((step, i) => `  ${i + 1}. ${step}`),
   ];
+
   return { lines, json: { ...json, refilled: false, steps }, exit: 1 };
 }
 
@@ -184,6 +193,7 @@ function ownLines(
       : [
           `Not compared: ${entries} that ${node} has not applied. Its log may hold acknowledged writes, so keep its old data folder.`,
         ];
+
   const lacks =
     missing === 0
       ? []
@@ -197,6 +207,7 @@ function ownLines(
       ...warning,
     ];
   }
+
   const rest = keys.length - MAX_LISTED;
   return [
     `${formatCountWithNoun(keys.length, 'key')} ${keys.length === 1 ? 'has a value' : 'have values'} that only ${node} has, up to its revision ${revision}:`,

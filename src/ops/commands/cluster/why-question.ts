@@ -52,19 +52,24 @@ export function answerWhyQuestion(
     }
     return explainLogEntry(context, index);
   }
+
   const term = context.status.nodes.some(({ id }) => id === about) ? null : explainTerm(about);
   if (term !== null) return term;
+
   const lessons = isNodeName(about, context) ? [] : findLessonFaqEntries(about);
   if (lessons.length > 0) return lessons.slice(0, MAX_LESSONS).flatMap(lessonLines);
   if (!isNodeName(about, context) && !/^n\d+$|[,!]/.test(about)) {
     throw new UsageError(`there is no node or term "${about}"`, { next: suggestTerm(about) });
   }
+
   const id = parseSingleNodeId(about, { status: context.status, ...scope, random: () => 0 });
   const own = problems.filter(({ nodes }) => nodes.includes(id));
+
   // The explanation begins with the node's state.
   const repeated = own
     .filter(({ kind }) => kind === 'node-down' || kind === 'unknown')
     .map(describeFinding);
+
   return [
     ...explainNodeState(context, id),
     ...findingLines(own, target).filter((line) => !repeated.includes(line)),

@@ -48,6 +48,7 @@ export function parseClientLink(
       next: 'write clients n1, or n1 clients',
     });
   }
+
   const scope = isSender ? parseScope(context, from, to) : parseScope(context, to, from);
   const { bothWays, delayMs, drop, duplicate, forMs, instead, only } = effect;
   if ((drop > 0 && drop < 1) || duplicate > 0 || only !== undefined) {
@@ -66,6 +67,7 @@ export function parseClientLink(
   if (drop === 0 && (delayMs[1] === 0 || delayMs[1] > MAX_DELAY_MS)) {
     throw new UsageError('the delay must be between 1ms and 60s', { next: 'add --delay 200ms' });
   }
+
   const direction = isSender ? 'requests' : 'replies';
   return {
     type: 'client-link',
@@ -92,6 +94,7 @@ export function parseLoseReply(
   if (flags.share === 0) {
     throw new UsageError('--share cannot be 0', { next: 'write a probability: 0.3 or 30%' });
   }
+
   const count = flags.count ?? (flags.share === null ? 1 : null);
   const { method, nth, prefix, seed, share } = flags;
   if (nth !== null && share !== null) {
@@ -100,6 +103,7 @@ export function parseLoseReply(
   if (seed !== null && share === null) {
     throw new UsageError('--seed needs --share', { next: 'add --share 30%' });
   }
+
   const action: LoseReplyFaultAction = {
     type: 'lose-reply',
     ...parseScope(context, clients, nodes),
@@ -121,6 +125,7 @@ export function parseLoseReply(
       next: `use at most ${MAX_FAULT_PREFIX_LENGTH} plain characters of it`,
     });
   }
+
   return action;
 }
 

@@ -192,11 +192,13 @@ const link = defineFault(
         next: 'add --drop 0.3, --delay 80ms..120ms or --duplicate 0.1',
       });
     }
+
     const effect = {
       drop: drop ?? 0,
       delayMs: delay ?? ([0, 0] as const),
       duplicate: duplicate ?? 0,
     };
+
     return linkAction(
       context,
       args,
@@ -283,6 +285,7 @@ const DESCRIBED_COMMANDS = NODE_FAULT_KINDS.map((kind) => {
     ...Object.fromEntries(Object.values(options).map((option) => [option.flag, toFlag(option)])),
     ...FAULT_FLAGS,
   };
+
   return defineFault(
     { name: kind, summary, params: [NODES_PARAM], flags, examples, needs: 'node-faults' },
     (context, args) =>
@@ -404,6 +407,7 @@ const faults = defineCommand({
         each.until === null ? '' : `  ends in ${formatPreciseTime(Math.max(0, each.until - now))}`;
       return `${each.id}  ${describeActiveFault(each)}  for ${formatPreciseTime(Math.max(0, now - each.since))}${ends}  by ${each.owner}`;
     });
+
     const rows = active.map((each) => [
       String(each.id),
       describeActiveFault(each),
@@ -411,6 +415,7 @@ const faults = defineCommand({
       each.until === null ? '' : formatPreciseTime(Math.max(0, each.until - now)),
       each.owner,
     ]);
+
     const table = { columns: ['ID', 'FAULT', 'FOR', 'ENDS IN', 'BY'], rows };
     const json = {
       faults: active.map((each) => ({
@@ -418,6 +423,7 @@ const faults = defineCommand({
         ...defined({ lostReplies: each.lostReplies, hits: each.hits }),
       })),
     };
+
     return { lines: lines.length === 0 ? ['no faults are active'] : lines, json, exit: 0, table };
   },
 });
@@ -457,11 +463,13 @@ function linkAction(
   if (seed !== null) {
     throw new UsageError('--seed works only with clients at one end', { next: 'leave it out' });
   }
+
   const from = parseLinkEnd(context, sender);
   const to = parseLinkEnd(context, receiver);
   if (from === to) {
     throw new UsageError('a link needs two different nodes', { next: 'name two different nodes' });
   }
+
   return { type: 'link', from, to, ...effect };
 }
 
@@ -479,8 +487,10 @@ function parseLinkEnd(context: CommandContext, text: string): NodeId {
       next: `${error.next} (for an application, write client:${text})`,
     });
   }
+
   const [node, ...others] = nodes;
   if (node !== undefined && others.length === 0) return node;
+
   throw new UsageError(`"${text}" names several nodes`, {
     next: 'name one node, or cut several off with isolate or partition',
   });
@@ -501,6 +511,7 @@ function faultId(status: ClusterStatus, text: string | undefined): number | null
     Number.MAX_SAFE_INTEGER,
   );
   if (status.faults.some((active) => active.id === id)) return id;
+
   const known = status.faults.map((active) => active.id).join(', ');
   throw new UsageError(`there is no fault ${id}`, {
     next: known === '' ? 'no faults are active' : `active faults: ${known}`,

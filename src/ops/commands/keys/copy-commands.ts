@@ -142,10 +142,12 @@ function findNameWarning({ changes }: Plan, args: Args): string | null {
     return `NEW is the whole name of the key; to put it into that folder, name it ${quoteConsoleShellWord(newName + ownName)}`;
   }
   if (newName === '' || name.endsWith('/') === newName.endsWith('/')) return null;
+
   const example = name.endsWith('/')
     ? changes[0]
     : changes.find(({ key }) => key.startsWith(`${name}/`));
   if (example === undefined) return null;
+
   return `only ${name.endsWith('/') ? 'OLD' : 'NEW'} ends with a slash, which gives names such as ${quoteConsoleShellWord(example.target ?? '')}`;
 }
 
@@ -181,6 +183,7 @@ function adviseOnFolder(
     'no-lease': noLease,
     'dry-run': dryRun,
   };
+
   return [
     `To ${verb} these keys, write: ${formatCommand(context, verb, [prefix, target + separator], flags)}`,
   ];
@@ -219,9 +222,11 @@ function resultOf(
   const [main, aside] = args.flags.prefix
     ? [[...lines, ...warnings], remarks]
     : [lines, [...warnings, ...remarks]];
+
   const leases = plan.dropsLeases
     ? []
     : [...new Set(plan.changes.flatMap((change) => change.leases))];
+
   return {
     lines: context.isInteractive ? [...main, ...aside] : main,
     ...(aside.length > 0 && { notice: aside.join(' ') }),
@@ -256,10 +261,12 @@ async function listChanges(
     target,
     overwrites,
   }));
+
   const lines = changes.map(
     ({ key, target, overwrites }) =>
       `${quoteWordIfNeeded(key)} -> ${quoteWordIfNeeded(target)}${overwrites ? '  (exists)' : ''}`,
   );
+
   const loss = await warnOfLoss(context, plan.changes, scopeOf(verb, args));
   const remarks = [
     ...warnOfNeighbours(plan, args),
@@ -267,8 +274,10 @@ async function listChanges(
     ...adviseOnLeases(plan),
     ...loss,
   ];
+
   const more = { changes, revertible: loss.length === 0 };
   if (refusal === null) return resultOf(context, args, run, lines, remarks, more);
+
   const { exit, problem } = refusal;
   return {
     ...resultOf(
@@ -315,6 +324,7 @@ async function runCopy(
     return refuse('there is no such key; for a folder, add --prefix');
   }
   if (args.flags.dryRun) return listChanges(verb, context, args, run);
+
   const refusal = findRefusal(run, args);
   if (refusal?.exit === 3) return refuse(refusal.problem);
   if (refusal !== null) {
@@ -322,6 +332,7 @@ async function runCopy(
       next: 'add --in-batches; other clients may then see the change half done',
     });
   }
+
   const outcome = await execute(context, plan, options);
   const { applied, stop, newKeys } = outcome;
   const isHalfDone = stop !== null && (applied.length > 0 || stop.type === 'unknown');
@@ -329,12 +340,14 @@ async function runCopy(
     describeProgress(outcome),
     ...(isHalfDone ? [await adviseFinish(verb, context, args, plan)] : []),
   ];
+
   const remarks = [
     ...warnOfNeighbours(plan, args),
     ...describeRemarks(outcome),
     ...(stop === null ? adviseOnLeases(plan) : []),
     ...(await adviseRevert(context, outcome, scopeOf(verb, args), options)),
   ];
+
   const result = resultOf(
     context,
     args,
@@ -343,6 +356,7 @@ async function runCopy(
     remarks,
     newKeys.length > 0 ? { newKeys } : {},
   );
+
   return stop === null ? { ...result, trailer: `rev ${applied.at(-1)?.revision}` } : result;
 }
 
@@ -362,6 +376,7 @@ async function adviseFinish(
         describeExisting,
         () => null,
       );
+
   const flags = {
     prefix,
     'in-batches': prefix,
@@ -369,5 +384,6 @@ async function adviseFinish(
     'no-lease': noLease,
     resume,
   };
+
   return `To finish${existing === null ? '' : `, and replace ${existing}`}: ${formatCommand(context, verb, namesOf(args), flags)}`;
 }

@@ -93,12 +93,14 @@ export const DELETE_COMMAND = defineCommand({
     if (range !== null) {
       return deleteRange(context, args, range, await planUnseen(context, args, range));
     }
+
     assert(key !== undefined, 'the parser wants a key where no flag replaces it');
     if (args.flags.inBatches) {
       throw new UsageError('--in-batches is for a range', {
         next: `write ${formatCommand(context, 'del', [key], { 'dry-run': args.flags.dryRun, 'if-revision': args.flags.ifRevision })}`,
       });
     }
+
     const revision = args.flags.ifRevision;
     return revision === null
       ? deleteKey(context, args, key)
@@ -114,6 +116,7 @@ function rangeFromFlags(args: Args): KeyRange | null {
     ...(start == null ? {} : { start }),
     ...(end == null ? {} : { end }),
   };
+
   const isAll = args.flags.all;
   if (!isAll && Object.keys(bounds).length === 0) return null;
   if (args.values.has('key')) {
@@ -129,6 +132,7 @@ function rangeFromFlags(args: Args): KeyRange | null {
       next: 'leave --all out to delete these keys only',
     });
   }
+
   // `del` refuses a range whose bounds are all empty texts: a script with an empty variable would
   // delete everything.
   if (!isAll && Object.values(bounds).every((bound) => bound === '')) {
@@ -136,6 +140,7 @@ function rangeFromFlags(args: Args): KeyRange | null {
       next: 'write del --all to delete them',
     });
   }
+
   return isAll ? { prefix: '' } : bounds;
 }
 
@@ -150,6 +155,7 @@ async function explainMissingKey(
       ...(prefix === '' ? { all: true } : { prefix }),
       'dry-run': args.flags.dryRun,
     });
+
   const prefix = prefixFromGlobPattern(key);
   if (prefix !== null) {
     return `del takes no pattern; to delete these keys, write: ${advise(prefix)}`;
@@ -157,6 +163,7 @@ async function explainMissingKey(
   if (key.includes('*')) {
     return `del takes no pattern; to list the keys that match it: ${formatCommand(context, 'search', [key], {})}`;
   }
+
   return explainFolder(
     context,
     key,
@@ -176,6 +183,7 @@ async function deleteKey(context: CommandContext, args: Args, key: string): Prom
     exit: deleted ? 0 : 3,
     trailer: `${deleted ? '' : 'no such key  '}rev ${revision}  ${elapsedSince(started)}`,
   };
+
   return deleted
     ? result
     : withAdvice(context, result, await explainMissingKey(context, args, key));
@@ -193,16 +201,19 @@ async function deleteUnchangedKey(
     success: [{ delete: key }],
     failure: [{ get: key }],
   };
+
   const answer = await requireTransactionalStore(context).transaction(
     request,
     callOptions(context, args),
   );
+
   const changedAt = answer.succeeded ? null : (answer.results[0]?.kv?.modRevision ?? 0);
   const json = {
     deleted: answer.succeeded,
     revision: answer.revision,
     ...(changedAt === null ? {} : { modRevision: changedAt }),
   };
+
   const trailer = `rev ${answer.revision}  ${elapsedSince(started)}`;
   if (changedAt === null) {
     return {
@@ -214,6 +225,7 @@ async function deleteUnchangedKey(
       written: writtenKey(key, answer.revision, false),
     };
   }
+
   const why = changedAt === 0 ? 'there is no such key' : `the key was changed at rev ${changedAt}`;
   return { lines: [`(unchanged) ${why}`], raw: '0\n', json, exit: 3, trailer, notice: why };
 }
@@ -282,6 +294,7 @@ async function deleteRange(
     const failed = await reportStop(context, args, outcome, outcome.stop);
     return { ...failed, lines: [...failed.lines, ...advice], ...journalUpdateOf(outcome) };
   }
+
   const deleted = countDone(outcome);
   const revision = lastRevisionOf(outcome);
   const result: CommandResult = {
@@ -295,6 +308,7 @@ async function deleteRange(
     exit: deleted > 0 ? 0 : 3,
     trailer: `rev ${revision}  ${elapsedSince(started)}`,
   };
+
   const { prefix } = args.flags;
   return deleted === 0 && prefix?.includes('*')
     ? withAdvice(context, result, await explainMissingKey(context, args, prefix))
@@ -310,14 +324,17 @@ async function reportStop(
   const { prefix, from, to, all, inBatches } = args.flags;
   const { error = new RpcError('NO_QUORUM', { detail: stop.problem }) } = stop;
   if (!inBatches && error instanceof RpcError && error.kind === 'TOO_LARGE') throw tooManyKeys();
+
   const failed = commandResultFromError(error, true, await diagnoseFailure(stop.error, context));
   const deleted = countDone(outcome);
   if (deleted === 0 && stop.type !== 'unknown' && stop.error !== undefined) return failed;
+
   const next = `To finish: ${formatCommand(context, 'del', [], { prefix, from, to, all, 'in-batches': inBatches })}`;
   const progress =
     deleted === 0 && stop.type === 'unknown'
       ? failed.lines.slice(0, 1)
       : [describeProgress(outcome)];
+
   return {
     lines: [...progress, next],
     json: { error: { ...failureOf(failed), next }, deleted },

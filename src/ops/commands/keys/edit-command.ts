@@ -31,6 +31,7 @@ export const EDIT_COMMAND = defineCommand({
     if (editor === undefined && context.console === undefined) {
       throw new UsageError('edit needs a terminal', { next: 'in a script, use put or cas' });
     }
+
     const { kv } = await driver.kv.get(key, { signal });
     const problem = findEditProblem(kv?.value ?? '', clusterFlagsOf(context));
     if (problem !== null) throw new UsageError(problem);
@@ -42,17 +43,21 @@ export const EDIT_COMMAND = defineCommand({
         toEdit: { key, kv, discardsDraft: args.flags.discard },
       };
     }
+
     if (args.flags.discard) editor.drafts.delete(key);
     const opened = editor.drafts.get(key) ?? beginDraft(kv);
     const edited = await editor.open(opened.text);
     if ('problem' in edited) throw new UsageError(`${edited.problem} Nothing was saved.`);
+
     const draft = { ...opened, text: edited.text };
     const result =
       valueOfDraft(draft) === (kv?.value ?? '')
         ? resultOf(0, 'The value is unchanged.')
         : await save(context, key, draft);
+
     editor.drafts.delete(key);
     if (result.exit === 0) return result;
+
     editor.drafts.set(key, draft);
     return {
       ...result,
@@ -84,6 +89,7 @@ async function save(context: CommandContext, key: string, draft: Draft): Promise
   if (question !== null && !(await ask(context, question))) {
     return resultOf(1, 'Nothing was saved.');
   }
+
   for (let { base } = draft; ; ) {
     const outcome = await saveValue(driver.kv, key, base, valueOfDraft(draft));
     if (outcome.type === 'failed') return resultOf(1, outcome.problem);

@@ -87,15 +87,18 @@ const history = defineCommand({
       key,
       max === 0 ? Number.POSITIVE_INFINITY : max,
     );
+
     const names = await nameWriters(
       context,
       key,
       versions.map(({ origin }) => origin),
     );
+
     const named = versions.map((each) => ({
       ...keyVersionToJson(each),
       ...defined({ writer: writerNameOf(names, each.origin) }),
     }));
+
     const json = { key, versions: named, ...last };
     const trailer = `rev ${last.revision}  ${describeExtent(last)}  ${formatPreciseTime(performance.now() - started)}`;
     const compacted = !last.more && last.compactedBelow > 0 ? { notice: describeExtent(last) } : {};
@@ -110,11 +113,13 @@ const history = defineCommand({
       };
       return withAdvice(context, nothing, await adviseOnFolder(context, args, key));
     }
+
     const raw = versions.map((version) => `${formatTsvRow(fieldsOf(version))}\n`).join('');
     const isCut = last.more && args.flags.limit === null;
     const notice = isCut
       ? { notice: `the newest ${versions.length} versions: --limit 0 lists all` }
       : compacted;
+
     const lines = versions.map((version) => versionLine(version, names));
     return { lines, raw, json, exit: 0, trailer, table: tableOf(versions, names), ...notice };
   },
@@ -155,6 +160,7 @@ async function listPrefixHistory(
       next: 'write history KEY, or history --prefix P',
     });
   }
+
   const started = performance.now();
   const options = readOptions(context, args);
   const { before } = args.flags;
@@ -164,6 +170,7 @@ async function listPrefixHistory(
     { prefix, limit, before },
     options,
   );
+
   const origins = await readOrigins(context.driver, changes, options);
   const names = await nameWriters(context, prefix, [...origins.values()]);
   const writerOf = (change: PutOrDeleteEvent): string | undefined =>
@@ -172,6 +179,7 @@ async function listPrefixHistory(
     ...watchEventToJson(change),
     ...defined({ writer: writerOf(change) }),
   }));
+
   const compacted = since > 1 ? `changes before rev ${since} are compacted` : 'all changes';
   const older = more ? `for older changes, add --before ${since}` : compacted;
   const extent = isComplete ? older : INCOMPLETE_LIST;
@@ -182,6 +190,7 @@ async function listPrefixHistory(
     formatTime(origins.get(change.revision)),
     writerOf(change) ?? '',
   ]);
+
   return noteReadablePart(context.driver, prefix, {
     lines:
       rows.length === 0 ? ['(nothing)'] : rows.map((cells) => `rev ${cells.join('  ')}`.trimEnd()),
@@ -256,6 +265,7 @@ function tableOf(
       version.type === 'put'
         ? [String(version.kv.version), formatStoredValue(version.kv.value)]
         : ['', '(deleted)'];
+
     const writer = [String(origin?.session ?? ''), writerNameOf(names, origin) ?? ''];
     return [
       String(revision),
@@ -266,6 +276,7 @@ function tableOf(
       ...writer,
     ];
   });
+
   return { columns: ['REV', 'VERSION', 'VALUE', 'TIME', 'INDEX', 'SESSION', 'WRITER'], rows };
 }
 
@@ -306,6 +317,7 @@ const watch = defineCommand({
       ...callOptions(context, args),
       ...reportOutages(context),
     });
+
     if (query.key !== undefined) void warnOfFolder(context, query.key, callOptions(context, args));
     for await (const event of changes) {
       events += 1;
@@ -317,6 +329,7 @@ const watch = defineCommand({
       });
       if (events >= max) break;
     }
+
     return {
       lines: [],
       raw: '',
@@ -351,6 +364,7 @@ function watchQuery(args: CommandArgs<typeof WATCH_FLAGS>): WatchQuery {
       next: 'write watch KEY, or watch --prefix P; --prefix "" means all keys',
     });
   }
+
   const fromRevision = args.flags.fromRevision ?? args.flags.rev;
   return {
     ...(key === undefined ? { prefix: prefix ?? '' } : { key }),

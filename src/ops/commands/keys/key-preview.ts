@@ -36,11 +36,13 @@ export async function previewKeyChange(
   const key = args.values.get('key');
   const value = args.values.get('value');
   if (key === undefined) return null;
+
   const name = quoteConsoleShellWord(key);
   const describe = (current: string): string =>
     value === undefined
       ? `deletes ${name}, ${current}`
       : `sets ${name}, ${current}, to ${shorten(value)}`;
+
   try {
     const { kv } = await context.driver.kv.get(key, callOptions(context, args));
     if (kv !== null) {
@@ -89,6 +91,7 @@ export async function previewRangeDelete(
     texts.push(`deletes ${describeKeys(countKeys(changes), names)}`);
     plan = { ...plan, changes: [...plan.changes, ...changes], revision };
   }
+
   const loss = await warnOfLoss(context, plan.changes, ranges.map(selectionAround));
   return {
     plan,

@@ -32,6 +32,7 @@ export function parseKeySearch(text: string): KeySearch {
     const wanted = isExcluded ? word.slice(1) : word;
     return { isExcluded, find: wanted.includes('*') ? patternFinder(wanted) : wordFinder(wanted) };
   });
+
   const pattern = words.find((word) => word.includes('*') && !word.startsWith('!'));
   return {
     prefix: pattern?.split(/[*?]/)[0] ?? '',
@@ -71,6 +72,7 @@ function wordFinder(word: string): KeySearch['match'] {
     const found = expression.exec(text);
     return found === null ? null : [found.index, found.index + found[0].length];
   };
+
   return (kv) => {
     const name = findIn(kv.key);
     const found = findIn(kv.value);
@@ -92,6 +94,7 @@ function patternFinder(pattern: string): KeySearch['match'] {
     const source = piece.split('?').map(escapeRegExp).join('.');
     return new RegExp(`${i === 0 ? '^' : ''}${source}${i === all.length - 1 ? '$' : ''}`, 'gsu');
   });
+
   return ({ key }) => {
     let name: TextRange | null = null;
     let at = 0;

@@ -92,6 +92,7 @@ const put = defineCommand({
       lease === null
         ? ''
         : `  lease ${lease.id}${lease.ttlMs === null ? '' : `, ${formatDuration(lease.ttlMs)}`}`;
+
     return {
       lines: ['OK'],
       written: writtenKey(key, written.revision, true),
@@ -124,6 +125,7 @@ async function putWithLease(
 ): Promise<PutResult> {
   const options = callOptions(context, args);
   const { ttl: ttlMs } = args.flags;
+
   // As in etcdctl, 0 means no lease.
   const id =
     args.flags.lease === null || args.flags.lease === '0'
@@ -143,6 +145,7 @@ async function putWithLease(
       next: '--ttl grants a lease for this key alone',
     });
   }
+
   const store = requireTransactionalStore(context);
   const lease = await store.grantLease(ttlMs, options);
   try {
@@ -177,6 +180,7 @@ const get = defineCommand({
       const advice = await explainFolder(context, key, readOptions(context, args), list);
       return withAdvice(context, { lines: ['(nil)'], raw: '', json, exit: 3, trailer }, advice);
     }
+
     const trailer = `${historyOf(kv)}  ${elapsedSince(started)}`;
     return {
       lines: context.isInteractive ? formatReadableValue(kv.value) : [formatStoredValue(kv.value)],
@@ -222,6 +226,7 @@ const cas = defineCommand({
         next: 'write cas KEY OLD NEW, or cas KEY NEW --absent',
       });
     }
+
     const value = second ?? getRequiredArgument(args, 'old');
     const expect = absent ? null : getRequiredArgument(args, 'old');
     const answer = await context.driver.kv.cas(
@@ -230,6 +235,7 @@ const cas = defineCommand({
       value,
       callOptions(context, args),
     );
+
     const current = answer.current === null ? '(nil)' : formatStoredValue(answer.current);
     const hasBytes = answer.current !== null && isNonUtf8ByteText(answer.current);
     return {
@@ -277,6 +283,7 @@ const retry = defineCommand({
         prose: true,
       };
     }
+
     const name = RETRIED_WRITES[done.method];
     const json = { retried: name, key: done.key, revision: done.revision, changed: done.changed };
     const outcome = done.changed ? 'was applied once' : 'changed nothing';

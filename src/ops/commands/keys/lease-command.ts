@@ -94,6 +94,7 @@ export const LEASE_COMMAND = defineCommand({
       }
       return listLeases(context, args);
     }
+
     const store = requireTransactionalStore(context);
     if (operand === undefined) {
       const needed = action === 'grant' ? 'a time to live' : 'the id of a lease';
@@ -102,8 +103,10 @@ export const LEASE_COMMAND = defineCommand({
       });
     }
     if (action === 'grant') return grantLease(store, parseTimeToLive(operand), context, args);
+
     const id = parseLeaseId(operand, context.driver.dialect);
     if (action === 'revoke') return revokeLease(store, id, context, args);
+
     return action === 'ttl'
       ? showLease(store, id, context, args)
       : keepLeaseAlive(store, id, context, args);
@@ -155,6 +158,7 @@ async function revokeLease(
       trailer: 'no such lease: it has expired, was revoked, or was never granted',
     };
   }
+
   return {
     lines: ['OK'],
     json,
@@ -174,6 +178,7 @@ async function showLease(
     ...callOptions(context, args),
     ...(withKeys ? { keys: true } : {}),
   });
+
   const keys = lease.keys ?? [];
   const hidden = withKeys ? lease.keyCount - keys.length : 0;
   return {
@@ -201,6 +206,7 @@ async function listLeases(context: CommandContext, args: Args): Promise<CommandR
     max,
     callOptions(context, args),
   );
+
   const rows = leases.map(({ id, keyCount, keys = [], remainingMs, ttlMs }) => [
     String(id),
     formatAge(remainingMs),
@@ -209,6 +215,7 @@ async function listLeases(context: CommandContext, args: Args): Promise<CommandR
     keys.slice(0, SHOWN_KEYS).map(quoteConsoleShellWord).join(' ') +
       (keyCount > Math.min(keys.length, SHOWN_KEYS) ? ' …' : ''),
   ]);
+
   const columns = ['LEASE', 'LEFT', 'TTL', 'KEYS', ''];
   const hidden = count - leases.length;
   return {
@@ -284,5 +291,6 @@ async function keepLeaseAlive(
     await pause(waitMs, signal);
     if (signal.aborted) break;
   }
+
   return { lines: [], raw: '', json: null, exit: 0, trailer: `lease ${id} expires after its TTL` };
 }

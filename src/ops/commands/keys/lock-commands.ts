@@ -132,6 +132,7 @@ export const ELECTION_CLAIM_COMMAND = defineCommand({
       });
     }
     if (value !== undefined) return ownName(context, args, name, value);
+
     return args.flags.listen ? observeOwners(context, name) : showOwner(context, name);
   },
 });
@@ -165,11 +166,13 @@ async function ownName(
       next: 'check for an empty variable',
     });
   }
+
   // Without a list of processes, the program could outlive the lock.
   if (args.rest.length > 0) assertUnix('A lock or claim with a program');
   if (args.rest.length === 0 && args.flags.leaveBackground) {
     throw new UsageError('--leave-background needs a program to run', { next: 'add -- COMMAND' });
   }
+
   const locks = new Locks(store);
   const waiting = new AbortController();
   try {
@@ -259,18 +262,22 @@ async function holdUntilStopped(
     raw: `${formatTsvRow([key, String(token)])}\n`,
     json: { name, key, token },
   });
+
   const stopped = AbortSignal.any([signal, owned.signal]);
   if (!stopped.aborted) {
     await new Promise((resolve) => stopped.addEventListener('abort', resolve, { once: true }));
   }
+
   if (!signal.aborted) throw owned.signal.reason;
   const isReleased = await owned.release().then(
     () => true,
     () => false,
   );
+
   const trailer = isReleased
     ? `${name} is free`
     : `${name} will be released when its TTL expires, because the cluster did not answer`;
+
   return { lines: [], raw: '', json: null, exit: 0, trailer };
 }
 
@@ -285,6 +292,7 @@ async function runWhileOwned(
     RAFTKV_LOCK_KEY: owned.key,
     RAFTKV_LOCK_TOKEN: String(owned.token),
   };
+
   try {
     const options = { env, signal: owned.signal, leavesBackground: flags.leaveBackground };
     const programExit = (await runExternalProgram?.(command, options)) ?? 0;
@@ -322,10 +330,12 @@ async function showOwner(context: CommandContext, name: string): Promise<Command
   const owner = await electionOf(requireTransactionalStore(context), name).leader({
     signal: context.signal,
   });
+
   const json = ownerToJson(name, owner);
   if (owner === null) {
     return { lines: ['(nil)'], raw: '', json, exit: 3, trailer: `no program claims ${name}` };
   }
+
   return {
     lines: [formatStoredValue(owner.value)],
     raw: owner.value,
@@ -349,6 +359,7 @@ async function observeOwners(context: CommandContext, name: string): Promise<Com
   } catch (error) {
     if (!signal.aborted) throw error;
   }
+
   return { lines: [], raw: '', json: null, exit: 0 };
 }
 
@@ -373,6 +384,7 @@ export const LOCKS_COMMAND = defineCommand({
     if (name !== undefined) {
       return listClaimsOn(name, (await listClaims(store, name, { signal })).claims);
     }
+
     const leases = await fetchClusterLeases(store, Number.POSITIVE_INFINITY, { signal });
     const names = await readHeldLocksAndElections(store, leases, { signal });
     const rows = names.map(({ claims, name: owned }) => {
@@ -384,6 +396,7 @@ export const LOCKS_COMMAND = defineCommand({
         String(waiting.length),
       ];
     });
+
     const columns = ['NAME', 'OWNER', 'TOKEN', 'WAITING'];
     return noteReadablePart(context.driver, '', {
       lines: rows.length === 0 ? ['(empty)'] : await alignNames([columns, ...rows], [2, 3]),
@@ -412,6 +425,7 @@ async function listClaimsOn(name: string, claims: readonly KeyValue[]): Promise<
     String(createRevision),
     String(lease ?? ''),
   ]);
+
   const columns = ['CLAIM', 'BY', 'TOKEN', 'LEASE'];
   return {
     lines: rows.length === 0 ? ['(nil)'] : await alignNames([columns, ...rows], [2, 3]),

@@ -68,6 +68,7 @@ export const RANGE_COMMAND = defineCommand({
       keysOnly: args.flags.keysOnly,
       countOnly: args.flags.count,
     };
+
     const withKeys = query.keysOnly ? 'keys' : 'both';
     const columns = args.flags.valuesOnly ? 'values' : withKeys;
     return listRange(context, query, readOptions(context, args), columns);
@@ -99,12 +100,14 @@ export const KEYS_COMMAND = defineCommand({
     if (text === null || !isKeyGlobPattern(text) || found.exit !== 0 || found.raw !== '') {
       return found;
     }
+
     const prefix = prefixFromGlobPattern(text);
     if (prefix === null) {
       throw new UsageError(`unsupported pattern "${text}"`, {
         next: 'write PREFIX*, or the beginning alone',
       });
     }
+
     return list(prefix);
   },
 });
@@ -127,12 +130,14 @@ async function listRange(
   const { kvs, count, more, revision } = await retryReadWhenCompacted(() =>
     rowsOf(driver.kv, query, options),
   );
+
   const json = {
     kvs: kvs.map(keyValueToJson),
     count,
     more: query.countOnly === true ? false : more,
     revision,
   };
+
   const trailer = `rev ${revision}  ${elapsedSince(started)}`;
   if (query.countOnly === true) {
     return noteReadablePart(driver, query.prefix ?? '', {
@@ -143,6 +148,7 @@ async function listRange(
       trailer,
     });
   }
+
   const raw = kvs.map((kv) => `${formatTsvRow(fieldsOf(kv, columns))}\n`).join('');
   const left = more ? `${count - kvs.length} more: raise --limit, or start at the last key` : '';
   const isCut = more && limit === null;
@@ -171,6 +177,7 @@ async function rowsOf(
     last = page;
     if (query.countOnly === true) break;
   }
+
   return {
     kvs,
     count: count ?? 0,

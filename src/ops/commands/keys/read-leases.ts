@@ -50,9 +50,11 @@ export async function fetchClusterLeases(
     ({ count } = page);
     more = page.more && page.leases.length > 0;
   }
+
   const keys = await Promise.all(
     leases.slice(0, LEASES_WITH_KEYS).map((lease) => keysOfLease(store, lease, options)),
   );
+
   const listed = leases.map((lease, at): ListedLease => {
     const own = keys[at];
     return {
@@ -61,6 +63,7 @@ export async function fetchClusterLeases(
       ...(own === undefined ? {} : { keys: own }),
     };
   });
+
   return { leases: listed, count };
 }
 
@@ -96,11 +99,13 @@ export async function readHeldLocksAndElections(
   const keys = leases.flatMap(({ id, keys = [] }) =>
     keys.map((key) => ({ key, hasOwnId: key.endsWith(`/${id.toString(16)}`) })),
   );
+
   const namesOf = (hasOwnId: boolean): string[] => [
     ...new Set(
       keys.flatMap((each) => (each.hasOwnId === hasOwnId ? (claimedName(each.key) ?? []) : [])),
     ),
   ];
+
   // Another id may be one that a client of etcd has chosen. Most such keys are plain data, and each
   // name costs a call.
   const names = new Set([...namesOf(true), ...namesOf(false).slice(0, LEASES_WITH_KEYS)]);
@@ -109,5 +114,6 @@ export async function readHeldLocksAndElections(
       .sort()
       .map(async (name) => ({ name, claims: (await listClaims(store, name, options)).claims })),
   );
+
   return found.filter(({ claims }) => claims.length > 0);
 }

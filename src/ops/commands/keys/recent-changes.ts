@@ -54,6 +54,7 @@ export async function readRecentChanges(
   const first = driver.dialect?.keepsWholeHistory
     ? Math.max(1, last - MAX_SEARCHED_REVISIONS + 1)
     : 1;
+
   const replay = driver.replay ?? replayByWatch(driver.kv);
   let from = first;
   for (let attempt = 0; ; attempt += 1) {
@@ -112,6 +113,7 @@ function replayByWatch(kv: KvClient): Replay {
       maxOutageMs: deadlineMs,
       signal: AbortSignal.any(signal ? [signal, ended.signal] : [ended.signal]),
     };
+
     try {
       const watch = kv.watch({ ...keys, fromRevision: from }, watching);
       for await (const event of reportsProgress(watch) ? untilRevision(watch, last) : watch) {

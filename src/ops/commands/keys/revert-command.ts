@@ -144,12 +144,14 @@ function scopeOf({ rest, flags: { prefix, all, to, until } }: Args): readonly Ke
       next: 'write --to EARLIER --until LATER',
     });
   }
+
   // In etcdctl, revision 0 means the newest.
   if (to === 0 && until === null) {
     throw new UsageError('--to 0 needs --until, because it deletes keys', {
       next: 'to take back revision 1, add --until 1',
     });
   }
+
   return all ? [{ name: '', isPrefix: true }] : scope;
 }
 
@@ -170,6 +172,7 @@ async function readRevert(context: CommandContext, args: Args): Promise<CheckedR
     }
     return { ...last, warnings: [] };
   }
+
   const typed = {
     context,
     options,
@@ -181,8 +184,10 @@ async function readRevert(context: CommandContext, args: Args): Promise<CheckedR
     return { plan, scope, to, until, warnings: await checkNames(typed, to, plan.revision) };
   }
   if (first.isPrefix || scope.length > 1) throw await missingRevisionError(typed);
+
   const revert = await planKeyRevert(kv, first.name, dropsLeases, options);
   if (revert === null) throw await unknownKeyError(typed, first.name);
+
   return { ...revert, warnings: [] };
 }
 
@@ -202,6 +207,7 @@ async function describeRevert(
     ...describeKept(startRun(plan)),
     ...describeLeases(plan, plan.changes),
   ];
+
   return [
     ...('entry' in revert
       ? [...describePassed(revert.passed), `The last change was: ${revert.entry.label}`]
@@ -229,6 +235,7 @@ function resultOf(run: Run, lines: readonly string[], more: object = {}): Comman
     }),
     ...more,
   };
+
   return { lines, json, exit: isComplete ? 0 : EXIT_CODES[stop?.type ?? 'conflict'] };
 }
 
@@ -254,6 +261,7 @@ async function runRevert(
       ...warned,
     });
   }
+
   const outcome = await execute(context, plan, options);
   const entry = 'entry' in revert ? revert.entry : undefined;
   const isAsBefore =
@@ -261,6 +269,7 @@ async function runRevert(
     countDone(outcome) === 0 &&
     outcome.kept.length === 0 &&
     !plan.hasLostKeys;
+
   const overwrite = await adviseOverwrite(context, revert, outcome, options);
   const lines = [
     `${describeProgress(outcome)}${isAsBefore ? ` ${explainNoRevert(plan, entry)}` : ''}`,
@@ -270,6 +279,7 @@ async function runRevert(
     ...(await adviseNext(context, args, revert, outcome)),
     ...(overwrite === null ? [] : [overwrite.text]),
   ];
+
   const advised = overwrite?.line === undefined ? {} : { overwrite: overwrite.line };
   return {
     ...resultOf(outcome, lines, { ...warned, ...advised }),
@@ -300,14 +310,18 @@ async function adviseNext(
   if ('entry' in revert) {
     return outcome.stop === null ? [] : [`To finish: ${formatRevert(context, [], lease)}`];
   }
+
   const { scope, to } = revert;
   if (outcome.stop === null) return adviseRevert(context, outcome, scope, options);
+
   const isReadable = await hasRevision(context.driver.kv, plan, to, options);
   if (isReadable === false) return [`It cannot be finished, because revision ${to} is compacted.`];
+
   const condition =
     isReadable && outcome.stop.type !== 'unknown'
       ? ''
       : `, if the history still has revision ${to}`;
+
   return [
     `To finish${condition}: ${formatRevert(context, scope, { to, until: plan.revision, ...lease })}`,
   ];

@@ -45,6 +45,7 @@ async function readRevisions({
   const lists = await Promise.all(scope.map(read));
   // A revision from such a list would also take back the changes that are missing from it.
   if (lists.some(({ isComplete }) => !isComplete)) throw new ClusterError(INCOMPLETE_LIST);
+
   const changes = lists.flatMap((found) => found.changes);
   for (const change of changes.filter(({ key }) => scope.some((each) => isIn(key, each)))) {
     revisions.set(
@@ -52,6 +53,7 @@ async function readRevisions({
       (revisions.get(change.revision) ?? new Map()).set(change.key, change),
     );
   }
+
   return [...revisions].sort(([a], [b]) => b - a).map(([, byKey]) => [...byKey.values()]);
 }
 
@@ -62,6 +64,7 @@ function describeRevision(changes: readonly PutOrDeleteEvent[]): string {
       ? `del ${quoteWordIfNeeded(only.key)}`
       : `put ${quoteWordIfNeeded(only.key)} ${shorten(only.kv.value)}`;
   }
+
   return [...Map.groupBy(changes, ({ type }) => (type === 'put' ? 'put' : 'del'))]
     .map(
       ([verb, group]) =>
@@ -105,11 +108,13 @@ async function refusalOf(
       next,
     });
   }
+
   const origins = await readOrigins(context.driver, listed.flat(), options);
   const rows = listed.map((changes) => {
     const revision = changes[0]?.revision ?? 0;
     return `  ${[`rev ${revision}`, formatTime(origins.get(revision)) || [], describeRevision(changes)].flat().join('  ')}`;
   });
+
   const details = [
     'Recent changes, newest first:',
     ...rows,
@@ -121,6 +126,7 @@ async function refusalOf(
       next: `to list these changes: ${history}`,
     });
   }
+
   return new UsageError(message, {
     details: [
       ...details,
@@ -141,17 +147,21 @@ export async function unknownKeyError(typed: TypedRevert, name: string): Promise
     ...typed,
     scope: [{ name: folder, isPrefix: true }],
   }));
+
   // A token may be allowed to read the key, but not the prefix.
   const ignoreRefusal = (error: unknown): [] => {
     if (error instanceof RpcError && !isTransient(error)) return [];
     throw error;
   };
+
   const found = await Promise.all(
     candidates.map((each) => readRevisions(each).catch(ignoreRefusal)),
   );
+
   const at = existing === null ? found.findIndex(({ length }) => length > 0) : 0;
   const folder = candidates[at];
   if (folder !== undefined) return refusalOf(folder, describeFolder(name), found[at] ?? []);
+
   return new UsageError(`the recent history has no change to ${quoteConsoleShellWord(name)}`, {
     next: `check the name, or add --to REVISION; to see recent changes: ${formatCommand(context, 'history', [], { prefix: '' })}`,
   });
@@ -204,25 +214,30 @@ export async function checkNames(
     const folder = mayBeFolder ? ((await findAt(until)) ?? (await findAt(to))) : null;
     if (folder !== null) folders.set(each, folder);
   }
+
   const lineFor = (names: readonly string[]): string =>
     formatRevert(
       context,
       names.map((name) => ({ name, isPrefix: true })),
       { to, ...flags },
     );
+
   const [first] = folders.keys();
   if (first !== undefined && unknown.length === scope.length) {
     throw new UsageError(describeFolder(first.name), {
       next: `to revert its keys: ${lineFor([...folders.values()])}`,
     });
   }
+
   const warnings = [...folders].map(
     ([{ name }, folder]) => `${describeFolder(name)}; to revert its keys too: ${lineFor([folder])}`,
   );
+
   const missing = unknown
     .filter((each) => !folders.has(each) && each.name !== '')
     .map(({ name }) => name);
   if (missing.length === 0) return warnings;
+
   const when = `at revision ${to}${until === to ? '' : ` or at revision ${until}`}`;
   const history = formatCommand(context, 'history', [], { prefix: '' });
   return [

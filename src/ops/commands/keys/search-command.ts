@@ -67,20 +67,24 @@ export const SEARCH_COMMAND = defineCommand({
       }
       if (more) break;
     }
+
     const lines = matches.map(
       ({ key, excerpt }) => `${quoteWordIfNeeded(key)}${excerpt === null ? '' : `  ${excerpt}`}`,
     );
+
     const notice = `there are more than ${formatWithCommas(limit)} matches; --limit 0 lists all`;
     const words =
       matches.length === 0 && context.isInteractive
         ? toValueSearch(getRequiredArgument(args, 'text'))
         : null;
+
     const offer =
       words === null
         ? []
         : [
             `A pattern matches only names. For values too: ${formatCommand(context, 'search', [words], {})}`,
           ];
+
     return noteReadablePart(context.driver, prefix, {
       lines: lines.length === 0 ? ['(no match)', ...offer] : lines,
       raw: lines.map((line) => `${escapeForTerminal(line)}\n`).join(''),

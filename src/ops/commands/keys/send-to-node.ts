@@ -64,13 +64,16 @@ export function prepareCommandAt(
   const { driver } = context;
   assertSendableToNode(spec);
   if (target.isolates) assertCanIsolate(target, context);
+
   // The debugger sends the whole line as a statement of its scenario.
   if (driver.debugger !== undefined) return prepareCommand(spec, args, context);
   if (CLUSTER_WIDE_COMMANDS.includes(spec.name)) throw cannotSend(spec.name);
+
   const node = parseSingleNodeId(target.name, nodeScope(context));
   const kv =
     driver.kvAt?.(node) ??
     driver.kv.wrap(() => () => Promise.reject(explainMissingAccess(context)));
+
   const prepared = prepareCommand(spec, args, { ...context, driver: { ...driver, kv } });
   const isStale = args.flags['consistency'] === 'stale';
   const run = async (): Promise<CommandResult> => {
@@ -80,8 +83,10 @@ export function prepareCommandAt(
       failure?.kind ?? '',
     );
     if (context.signal.aborted || !(isUnanswered || (isStale && failure === null))) return result;
+
     await driver.refresh(REFRESH_MS);
     if (isUnanswered) return explainFailure(result, context, node, prepared.effect !== 'reads');
+
     const remark = describeStaleness(driver.status(), node);
     return {
       ...result,
@@ -89,6 +94,7 @@ export function prepareCommandAt(
       notice: [remark, ...(result.notice === undefined ? [] : [result.notice])].join('; '),
     };
   };
+
   return target.isolates
     ? afterIsolating(node, { ...prepared, run }, context)
     : { ...prepared, run };
@@ -162,6 +168,7 @@ function explainFailure(
   const failure = failureOf(result);
   const reason = explainFailureAt(driver.status(), node, isWrite);
   if (failure === null) return result;
+
   const { kind, outcome } = failure;
   if (outcome === 'unknown') {
     const message = `${reason?.cause ?? `${node} has not answered in time`}. The write may still be committed, or be discarded.`;
@@ -175,9 +182,11 @@ function explainFailure(
     );
   }
   if (reason === null) return result;
+
   const isCutOffByFault =
     reason.isInMinority &&
     driver.status().faults.some(({ kind }) => kind === 'isolate' || kind === 'partition');
+
   return failedResult(
     kind,
     outcome,

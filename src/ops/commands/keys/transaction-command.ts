@@ -59,6 +59,7 @@ export const TRANSACTION_COMMAND = defineCommand({
       request,
       callOptions(context, args),
     );
+
     const steps = (succeeded ? request.success : request.failure) ?? [];
     const verdict = succeeded ? 'SUCCESS' : 'FAILURE';
     return {

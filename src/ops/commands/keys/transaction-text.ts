@@ -131,11 +131,13 @@ export function parseTransactionStatements(
       }
     }
   }
+
   if (success.length + failure.length === 0) {
     throw new UsageError('the transaction has no operation', {
       next: `write one in quotes for each step: txn 'version(lock) = 0' then 'put lock ann' else 'get lock'`,
     });
   }
+
   return { compare, success, failure };
 }
 
@@ -147,6 +149,7 @@ function parseComparison(statement: string, dialect: Dialect): Comparison | null
   const [, name = '', keyText = '', operator = '', operandText = ''] =
     COMPARISON.exec(statement) ?? [];
   if (name === '') return null;
+
   const target = Object.hasOwn(COMPARED, name.toLowerCase())
     ? COMPARED[name.toLowerCase() as keyof typeof COMPARED]
     : null;
@@ -155,6 +158,7 @@ function parseComparison(statement: string, dialect: Dialect): Comparison | null
       next: 'choose value, version, create, mod or lease',
     });
   }
+
   const compared = singleWord(keyText, statement);
   const operand = singleWord(operandText, statement);
   if (target === 'value') return { key: compared, value: expect(operator, operand, statement) };
@@ -166,6 +170,7 @@ function parseComparison(statement: string, dialect: Dialect): Comparison | null
       next: `write ${name}(${compared}) = 0`,
     });
   }
+
   return { key: compared, [target]: expect(operator, Number(operand), statement) };
 }
 

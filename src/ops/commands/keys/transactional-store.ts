@@ -59,6 +59,7 @@ export function parseLeaseId(text: string, { hasHexLeaseIds }: Dialect = {}): nu
       next: 'lease ls lists the leases',
     });
   }
+
   return hasHexLeaseIds
     ? hexLeaseId(text)
     : parseIntegerInRange(text, 'the id of a lease', 1, Number.MAX_SAFE_INTEGER);

@@ -54,6 +54,7 @@ async function formatUsage(
         : `No key begins with ${quoteConsoleShellWord(prefix)}.`,
     ];
   }
+
   const total = rows.reduce((sum, { bytes }) => sum + (bytes ?? 0), 0);
   const cells = rows.map(({ bytes, keys: count, prefix: name, writers, writes }) => [
     quoteConsoleShellWord(name),
@@ -63,10 +64,12 @@ async function formatUsage(
     recentWrites === 0 ? '-' : `${Math.round((100 * writes) / recentWrites)} %`,
     writers.slice(0, 3).map(writerName).join(', '),
   ]);
+
   const span =
     since === null
       ? ''
       : `; writes: the newest ${formatWithCommas(recentWrites)}, from the last ${formatAge(wall - since)}`;
+
   return [
     ...(await alignNames(
       [['PREFIX', 'KEYS', 'BYTES', 'SHARE', 'WRITES', 'WRITERS'], ...cells],

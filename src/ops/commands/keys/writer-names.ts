@@ -22,6 +22,7 @@ export async function readWriterNames(
   const names = new Map<number, string>();
   // The debugger would show the further reads as messages.
   if (unnamed.size === 0 || driver.debugger !== undefined) return names;
+
   const done = new AbortController();
   const read = async (): Promise<void> => {
     // A deleted key has no row of its own, but the row of its folder counts its writes.
@@ -36,6 +37,7 @@ export async function readWriterNames(
       }
     }
   };
+
   await Promise.race([read(), pause(DEADLINE_MS, done.signal)]);
   done.abort();
   return new Map(names);

@@ -53,11 +53,13 @@ export function etcdClient(caller: EtcdCaller): KvClient {
     watch: (query, options) => watchEtcdKeys(caller, query, options),
     hasTransactions: true,
   });
+
   const histories = new EtcdKeyHistory({
     get: (key, options) => kv.get(key, options),
     replay: (query, options, onChange) =>
       replayEtcdChanges(caller, query, { ...options, needsLeader: false }, onChange),
   });
+
   return kv;
 }
 
@@ -68,6 +70,7 @@ function writeCalls(caller: EtcdCaller): CallTable {
     changes: true,
     needsLeader: true,
   });
+
   return {
     'kv.put': async (params, options) => {
       const request = {
@@ -96,6 +99,7 @@ function writeCalls(caller: EtcdCaller): CallTable {
         success: [{ type: 'put', key, value }],
         failure: [{ type: 'range', key }],
       });
+
       const response = await caller.call('Txn', request, forWrite(options));
       const found = response.responses[0]?.response_range?.kvs[0];
       const stored = found === undefined ? null : bytesToText(found.value);
@@ -183,6 +187,7 @@ async function lastKeys(
     );
     return { count: Number(count), first: kvs[0]?.key ?? null };
   };
+
   const key = await findStartOfLastEtcdKeys({ start: bounds.key, wanted: query.limit, keysFrom });
   const { kvs } = await read(caller, { ...bounds, key, keys_only: query.keysOnly }, pinned);
   const last = kvs.slice(-query.limit).toReversed();

@@ -60,10 +60,12 @@ export class EtcdKeyHistory {
       kv === null
         ? await this.#lastDeletion(key, asRevision(revision), options)
         : { version: putOf(kv) };
+
     while (next.version !== null && versions.length < max) {
       versions.push(next.version);
       next = await this.#before(key, next.version, options);
     }
+
     const compactedBelow = next.version === null ? next.compactedBelow : asRevision(0);
     return {
       versions,
@@ -98,6 +100,7 @@ export class EtcdKeyHistory {
     if (version.type === 'put' && version.kv.version === 1) {
       return this.#lastDeletion(key, version.revision, options);
     }
+
     try {
       const { kv } = await this.#kv.get(key, { ...options, revision: version.revision - 1 });
       return kv === null
@@ -141,9 +144,11 @@ export class EtcdKeyHistory {
       }
       return { version: null, compactedBelow: asRevision(compactedBelow) };
     }
+
     if (deletion !== null) {
       return { version: { type: 'delete', revision: deletion, key, origin: null } };
     }
+
     return { version: null, compactedBelow: asRevision(from === 1 ? 0 : from) };
   }
 }

@@ -49,6 +49,7 @@ export async function readEtcdKeyTreeLevel(
     if (!page.more) start = null;
     else start = isBranch ? prefixRangeEnd(last) : smallestKeyAfter(last);
   }
+
   const rows = found
     .slice(0, MAX_PREFIXES + 1)
     .map(({ keysFrom, prefix }, at) =>
@@ -56,6 +57,7 @@ export async function readEtcdKeyTreeLevel(
         ? { prefix: parent, keys: keysFrom, bytes: null }
         : { prefix, keys: keysFrom - (found[at + 1]?.keysFrom ?? 0), bytes: null },
     );
+
   return reportOf(rows);
 }
 
@@ -72,6 +74,7 @@ export async function measureEtcdKeyTreeLevel(
     deadlineMs: PAGE_DEADLINE_MS,
     ...(signal !== undefined && { signal }),
   } as const;
+
   for await (const { kvs } of readRangePages(kv, { prefix: parent }, options)) {
     for (const { key, value } of kvs) {
       const prefix = prefixOf(key);
@@ -82,6 +85,7 @@ export async function measureEtcdKeyTreeLevel(
       row.bytes += storedByteLength(key) + storedByteLength(value);
     }
   }
+
   const rest = rows.sort((one, other) => other.bytes - one.bytes).splice(MAX_PREFIXES);
   const sum = (field: 'keys' | 'bytes'): number =>
     rest.reduce((total, row) => total + row[field], 0);

@@ -69,6 +69,7 @@ export async function findStartOfLastEtcdKeys({
     }
     low = points[yes] ?? low;
   }
+
   return low;
 }
 

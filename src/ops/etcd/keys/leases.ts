@@ -36,6 +36,7 @@ export function leaseCalls(caller: EtcdCaller): CallTable {
         { ID, keys: true },
         { ...options, needsLeader: true },
       );
+
       try {
         const response = await caller.call(
           'LeaseRevoke',
@@ -71,6 +72,7 @@ export function leaseCalls(caller: EtcdCaller): CallTable {
         .map(({ ID }) => ID)
         .filter((id) => unsigned(id) > unsigned(encodeLease(after)))
         .sort((one, other) => Number(unsigned(one) - unsigned(other)));
+
       const page = await mapInBatches(ids.slice(0, limit), (id) => readLease(caller, id, options));
       const rows = page.filter((lease) => lease !== null).map(({ keys, ...row }) => row);
       return {
@@ -98,6 +100,7 @@ async function readLease(
     throw error;
   });
   if (TTL < 0) return null;
+
   const names = keys.toSorted(Buffer.compare).map(bytesToText);
   return {
     lease: decodeLease(ID),

@@ -51,6 +51,7 @@ export async function replayEtcdChanges(
     signal,
     lastRevision: query.last,
   };
+
   const silenceMs = SILENCE_MS['key' in query.keys ? 'key' : 'prefix'];
   const deletes = followDeletes(caller, query, watching, silenceMs);
   const judge = async (): Promise<void> => {
@@ -63,6 +64,7 @@ export async function replayEtcdChanges(
       seen.newestPut >= newestPut && seen.growth === growth && reached >= deletes.newest;
     if (events === eventsBefore && (isExplained || isLate)) verdict.resolve(isExplained);
   };
+
   const silence = { ms: silenceMs, onSilence: () => void judge().catch(verdict.reject) };
   const read = async (): Promise<boolean> => {
     for await (const event of watchEtcdKeys(
@@ -78,8 +80,10 @@ export async function replayEtcdChanges(
       if (event.kv?.version === 1) seen.growth += 1;
       onChange(event);
     }
+
     return !signal.aborted;
   };
+
   return Promise.race([read(), verdict.promise]).finally(() => ended.abort());
 }
 
@@ -100,6 +104,7 @@ function followDeletes(
     filters: ['NOPUT'],
     silence: { ms: silenceMs, onSilence: resolve },
   } as const;
+
   const read = async (): Promise<void> => {
     for await (const { revision } of watchEtcdKeys(
       caller,
@@ -109,6 +114,7 @@ function followDeletes(
       if (revision <= last) deletes.newest = revision;
     }
   };
+
   read().then(resolve, reject);
   // A replay that reaches its last revision does not ask for the deletes.
   settled.catch(() => {});
@@ -130,6 +136,7 @@ async function readEffect(
         if (error instanceof RpcError && error.kind === 'COMPACTED') return null;
         throw error;
       });
+
   // To etcd, revision 0 means the newest.
   const countAt = (revision: number) =>
     revision === 0 ? { count: 0 } : read({ revision, count_only: true });
@@ -142,6 +149,7 @@ async function readEffect(
     sort_target: 'MOD',
     sort_order: 'DESCEND',
   } as const;
+
   const kv = count === 0 || count > MAX_SORTED_KEYS ? undefined : (await read(newest))?.kvs[0];
   return {
     ...(kv && { newestPut: Number(kv.mod_revision) }),

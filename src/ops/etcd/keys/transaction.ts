@@ -47,6 +47,7 @@ function encodeComparison(comparison: NonNullable<Transaction['compare']>[number
     key: textToBytes(comparison.key),
     result: RELATIONS[comparison.result ?? 'equal'],
   };
+
   switch (comparison.target) {
     case 'value':
       return { ...common, target: 'VALUE', value: encodeValue(comparison) };

@@ -35,13 +35,16 @@ export async function* watchEtcdKeys(
     maxOutageMs = Number.POSITIVE_INFINITY,
     needsLeader = true,
   } = options;
+
   const { signal, silence, lastRevision = Number.POSITIVE_INFINITY } = options;
   const isAborted = (): boolean => signal?.aborted === true;
   const { transport } = caller;
   const range = encodeRange(query);
+
   // A key of the watch itself, since the user may be denied all others.
   const ownKey = { key: range.key, count_only: true };
   let deadline = performance.now() + deadlineMs;
+
   /**
    * The first revision that was not yielded. Without a given start, the watch begins after all
    * acknowledged writes.
@@ -49,6 +52,7 @@ export async function* watchEtcdKeys(
   let next =
     query.fromRevision ??
     revisionOf(await caller.call('Range', ownKey, { deadlineMs, signal, needsLeader })) + 1;
+
   while (!isAborted()) {
     const [address = { url: '' }] = caller.endpoints();
     const timing = { signal, timeoutMs: CONNECT_MS, needsLeader };
@@ -109,6 +113,7 @@ async function* readResponses(
     new SilenceMeter(silence, {
       create_request: { ...range, filters: ['NOPUT', 'NODELETE'] },
     } as const);
+
   let watchId: Int64 | undefined;
   try {
     for await (const response of open(meter)) {

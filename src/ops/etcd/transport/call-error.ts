@@ -121,6 +121,7 @@ export function classifyEtcdFailure(error: unknown, changes: boolean): EtcdCallF
       mayRetry: false,
     };
   }
+
   const refusal = error.grpcCode === null ? null : definiteError(error.grpcCode, detail);
   if (refusal !== null) return { error: refusal, mayRetry: refusal.kind === 'OVERLOADED' };
   if (changes && error.wasSent && !NOT_PROPOSED.test(detail)) {
@@ -132,6 +133,7 @@ export function classifyEtcdFailure(error: unknown, changes: boolean): EtcdCallF
   if (error.problem === 'oversized') {
     return { error: new RpcError('TOO_LARGE', { detail }), mayRetry: false };
   }
+
   return { error: new RpcError('NO_QUORUM', { detail }), mayRetry: error.problem !== 'final' };
 }
 

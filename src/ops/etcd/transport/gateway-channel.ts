@@ -73,6 +73,7 @@ export class GatewayChannel implements Channel {
         .read(this.#url, '/version', { timeoutMs: PING_TIMEOUT_MS })
         .catch((error) => response?.destroy(error));
     }, PING_EVERY_MS);
+
     // A caller may abort without ending the iteration.
     const stopListening = onAbort(options.signal, () => clearInterval(ping));
     try {
@@ -114,6 +115,7 @@ export class GatewayChannel implements Channel {
       ...(token != null && { authorization: token }),
       ...(needsLeader && { 'grpc-metadata-hasleader': 'true' }),
     };
+
     const body = JSON.stringify(messageToJson(METHODS[method].request, request as never));
     // The definitions give HashKV the path of Hash. etcd has a path for it from 3.5.10.
     const path = method === 'HashKV' ? '/v3/maintenance/hashkv' : METHODS[method].gatewayPaths[0];
@@ -123,10 +125,12 @@ export class GatewayChannel implements Channel {
         if (options.signal?.aborted !== true) this.isOpen = false;
         throw error;
       });
+
     if (response.socket instanceof TLSSocket) {
       this.certificateEndsAt =
         Date.parse(response.socket.getPeerCertificate().valid_to) || this.certificateEndsAt;
     }
+
     if (response.statusCode === 200) return response;
     throw this.#refusal(response.statusCode, await readBody(response, options));
   }
@@ -148,6 +152,7 @@ export class GatewayChannel implements Channel {
         grpcCode: GRPC_CODES.invalidArgument,
       });
     }
+
     try {
       const json: unknown = JSON.parse(text);
       const failure = streamLineSchema.safeParse(json).data?.error ?? failureSchema.parse(json);
@@ -161,12 +166,14 @@ export class GatewayChannel implements Channel {
     } catch {
       // The text is not from the gateway.
     }
+
     if (status === 404) {
       return new EtcdCallError(`${this.#url}: HTTP 404`, {
         wasSent: false,
         grpcCode: GRPC_CODES.unimplemented,
       });
     }
+
     // A proxy may have forwarded the request before it failed with 5xx.
     const wasSent = (status ?? 500) >= 500;
     return new EtcdCallError(`${this.#url}: HTTP ${status}: ${text.trim().slice(0, 200)}`, {

@@ -120,6 +120,7 @@ export class GrpcChannel implements Channel {
           else reject(this.#convert(error, options.timeoutMs));
         },
       );
+
       const stopListening = onAbort(options.signal, () => call.cancel());
     });
   }
@@ -137,6 +138,7 @@ export class GrpcChannel implements Channel {
       responseDeserialize,
       metadataOf(options),
     );
+
     // Cancelling emits an error after the loop has ended.
     call.on('error', () => {});
     call.write(request);
@@ -147,6 +149,7 @@ export class GrpcChannel implements Channel {
       isLate = true;
       call.cancel();
     }, timeoutMs);
+
     const stopListening = onAbort(signal, () => call.cancel());
     try {
       for await (const response of call) {

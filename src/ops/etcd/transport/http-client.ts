@@ -75,6 +75,7 @@ function responseTo(
       isLate = true;
       request.destroy();
     }, timing.timeoutMs);
+
     request.once('socket', (socket) => {
       isConnected = !socket.connecting;
       if (isConnected) return;
@@ -82,10 +83,12 @@ function responseTo(
         isConnected = true;
       });
     });
+
     request.once('response', (response) => {
       clearTimeout(timer);
       resolve(response);
     });
+
     request.on('error', (cause) => {
       clearTimeout(timer);
       const wasSent = isConnected && body !== undefined;
@@ -94,6 +97,7 @@ function responseTo(
       )
         ? 'final'
         : null;
+
       if (isLate) {
         reject(timeoutError(url, timing.timeoutMs, wasSent));
       } else {
@@ -105,10 +109,12 @@ function responseTo(
         );
       }
     });
+
     request.once(
       'close',
       onAbort(timing.signal, () => request.destroy()),
     );
+
     request.end(body);
   });
 }
@@ -132,6 +138,7 @@ export async function readBody(response: IncomingMessage, { timeoutMs }: Timing)
     () => response.destroy(new Error(`it did not finish within ${Math.round(timeoutMs)} ms`)),
     timeoutMs,
   );
+
   try {
     for await (const chunk of response) {
       bytes += chunk.length;
@@ -149,5 +156,6 @@ export async function readBody(response: IncomingMessage, { timeoutMs }: Timing)
   } finally {
     clearTimeout(timer);
   }
+
   return Buffer.concat(chunks).toString('utf8');
 }

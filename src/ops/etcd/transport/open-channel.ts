@@ -30,11 +30,13 @@ export async function openChannel(
 ): Promise<OpenChannel> {
   const first = await tryGrpc(url, tls, timing);
   if (first !== null) return first;
+
   // If this fails too, its error names the cause. The gRPC library does not report it.
   await http.read(url, '/version', timing);
   // The member may have started between the two attempts.
   const second = await tryGrpc(url, tls, timing);
   if (second !== null) return second;
+
   const channel = new GatewayChannel(url, http);
   return identify(channel, timing).catch((error: unknown) => {
     if (!isMissing(error)) throw error;
@@ -57,6 +59,7 @@ async function tryGrpc(url: string, tls: TlsOptions, timing: Timing): Promise<Op
   } finally {
     stopListening();
   }
+
   channel.close();
   return null;
 }
@@ -74,6 +77,7 @@ export async function identify(channel: Channel, timing: ChannelOptions): Promis
     }
     return channel.call('MemberList', {}, timing).catch(nullIfRefused);
   });
+
   return { channel, header: response?.header ?? null };
 }
 

@@ -102,11 +102,13 @@ export class EtcdTransport {
       ...(cert !== null && { cert }),
       ...(key !== null && { key }),
     };
+
     this.tls = {
       ...files,
       allowPartialTrustChain: true,
       rejectUnauthorized: skipsVerification !== true,
     };
+
     this.#login = user === null ? null : { name: user, password: password ?? '' };
     this.#http = new HttpClient(this.tls);
   }
@@ -269,11 +271,13 @@ export class EtcdTransport {
       known?.channel.isOpen === true
         ? known
         : await shareAttempt(this.#opening, url, timing, () => this.#open(url));
+
     if (connection.header === null && !this.endpoints.includes(url)) {
       const read = () =>
         readMemberId(url, this.#http, { timeoutMs: CONNECT_MS, signal: this.#closed.signal });
       connection.pageId ??= await shareAttempt(this.#pageIds, url, timing, read);
     }
+
     this.#verifyIdentity(address, connection);
     return connection;
   }
@@ -293,6 +297,7 @@ export class EtcdTransport {
       if (!signal.aborted) return connection;
       channel.close();
     }
+
     throw new EtcdCallError('the connection to etcd is closed', {
       wasSent: false,
       problem: 'final',
@@ -328,6 +333,7 @@ export class EtcdTransport {
   async #tokenFor({ url }: Address, timing: Timing): Promise<string | null> {
     if (this.#login === null) return null;
     if (this.#token !== undefined) return this.#token;
+
     // All members accept the token of one. Each endpoint has its own login, so that a silent one
     // delays no other.
     const logIn = (at: string): Promise<string | null> =>
@@ -335,9 +341,11 @@ export class EtcdTransport {
         if (!(error instanceof EtcdCallError) || error.problem !== 'timeout') throw error;
         throw new EtcdCallError(`${error.message} to the login, which needs a quorum`, error);
       });
+
     const token = await (this.endpoints.includes(url)
       ? logIn(url)
       : firstSuccess(this.endpoints.map(logIn)));
+
     this.#token = token;
     return token;
   }

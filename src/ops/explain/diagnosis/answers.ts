@@ -102,10 +102,12 @@ export function findDisplacedNodes(cluster: ClusterStatus): readonly Finding[] {
       ? describeOtherProgram(cluster, id)
       : describeOtherMember(cluster, id);
     if (found === null) return [];
+
     const ended =
       exitReason === undefined
         ? describeFailedStart(cluster, id)
         : [`${id} has ended: ${exitReason}`];
+
     return {
       kind: 'other-program',
       nodes: [id],
@@ -128,24 +130,29 @@ function describeOtherProgram(cluster: ClusterStatus, id: NodeId): Displacement 
   if (isLocal(cluster)) {
     return { severity: 'warn', text, remedy: [free, startNodes(cluster, [id])] };
   }
+
   const remedy = [
     onMachines(cluster, [id], `check where ${address} leads: DNS, forwarded ports and proxies`),
     { ...free, when: `if it is not a proxy, and runs on the machine of ${id}` },
     { ...startNodes(cluster, [id]), when: `if ${id} does not run` },
   ];
+
   return { severity: 'warn', text, remedy };
 }
 
 function describeOtherMember(cluster: ClusterStatus, id: NodeId): Displacement | null {
   const misled = listMisled(cluster, id);
   if (misled.length === 0) return null;
+
   const address = addressOf(cluster, id);
   const [other = 'another member'] = listAnswers(cluster, id).flatMap(
     (answer) => findImpostor(cluster, id, answer) ?? [],
   );
+
   const check = byHand(
     `check where ${address} leads from ${list(misled)}: DNS, /etc/hosts, forwarded ports and proxies`,
   );
+
   // Peers hear a node only if it has its own certificate.
   const links = cluster.nodes.flatMap((peer) => reportOn(peer, id) ?? []);
   if (links.some((link) => isPeerHeard(link) || reachesOtherMember(link))) {
@@ -155,10 +162,12 @@ function describeOtherMember(cluster: ClusterStatus, id: NodeId): Displacement |
       remedy: [check],
     };
   }
+
   const text = `The certificate of ${other} answers at ${address}: either that address leads to ${other}, or ${id} has the files of ${other}.`;
   const replace = {
     ...replaceFiles(cluster, [id], ['node.json', ...CERTIFICATE_FILES], 'repair'),
     when: `if it leads to ${id}`,
   };
+
   return { severity: 'error', text, remedy: [check, replace] };
 }

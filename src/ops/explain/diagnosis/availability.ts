@@ -84,6 +84,7 @@ export function findOutage(
 ): Finding | null {
   const symptom = audit?.hasSavedMemory === true ? AWAITS_RECOVERY : findSymptom(cluster);
   if (symptom === null) return null;
+
   const {
     firstSteps = [],
     ignores = [],
@@ -91,9 +92,11 @@ export function findOutage(
     withoutCause = [runCommand('why', 'leader')],
     ...found
   } = symptom;
+
   const causes = others.filter(
     ({ kind, remedy }) => CAUSES.includes(kind) && !ignores.includes(kind) && remedy.length > 0,
   );
+
   const faults = [...new Set(causes.flatMap((cause) => cause.faults ?? []))];
   const parts = causes.map(({ remedy }) => splitAtSecondLook(remedy));
   const merged = mergeSteps(cluster, [...firstSteps, ...parts.flatMap(({ before }) => before)]);
@@ -177,6 +180,7 @@ function findSymptom(cluster: ClusterStatus): Symptom | null {
     };
   }
   if (nodes.length === 0) return null;
+
   const links = observeConnectivity(cluster);
   const { voters } = links;
   const quorum = majority(voters.length);
@@ -204,6 +208,7 @@ function findSymptom(cluster: ClusterStatus): Symptom | null {
       remedy: [isLocal(cluster) ? runCommand('start', '--detach') : startNodes(cluster, links.all)],
     };
   }
+
   const reach = maxVotersReachableByLeader(links);
   if (reach + unknown.length < quorum) {
     const running = reporting.filter(
@@ -228,15 +233,19 @@ function findSymptom(cluster: ClusterStatus): Symptom | null {
     }));
     return { kind: 'quorum', ...wording, lastResort, ignores: ['slow-disk', 'disk-full'] };
   }
+
   const named = findNamedLeader(cluster);
   if (named === null) return findWhyLeaderless(cluster, quorum, unknown);
+
   const status = reporting.find(({ id }) => id === named)?.status;
   if (status === undefined) return null;
+
   const own = countReachableVotes(named, links);
   if (own + unknown.length < quorum && voters.includes(named)) {
     const clause = `${named} leads but reaches only ${own} of ${voters.length} nodes: a new leader will be elected`;
     return { kind: 'no-commit', nodes: [named], text: `${clause}.`, clause };
   }
+
   const reportingVoters = reporting.filter(({ id }) => voters.includes(id));
   return findStall(named, status, reportingVoters, quorum - unknown.length);
 }
@@ -250,20 +259,25 @@ function findStall(
 ): Symptom | null {
   const waitMs = status.commitWaitMs ?? 0;
   if (waitMs < MAX_WAIT_MS) return null;
+
   const evidence = [
     `Entry ${status.commitIndex + 1} has waited ${Math.floor(waitMs / 1_000)} s for a majority to store it.`,
   ];
+
   const stall: Symptom = {
     kind: 'no-commit',
     nodes: [leader],
     ...writesAre('stalled', `${leader} leads, but commits nothing`),
     evidence,
   };
+
   const lacking = voters
     .filter((node) => node.status.lastIndex <= status.commitIndex)
     .map(({ id }) => id);
+
   const majorityMayHaveIt = voters.length - lacking.length >= neededCount;
   if (majorityMayHaveIt || lacking.length === 0) return stall;
+
   return {
     ...stall,
     evidence: [...evidence, `It has not reached ${list(lacking)} yet.`],
@@ -286,6 +300,7 @@ function endWait(
   const firstSteps = former.map((id) =>
     byHand(`start the former member ${id} from its old folder, until a leader is elected`),
   );
+
   const canRecover = unknown.length === 0 && reporting.some(({ status }) => status.lastIndex > 0);
   const recover = canRecover ? recoverFromLostDisks(cluster) : [];
   return {
@@ -304,6 +319,7 @@ function findWhyLeaderless(
   const [waitsFor] = reporting.flatMap(({ status }) => status.waitsFor ?? []);
   const damaged = reporting.filter(({ status }) => status.repairing).map(({ id }) => id);
   const intact = observeConnectivity(cluster).voters.filter((id) => !damaged.includes(id)).length;
+
   // Nodes with empty disks also wait in a new cluster, and for a member that has not answered.
   const allReport = reporting.length === cluster.nodes.length;
   const hasHalted =
@@ -337,6 +353,7 @@ function findWhyLeaderless(
       ignores: ['slow-disk', 'disk-full'],
     };
   }
+
   const hung = findHungMajority(cluster);
   if (hung !== null) {
     return {
@@ -346,11 +363,13 @@ function findWhyLeaderless(
       ignores: ['slow-disk'],
     };
   }
+
   const candidates = reporting
     .filter(({ status }) => status.role === 'candidate' || status.role === 'pre-candidate')
     .map(
       ({ id, status }) => `${id} for T${status.term + (status.role === 'pre-candidate' ? 1 : 0)}`,
     );
+
   const wording =
     candidates.length === 0
       ? {
@@ -361,9 +380,11 @@ function findWhyLeaderless(
           text: `No leader. Election in progress: ${list(candidates)}.`,
           clause: 'no leader, election in progress',
         };
+
   // A vote needs one sync. Occasional slow ones do not explain why there is no leader.
   const delaysVotes = reporting.some(
     ({ status }) => status.sync.p50Ms > electionTimeoutMsOf(status) / 2,
   );
+
   return { kind, ...wording, ignores: delaysVotes ? ['node-down'] : ['node-down', 'slow-disk'] };
 }

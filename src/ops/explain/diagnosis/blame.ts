@@ -23,6 +23,7 @@ export function blameNodes(
   if (all.length > 1 && all.every((id) => peersOf(id, pairs).length === all.length - 1)) {
     return [{ nodes: all, peers: [] }];
   }
+
   const groups = new Map<string, Blamed>();
   for (let left = pairs; ; ) {
     const weight = (id: string): number =>

@@ -13,6 +13,7 @@ export function findClientFaults({ faults }: ClusterStatus): readonly Finding[] 
     const evidence = [
       'This fault affects neither the links between the nodes, nor the console and the commands.',
     ];
+
     return [
       {
         kind: 'client-fault',
@@ -36,8 +37,10 @@ function describe(action: ClientFaultAction, lostReplies: number | undefined): s
   if (action.type === 'lose-reply') {
     return `Writes of ${clients} on ${nodes} may commit without a reply.`;
   }
+
   const effect = action.delayMs === null ? 'lost' : 'delayed';
   if (action.bothWays) return `Messages between ${clients} and ${nodes} are ${effect}.`;
+
   return action.direction === 'requests'
     ? `Requests from ${clients} to ${nodes} are ${effect}.`
     : `Replies from ${nodes} to ${clients} are ${effect}.`;

@@ -27,8 +27,10 @@ function findLimit(
 ): Finding | null {
   const usage = status[name];
   if (usage === undefined) return null;
+
   const { hasRefusedLately, limit, refused, source, used } = usage;
   if (!hasRefusedLately && used < NEAR_SHARE * limit) return null;
+
   const isReached = used >= limit;
   const belowLimit = hasRefusedLately ? 'was recently at' : 'is near';
   const state = isReached ? 'has reached' : belowLimit;
@@ -36,14 +38,17 @@ function findLimit(
     cluster.operatorDir === undefined
       ? ''
       : ` (and in your copy, ${cluster.operatorDir}/${id}/node.json)`;
+
   const file = isLocal(cluster)
     ? `${cluster.dir}/${id}/node.json`
     : `the node.json of ${id}${copy}`;
+
   const raise = {
     setting: `raise ${LIMIT_SETTINGS[name]} in ${file}`,
     files: `raise the limit of open files of ${id} (LimitNOFILE, ulimit -n)`,
     memory: `give ${id} more memory, or set ${LIMIT_SETTINGS[name]} in ${file}`,
   };
+
   return {
     kind: name,
     severity: isReached && hasRefusedLately ? 'error' : 'warn',

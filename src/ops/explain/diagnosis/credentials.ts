@@ -47,6 +47,7 @@ export function findCredentialProblems(
   const failed = listFailedConnections(cluster).filter((connection) =>
     reachesNode(cluster, connection),
   );
+
   const findings: Finding[] = [];
   const checks: readonly ((
     cluster: ClusterStatus,
@@ -64,6 +65,7 @@ export function findCredentialProblems(
     findOtherClusters,
     findRefusals,
   ];
+
   for (const find of checks) {
     const blamed = findings.flatMap(({ nodes }) => nodes);
     findings.push(
@@ -73,6 +75,7 @@ export function findCredentialProblems(
       ),
     );
   }
+
   return findings;
 }
 
@@ -90,10 +93,12 @@ function listFailedConnections({ nodes }: ClusterStatus): readonly FailedConnect
   const copied = nodes
     .filter(isReporting)
     .flatMap(({ status }) => status.links.filter(({ refusedCopy }) => refusedCopy !== undefined));
+
   const outdated: readonly string[] = [
     ...nodes.filter((node) => isDetached(node) || isInOldCluster(node)).map(({ id }) => id),
     ...copied.map(({ peer }) => peer),
   ];
+
   const own = nodes.flatMap(({ id, route, silence, unknown }): FailedConnection[] => {
     const reason = silence ?? unknown;
     if (reason === undefined) return [];
@@ -102,6 +107,7 @@ function listFailedConnections({ nodes }: ClusterStatus): readonly FailedConnect
     const from = route === undefined || route.isUnsupported || cause === 'token' ? SELF : route.via;
     return [{ from, to: id, reason, cause }];
   });
+
   const ofPeers = nodes.filter(isReporting).flatMap(({ id, status }) =>
     status.links.flatMap((link): FailedConnection[] => {
       const { failure, peer, refusal, refusalKind } = link;
@@ -111,8 +117,10 @@ function listFailedConnections({ nodes }: ClusterStatus): readonly FailedConnect
         refusal !== undefined && (failure === undefined || isHandshakeRefused(link));
       const reason = isRefused ? refusal : failure;
       if (reason === undefined || !nodes.some((node) => node.id === peer)) return [];
+
       const cause = classifyConnectFailure(reason);
       if (!isRefused) return [{ from: id, to: peer, reason, cause }];
+
       return [
         {
           from: id,
@@ -125,6 +133,7 @@ function listFailedConnections({ nodes }: ClusterStatus): readonly FailedConnect
       ];
     }),
   );
+
   return [...own, ...ofPeers].filter(
     ({ from, to }) => !outdated.includes(from) && !outdated.includes(to),
   );
@@ -173,6 +182,7 @@ function findWrongClocks(
         !isValidAt(cluster, to, wallTime),
     );
     if (found.length === 0 || isSameTime(wallTime, now)) return [];
+
     const text = `${id} refuses valid certificates, because its clock shows ${formatTime(wallTime)} instead of ${formatTime(now)}.`;
     return {
       ...CERTIFICATE_ERROR,
@@ -205,8 +215,10 @@ function findInvalidDates(
       ];
       return { ...CERTIFICATE_ERROR, nodes, text, evidence, remedy };
     });
+
     const nodes = [...new Set(found.map(({ to }) => to))];
     if (nodes.length === 0) return ofAuthorities;
+
     const clocks =
       cause === 'not-yet-valid'
         ? [
@@ -215,6 +227,7 @@ function findInvalidDates(
             ),
           ]
         : [];
+
     const isUnconfirmed = found.every(({ from }) => from === SELF);
     const text = `The certificate of ${list(nodes)} ${words}${isUnconfirmed ? `, by the clock of this machine (${formatTime(wall)})` : ''}.`;
     const evidence = [...describeAllAnswers(cluster, nodes), ...describeAll(found)];
@@ -248,11 +261,13 @@ function findMisnamedCertificates(
       names === undefined
         ? []
         : [names.length === 0 ? 'It has no DNS names.' : `Its DNS names are ${list(names)}.`];
+
     const finding = {
       ...CERTIFICATE_ERROR,
       nodes: [id],
       evidence: [...describeAnswers(cluster, id), ...listed, ...describeAll(found)],
     };
+
     const renew = renewCertificates(cluster, [id]);
     if (names?.includes(id)) {
       return {
@@ -261,10 +276,12 @@ function findMisnamedCertificates(
         remedy: renew,
       };
     }
+
     const remedy = [
       byHand(`check that ${address} leads to ${id}`),
       ...renew.map((step) => ({ ...step, when: 'if it does' })),
     ];
+
     return {
       ...finding,
       text: `The certificate at ${address}, the address of ${id}, does not name that address.`,
@@ -280,6 +297,7 @@ function findUntrustedCertificates(
   const found = failed.filter(
     (each) => each.cause === 'untrusted' && !hasRefusal(each, 'certificate'),
   );
+
   const engine = foreignEngineOf(cluster);
   // Its members report no links, so these connections are all from this program.
   if (engine !== null && found.length > 0) {
@@ -301,6 +319,7 @@ function findUntrustedCertificates(
       },
     ];
   }
+
   return blameEnds(cluster, found).map(({ nodes, evidence }) => {
     const finding = { kind: 'certificate', severity: 'error', evidence } as const;
     if (nodes.includes(SELF)) {
@@ -316,6 +335,7 @@ function findUntrustedCertificates(
         remedy: [byHand('use the ca.crt of this cluster, with any intermediate authority')],
       };
     }
+
     const answers = describeAllAnswers(cluster, nodes);
     const text = `The certificate or the ca.crt of ${list(nodes)} is from another authority, or lacks a part of the chain`;
     const replace = replaceFiles(cluster, nodes, CERTIFICATE_FILES, 'repair');
@@ -332,6 +352,7 @@ function findUntrustedCertificates(
         remedy: [replace],
       };
     }
+
     const stop = {
       ...onMachines(
         cluster,
@@ -340,10 +361,12 @@ function findUntrustedCertificates(
       ),
       when: 'if it is a node of another cluster, or from another run of init',
     };
+
     const renew = {
       ...replace,
       when: 'if its node.json has the same clusterId as the other members',
     };
+
     const either = `${text}, or a node of another cluster has its address.`;
     return {
       ...finding,
@@ -370,6 +393,7 @@ function findRefusedCertificates(
       { ...byHand('let it pass TLS through'), when: 'if a proxy between them ends TLS' },
       { ...replaceFiles(cluster, nodes, CERTIFICATE_FILES), when: 'if there is no such proxy' },
     ];
+
     const checks = nodes.map((id) =>
       onPlatform(
         cluster,
@@ -377,6 +401,7 @@ function findRefusedCertificates(
         `to see whether the files of ${id} are at fault, ${describeCheck(cluster, id)}`,
       ),
     );
+
     return {
       kind: 'certificate',
       severity: 'error',
@@ -417,6 +442,7 @@ function findWrongTokens(
           ?.flatMap(({ fingerprint, kind }) => (kind === 'peer' ? fingerprint : []))
           .join(),
       );
+
     const isKnown = !tokens.includes(undefined);
     const finding = {
       kind: 'refused',
@@ -436,10 +462,12 @@ function findWrongTokens(
         remedy,
       };
     }
+
     const differ =
       peers.length === 0
         ? `The peer tokens of ${list(nodes)} differ`
         : `The peer token of ${list(nodes)} differs from that of ${list(peers)}`;
+
     const text =
       isKnown || isLocal(cluster) ? `${differ}.` : `${differ}, or a proxy drops the token.`;
     return { ...finding, text, remedy: replaceTokens(cluster, nodes, 'peer.token') };
@@ -471,8 +499,10 @@ function findUnknownTokens(
             })),
           ]
         : replaceTokens(cluster, nodes, ...files);
+
     return nodes.length === 0 ? [] : [{ ...finding, nodes, text, evidence, remedy }];
   };
+
   const own = failed.filter(({ cause, from }) => cause === 'token' && from === SELF);
   const nodes = own.map(({ to }) => to);
   const evidence = [
@@ -482,9 +512,11 @@ function findUnknownTokens(
     ),
     ...own.map(describe),
   ];
+
   const refusingAdmin = cluster.nodes
     .map(({ id }) => id)
     .filter((id) => audit?.errors.get(id) === 'UNAUTHENTICATED');
+
   // A token from --token-file may have either role.
   const isClient = isLocal(cluster) || cluster.operatorDir !== undefined;
   return [
@@ -507,12 +539,14 @@ function findOtherClusters(
   const found = failed.filter(
     (each) => hasRefusal(each, 'other-cluster') && !reporting.includes(each.to),
   );
+
   const nodes = [...new Set(found.map(({ to }) => to))];
   // A node with old data sees the new cluster in the same way, and has a finding of its own.
   const isReplaced = cluster.nodes.some(
     ({ status }) => status?.halted?.recovery === 'replaced-cluster',
   );
   if (nodes.length === 0 || isReplaced || isLocal(cluster)) return [];
+
   const rejoin =
     cluster.leader === null ? [runCommand('recover', '--live')] : refillNodes(cluster, nodes);
   const remedy = [
@@ -527,6 +561,7 @@ function findOtherClusters(
     })),
     { ...onMachines(cluster, nodes, describeComparison(nodes)), when: 'if it does not' },
   ];
+
   const text = `A node of another cluster answers at the address of ${list(nodes)}.`;
   return [
     { kind: 'refused', severity: 'error', nodes, text, evidence: describeAll(found), remedy },
@@ -558,22 +593,27 @@ function findRefusals(
     cluster.nodes.some(
       (node) => node.id === id && isReporting(node) && node.status.leader !== null,
     );
+
   const endsByItself = (each: FailedConnection): boolean =>
     (hasRefusal(each, 'joining') && hasLeader(each.from) && hasLeader(each.to)) ||
     isUnheardLearner(cluster, each);
+
   const byReason = Map.groupBy(
     failed.filter((each) => each.cause === 'refusal' && !endsByItself(each)),
     ({ reason }) => reason,
   );
+
   return [...byReason].flatMap(([reason, found]) =>
     blameEnds(cluster, found).map(({ evidence, nodes, peers }): Finding => {
       const text = `${list(nodes)} ${peers.length === 0 ? 'refuse each other' : `cannot connect with ${list(peers)}`}: ${reason}.`;
       const fix = `correct the node.json of ${list(nodes, 'or')} so that it agrees with the others, then restart that node`;
+
       // Only this refusal proves a wrong setting. The others also meet a removed member, or a
       // stranger at a member's address.
       const step = found.some((each) => hasRefusal(each, 'lease-reads'))
         ? fix
         : describeComparison(nodes);
+
       return {
         kind: 'refused',
         severity: 'error',
@@ -592,6 +632,7 @@ function blameEnds({ leader, nodes }: ClusterStatus, failed: readonly FailedConn
     ...nodes.filter(({ id, state }) => state === 'up' || ends.has(id)).map(({ id }) => id),
     ...(ends.has(SELF) ? [SELF] : []),
   ];
+
   return blameNodes(
     failed.map(({ from, to }) => [from, to]),
     all,

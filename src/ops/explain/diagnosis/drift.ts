@@ -60,14 +60,17 @@ function compareSetting(
         settings ?? (name === 'quotaBytes' && dataBytes !== undefined ? { quotaBytes } : null);
       return own === null ? [] : [{ id, own, value: describeSetting(own, name) }];
     });
+
   const groups = [...Map.groupBy(nodes, ({ value }) => value)].sort(
     ([, a], [, b]) => b.length - a.length,
   );
+
   const right = home ?? groups[0]?.[1][0]?.own ?? {};
   const ids = nodes
     .filter(({ value }) => value !== describeSetting(right, name))
     .map(({ id }) => id);
   if (ids.length === 0) return [];
+
   const values = groups
     .map(
       ([value, group]) =>
@@ -77,6 +80,7 @@ function compareSetting(
         )} with ${value}`,
     )
     .join('; ');
+
   const file = `${cluster.operatorDir}/access.json`;
   const text = `Settings differ: ${values}${home === undefined ? '' : `; ${file} has ${describeSetting(home, name)}`}.`;
   const evidence = name === 'quotaBytes' ? ["The leader's quota applies."] : [];
@@ -85,11 +89,13 @@ function compareSetting(
   if (isLocal(cluster)) {
     return [{ ...finding, remedy: [runCommand('stop'), runCommand('start', '--detach')] }];
   }
+
   // Nodes that disagree on leaseReads refuse each other.
   const restart =
     name === 'leaseReads' && ids.length > 1
       ? 'restart them all at once, which stops writes for a moment'
       : describePlannedRestart(cluster, ids);
+
   const remedy = [
     onMachines(
       cluster,
@@ -105,6 +111,7 @@ function compareSetting(
           },
         ]),
   ];
+
   return [{ ...finding, remedy }];
 }
 
@@ -113,15 +120,19 @@ function findConflictingSettings(cluster: ClusterStatus): readonly Finding[] {
   const nodes = cluster.nodes
     .filter(isReporting)
     .flatMap(({ id, status: { settings } }) => (settings ? { id, settings } : []));
+
   const heartbeatMs = Math.max(
     ...nodes.map(({ settings }) => settings.heartbeatMs ?? LIMITS.heartbeatMs),
   );
+
   const affected = nodes.flatMap(({ id, settings }) => {
     const slow = findSlowHeartbeat({ ...settings, heartbeatMs }, cluster.nodes.length);
     return slow === null ? [] : [{ id, ...slow }];
   });
+
   const [first] = affected;
   if (first === undefined) return [];
+
   const { text, electionMs } = first;
   const ids = affected.map(({ id }) => id);
   const edit = `set "electionMs": ${electionMs}`;
@@ -141,6 +152,7 @@ function findConflictingSettings(cluster: ClusterStatus): readonly Finding[] {
             ]),
         onMachines(cluster, ids, describePlannedRestart(cluster, ids)),
       ];
+
   return [{ kind: 'slow-heartbeat', severity: 'warn', nodes: ids, text, evidence: [], remedy }];
 }
 
@@ -168,6 +180,7 @@ function findMissingHostNames(
       [];
     return missing.length === 0 ? [] : [{ id, missing: list(missing) }];
   });
+
   return [...Map.groupBy(lacking, ({ missing }) => missing)].map(([missing, group]) => {
     const ids = group.map(({ id }) => id).toSorted();
     return {
@@ -225,6 +238,7 @@ function compareCredentials(
 ): readonly Finding[] {
   const ofKind = (all: readonly CredentialFingerprint[] = []): readonly CredentialFingerprint[] =>
     all.filter((each) => each.kind === kind);
+
   // A node or a folder may have no limited tokens. For the other kinds, an empty list means that
   // they are unknown.
   const mayBeEmpty = kind === 'limited';
@@ -234,22 +248,27 @@ function compareCredentials(
       ({ id, own }) =>
         (own.length > 0 || (mayBeEmpty && audit.credentials.has(id))) && !explained.includes(id),
     );
+
   const inFolder = ofKind(audit.folder?.credentials);
   const all = new Map(
     [...nodes.flatMap(({ own }) => own), ...inFolder].map((each) => [each.fingerprint, each]),
   );
+
   return [...all.values()].flatMap((credential) => {
     const isIn = (own: readonly CredentialFingerprint[]): boolean =>
       own.some((each) => each.fingerprint === credential.fingerprint);
     const having = nodes.filter(({ own }) => isIn(own)).map(({ id }) => id);
     const isInFolder =
       inFolder.length === 0 && !(mayBeEmpty && audit.folder) ? null : isIn(inFolder);
+
     // A node with another version of this token gets only the finding about that version.
     const hasOtherVersion = (own: readonly CredentialFingerprint[]): boolean =>
       isInFolder === true &&
       own.some((each) => each.name === credential.name && isOutdated(each, inFolder));
+
     const without = nodes.filter(({ own }) => !isIn(own) && !hasOtherVersion(own));
     if (without.length === 0 && isInFolder !== false) return [];
+
     const lacking = without.map(({ id }) => id);
     const finding = describeDifference(cluster, {
       credential,
@@ -258,12 +277,15 @@ function compareCredentials(
       isInFolder,
       isOutdated: isOutdated(credential, inFolder),
     });
+
     const withNone =
       isInFolder === false ? [] : without.filter(({ own }) => own.length === 0).map(({ id }) => id);
     if (withNone.length === 0) return [finding];
+
     const upgrade = byHand(
       `upgrade ${list(withNone)}, since releases before 0.6.0 ignore limited.token`,
     );
+
     return [
       {
         ...finding,
@@ -310,11 +332,13 @@ function describeDifference(
     credential.kind === 'authority'
       ? []
       : [{ ...runCommand('sync'), when: 'if you have not run it since you edited that file' }];
+
   // A platform delivers the nodes' folders, so `sync` must update those first.
   const followFolder = (ids: readonly string[]): readonly RemedyStep[] =>
     cluster.deployment === undefined || credential.kind === 'etcd-authority'
       ? [reload(ids, source), ...sync]
       : [...sync.map(() => runCommand('sync')), replaceFiles(cluster, ids, [file])];
+
   const finding = { kind: 'credentials', evidence: [] } as const;
   if (isInFolder === true) {
     const text = `${doNot} ${action} ${what}, which is in ${source}.`;
@@ -338,6 +362,7 @@ function describeDifference(
       remedy: [...followFolder(having), keep],
     };
   }
+
   // The nodes of a local cluster share their files.
   const remedy = isLocal(cluster)
     ? [runCommand('restart', 'all')]
@@ -345,6 +370,7 @@ function describeDifference(
         reload(having, `that of ${lacking[0]}`),
         { ...reload(lacking, `that of ${having[0]} instead`), when: 'if it is still needed' },
       ];
+
   return {
     ...finding,
     severity: 'error',
@@ -366,6 +392,7 @@ export function listUncompared(
       (id) =>
         audit?.checks?.has(id) === false && (audit.credentials.has(id) || audit.errors.has(id)),
     );
+
   const uncompared = [...Map.groupBy(failed, (id) => audit?.errors.get(id))].map(([kind, ids]) => {
     if (kind === 'METHOD_NOT_FOUND') {
       return `Settings, tokens and authorities of ${list(ids)} were not compared: releases before 0.4.0 do not report them.`;
@@ -377,6 +404,7 @@ export function listUncompared(
     return `Tokens and authorities of ${list(ids)} were not compared: ${reason}.`;
   });
   if (unchecked.length === 0) return uncompared;
+
   return [
     ...uncompared,
     `The next start of ${list(unchecked)} was not checked: that needs the admin token, and an answer from release 0.6.0 or newer.`,

@@ -14,9 +14,11 @@ export function findEmptyMembers(cluster: ClusterStatus): Finding | null {
   const areEmpty = reporting.every(
     ({ status }) => status.lastIndex === 0 && status.waitsFor !== undefined,
   );
+
   const waitsToJoin = reporting.some(({ id, status }) =>
     status.configuration.learners.includes(id),
   );
+
   const areKnown = silent.every((node) => needsStart(node) && node.unknown === undefined);
   if (
     isLocal(cluster) ||
@@ -27,6 +29,7 @@ export function findEmptyMembers(cluster: ClusterStatus): Finding | null {
   ) {
     return null;
   }
+
   const ids = reporting.map(({ id }) => id);
   const down = silent.map(({ id }) => id);
   const clause = `no running node has data (${ids.join(', ')})`;
@@ -34,6 +37,7 @@ export function findEmptyMembers(cluster: ClusterStatus): Finding | null {
     { ...restoreLive(), when: 'if the data are lost' },
     { ...runCommand('recover', '--live', '--empty'), when: 'if you want an empty store' },
   ];
+
   return {
     kind: 'no-leader',
     severity: 'error',

@@ -9,6 +9,7 @@ import { byHand, type Finding } from '../finding.ts';
 export function findBlockedEtcdPorts(audit: ClusterAudit | undefined): readonly Finding[] {
   const blocked = audit?.blockedEtcdPorts ?? [];
   if (blocked.length === 0) return [];
+
   const nodes = blocked.map(({ id }) => id);
   const step = byHand('open that port in the firewall, or correct etcdApi.url in node.json');
   return [

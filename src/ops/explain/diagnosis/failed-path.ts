@@ -21,6 +21,7 @@ export function checkPath(
     foreignEngineOf(cluster) === null
       ? `; to see whether ${id} listens elsewhere, ${describeCheck(cluster, id)}`
       : '';
+
   const cause = classifyConnectFailure(failure);
   if (cause === 'no-such-host') return byHand(`check the DNS entry of ${address} on ${from}`);
   if (cause === 'not-listening') {
@@ -33,6 +34,7 @@ export function checkPath(
   if (isSilentFailure(failure)) {
     return byHand(`check the network path from ${from} to ${address}, including any firewall`);
   }
+
   return onPlatform(
     cluster,
     [id],

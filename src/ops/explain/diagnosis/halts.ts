@@ -39,10 +39,12 @@ export function findHalts(cluster: ClusterStatus, audit?: ClusterAudit): readonl
       ({ status: { halted } }) =>
         halted !== undefined && causes.includes(halted.recovery ?? halted.cause),
     );
+
   const copies = cluster.nodes.flatMap((node) => findCopy(cluster, node));
   const outdated = haltedBy('older-disk', 'second-copy').filter(
     ({ id }) => !copies.some((copy) => copy.nodes.includes(id)),
   );
+
   return [
     ...findLostFiles(cluster, haltedBy('files-removed', 'files-replaced')),
     ...findUnfinishedRecovery(cluster, haltedBy('left-cluster')),
@@ -97,18 +99,22 @@ function findOldCluster(
   const members = cluster.nodes
     .filter(isInOldCluster)
     .map(({ id, silence = '', url }) => ({ id, url, answer: silence }));
+
   const others = (audit?.replacedNodes ?? [])
     .filter(({ id }) => !members.some((member) => member.id === id))
     .map(({ clusterId, id, url }) => ({ id, url, answer: describeReplacedNode(clusterId) }));
+
   const current = cluster.nodes.filter(isReporting).map((node) => node.id);
   const inNew =
     current.length === 0
       ? []
       : [`${list(current)} ${current.length === 1 ? 'is' : 'are'} in the new cluster.`];
+
   const rescue = (id: string): RemedyStep => ({
     ...backUp(id),
     when: `if you need writes that only ${id} has`,
   });
+
   // A recovery replaces the data of all members, so each rescue must come before it.
   const atRisk = cluster.leader === null ? members.map(({ id }) => id) : [];
   return [...members, ...others].map(({ answer, id, url }) => ({
@@ -155,6 +161,7 @@ function describeOutdated(
     `${halted?.peer} ${isOlder ? 'has seen a newer state of that disk' : `was connected to another copy of ${id}`}${at}.`,
     `${id} refills itself once the other voters serve, if they hold all its data.`,
   ];
+
   const down = cluster.nodes.filter(needsStart).map((node) => node.id);
   const start = down.length === 0 ? [] : [startNodes(cluster, down)];
   const when = 'if it stays halted, since it may have writes that the others lack';
@@ -162,17 +169,21 @@ function describeOutdated(
     cluster.leader === null
       ? []
       : [backUp(id), ...refillNodes(cluster, [id])].map((step) => ({ ...step, when }));
+
   const finding = { ...HALTED, nodes: [id], text };
   if (cluster.leader !== null && hasWholeMajority(cluster)) {
     return { ...finding, evidence, remedy: [...start, ...byOperator] };
   }
+
   const sides = cluster.nodes
     .filter((node) => node.id === id || node.id === halted?.peer)
     .flatMap(describeData);
+
   const remedy = [
     ...(hasWholeMajority(cluster) ? start : recoverFromAccuser(cluster, halted)),
     ...trustOutdated(cluster, halted),
   ];
+
   return { ...finding, evidence: [...evidence, ...sides], remedy };
 }
 
@@ -283,17 +294,21 @@ function findCopy(cluster: ClusterStatus, { id }: ObservedNode): readonly Findin
       ? []
       : [{ peer: peer.id, ip: refused.copy.ip, copy, member }];
   });
+
   const [first] = reports;
   if (first === undefined) return [];
+
   const { copy, ip, member } = first;
   const isApart = copy !== member;
   const which = isApart
     ? `the copy of ${id} at ${copy}`
     : `the copy of ${id}, which is the process whose log says "does not serve"`;
+
   const stop = `stop ${which}; disable its service, and delete its folder`;
   const text = isApart
     ? `${id} has two copies: the member at ${member}, and a refused one at ${copy}.`
     : `${id} has two copies: both connect from ${ip} and name the address ${member}.`;
+
   const peers = reports.map(({ peer }) => peer);
   return [
     {

@@ -20,20 +20,24 @@ export function findHungMajority(
     (node) => isReporting(node) && (isDiskStalled(node) || injected.includes(node.id)),
   );
   if (hung.length === 0 || cluster.nodes.some(({ unknown }) => unknown !== undefined)) return null;
+
   const links = observeConnectivity(cluster);
   const nodes = hung.map(({ id }) => id).filter((id) => links.voters.includes(id));
   const count = links.voters.length;
   const quorum = majority(links.voters.length);
   const left = maxVotersReachableByLeader(withoutNodes(links, nodes));
   if (left >= quorum || maxVotersReachableByLeader(links) < quorum) return null;
+
   // A node cannot tell a disk that hangs from one that is very slow or full.
   const [one, several] = nodes.every((id) => injected.includes(id))
     ? ['hangs', 'hang']
     : ['is blocked', 'are blocked'];
+
   const disks =
     nodes.length === 1
       ? `the disk of ${list(nodes)} ${one}`
       : `${nodes.length} of ${count} disks ${several}`;
+
   return {
     nodes,
     clause:

@@ -23,6 +23,7 @@ export function findOtherLives(cluster: ClusterStatus): readonly Finding[] {
     severity: 'error',
     evidence: [...lives.values()].map(describeLife),
   } as const;
+
   const remount = describeRemount(cluster);
   if (expectedLife === undefined) {
     if (lives.size < 2) return [];
@@ -37,32 +38,40 @@ export function findOtherLives(cluster: ClusterStatus): readonly Finding[] {
     ];
     return [{ ...finding, nodes: ids, text, remedy }];
   }
+
   const ids = nodes.filter(({ status }) => status.life !== expectedLife).map(({ id }) => id);
   if (ids.length === 0) return [];
+
   const text = `The data of ${list(ids)} began from empty disks, and are not the store that ${operatorDir} has used.`;
   const refill = refillNodes(cluster, ids).map((step) => ({
     ...step,
     when: 'if it has no such volume',
   }));
+
   const accept = {
     ...byHand(`delete ${operatorDir}/life.json`),
     when: 'if the new store is intended',
   };
+
   const restore = canRecoverLive(cluster)
     ? [{ ...restoreLive(), when: 'if the volumes are lost, and the new store has no keys' }]
     : [];
+
   const [newest] = nodes
     .filter(({ id }) => ids.includes(id))
     .toSorted((a, b) => b.status.revision - a.status.revision);
+
   const rescue = newest?.status.keys
     ? [{ ...backUp(newest.id), when: 'if you need what was written to the empty store' }]
     : [];
+
   const remedy = [
     ...rescue,
     onPlatform(cluster, ids, remount),
     ...(lives.has(expectedLife) ? refill : restore),
     accept,
   ];
+
   return [{ ...finding, nodes: ids, text, remedy }];
 }
 

@@ -101,6 +101,7 @@ function findFewInodes(
   ) {
     return null;
   }
+
   const { dir, freeInodes = 0, totalInodes = 0 } = space;
   return {
     kind: 'inodes',
@@ -133,6 +134,7 @@ function findFullGroup(cluster: ClusterStatus, node: ReportingNode): Finding | n
   ) {
     return null;
   }
+
   const { group, limitBytes, usedBytes } = status.groupMemory;
   return {
     kind: 'memory',
@@ -202,6 +204,7 @@ function recoverFromMemory(cluster: ClusterStatus): readonly RemedyStep[] {
     ];
   }
   if (canRecoverLive(cluster)) return recoverFromLostDisks(cluster);
+
   return [
     runCommand('backup', 'rescue.backup'),
     byHand('restart no node until you have that backup; then restore it as a new cluster'),

@@ -39,6 +39,7 @@ export function observeMargin(cluster: ClusterStatus): Margin {
   const links = withoutUnready(observeConnectivity(cluster), cluster);
   const outgoing =
     cluster.nodes.find(({ id }) => id === cluster.leader)?.status?.configuration.outgoing ?? [];
+
   // If a member reports no links, only its leader shows that it is connected, unless a fault
   // explains why it has none.
   const reportsLinks = foreignEngineOf(cluster) === null;
@@ -47,9 +48,11 @@ export function observeMargin(cluster: ClusterStatus): Margin {
     cluster.leader !== null &&
     status?.leader === null &&
     faultsBlockingLink(cluster, cluster.leader, id).length === 0;
+
   const absent = cluster.nodes
     .filter((node) => !isReporting(node) || isAlone(node))
     .map(({ id }) => id);
+
   const unfit = [...absent, ...listBlockedDisks(cluster)];
   return withoutNodes(
     { ...links, quorums: outgoing.length === 0 ? [links.voters] : [links.voters, outgoing] },
@@ -66,15 +69,19 @@ export function withObservedTroubles(
     cluster.faults.some(
       ({ action, nodes }) => !isClientFaultAction(action) && nodes.some((each) => each === id),
     );
+
   const isUnfit = (node: ObservedNode): boolean =>
     node.state === 'up' &&
     (node.silence !== undefined || node.status?.repairing === true || hasBlockedDisk(node));
+
   const unfit = cluster.nodes
     .filter((node) => isUnfit(node) && !hasFault(node.id))
     .map(({ id }) => id);
+
   const cuts = [...observeConnectivity(cluster).cuts].filter(
     (cut) => !cut.split('>').some(hasFault),
   );
+
   return withoutNodes({ ...links, cuts: new Set([...links.cuts, ...cuts]) }, unfit);
 }
 

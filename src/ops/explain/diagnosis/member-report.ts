@@ -44,6 +44,7 @@ export function reportOnMembers(
         ({ agoMs, text }) => `logged ${formatAge(agoMs)} ago: ${withoutLossAdvice(text)}`,
       ),
     ];
+
     return {
       id: node.id,
       summary: `${node.id} at ${addressOf(cluster, node.id)} ${describeState(node)}`,
@@ -76,6 +77,7 @@ function describeLink(link: PeerConnectionStatus): string {
     silentMs,
   } = link;
   if (reachesHaltedPeer(link)) return `to ${peer}: refused, because that node has halted`;
+
   const outgoing = [
     connected
       ? `connected${rttMs === null ? '' : `, ${rttMs.toFixed(1)} ms`}`
@@ -85,11 +87,13 @@ function describeLink(link: PeerConnectionStatus): string {
     ...(queuedBytes < NOTED_QUEUE_BYTES ? [] : [`${formatByteSize(queuedBytes)} unsent`]),
     ...(breaks === undefined ? [] : [describeBreaks(breaks)]),
   ];
+
   const heard = isPeerSilent(link) ? `nothing for ${formatAge(silentMs ?? 0)}` : 'heard';
   const incoming =
     silentMs === undefined
       ? ''
       : `; from ${peer}: ${heard}${incomingIp === undefined ? '' : ` (${incomingIp})`}`;
+
   return `to ${peer}: ${outgoing.join(', ')}${incoming}`;
 }
 

@@ -33,6 +33,7 @@ export function addAddresses(
     { from: 'this machine', names: audit.names },
     ...cluster.nodes.map(({ id }) => ({ from: id, names: audit.checks?.get(id)?.names })),
   ];
+
   const evidence = cluster.nodes
     .filter(({ id }) => finding.nodes.includes(id))
     .flatMap((node) => {
@@ -40,9 +41,11 @@ export function addAddresses(
         const name = lookUp(names, node);
         return name === undefined ? [] : [{ from, text: describeName(name) }];
       });
+
       const sources = [
         ...new Set(cluster.nodes.flatMap((peer) => reportOn(peer, node.id)?.incomingIp ?? [])),
       ];
+
       return [
         ...[...Map.groupBy(seen, ({ text }) => text)].map(
           ([text, group]) => `On ${list(group.map(({ from }) => from))}, ${text}.`,
@@ -52,6 +55,7 @@ export function addAddresses(
           : [`${node.id} connects to its peers from ${list(sources)}.`]),
       ];
     });
+
   return { ...finding, evidence: [...finding.evidence, ...evidence] };
 }
 
@@ -67,6 +71,7 @@ export function findLostNames(
         ?.get(node.id)
         ?.names.filter(({ error, host }) => error !== undefined && used.includes(host)) ?? [];
     if (lost.length === 0) return [];
+
     return {
       kind: 'next-start',
       severity: 'warn',

@@ -39,14 +39,17 @@ export function addStartProblems(
   const groups = cluster.nodes.flatMap((node) =>
     groupProblems(node, audit?.checks?.get(node.id)?.problems ?? [], known),
   );
+
   const explained = known.map((finding) =>
     groups
       .filter(({ explains }) => explains === finding)
       .reduce((sum, group) => addEvidence(cluster, sum, group), finding),
   );
+
   const unrelated = groups.filter(
     ({ explains, problems }) => explains === undefined && !problems.every(isNote),
   );
+
   return [...explained, ...unrelated.map((group) => createFinding(cluster, group))];
 }
 
@@ -84,8 +87,10 @@ function addEvidence(cluster: ClusterStatus, finding: Finding, group: ProblemGro
   const remedy = ABSENT.includes(finding.kind)
     ? [...listRepairs(cluster, group), ...finding.remedy]
     : finding.remedy;
+
   const becomesError = isRestartUnsafe && finding.severity !== 'error';
   if (!becomesError) return { ...finding, evidence, remedy };
+
   return {
     ...finding,
     severity: 'error',
@@ -99,6 +104,7 @@ function createFinding(cluster: ClusterStatus, group: ProblemGroup): Finding {
   const confirm = isRestartUnsafe
     ? [onPlatform(cluster, [id], `before you restart ${id}, ${describeCheck(cluster, id)}`)]
     : [];
+
   return {
     kind: 'next-start',
     severity: isRestartUnsafe ? 'error' : 'warn',

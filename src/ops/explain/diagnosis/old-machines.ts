@@ -15,6 +15,7 @@ export function findOldMachines(
   const refusals = [...(audit?.checks ?? [])]
     .flatMap(([by, { oldMachines = [] }]) => oldMachines.map((machine) => ({ ...machine, by })))
     .filter(({ id }) => !known.includes(id));
+
   return [...Map.groupBy(refusals, ({ id }) => id)].map(([id, seen]) => ({
     kind: 'old-machine',
     severity: 'warn',

@@ -22,9 +22,11 @@ function findOverload({ id, status }: ReportingNode): Finding | null {
     .map((cause) => ({ cause, count: status.overloads?.[cause]?.refusedLately ?? 0 }))
     .filter(({ count }) => count > 0)
     .sort((a, b) => b.count - a.count);
+
   const total = causes.reduce((sum, { count }) => sum + count, 0);
   const [main] = causes;
   if (main === undefined || total < MIN_REFUSALS) return null;
+
   return {
     kind: 'overloaded',
     severity: 'warn',

@@ -55,10 +55,12 @@ function measureLink(one: ReportingNode, other: ReportingNode): LossyLink {
 export function listLossyLinks(cluster: ClusterStatus): readonly LossyLink[] {
   const nodes = cluster.nodes.filter(isReporting);
   if (!nodes.some(resendsOften) || !nodes.some(seesGaps)) return [];
+
   const isAffected = (node: ReportingNode): boolean => resendsOften(node) || seesGaps(node);
   const pairs = nodes.flatMap((one, at) =>
     nodes.slice(at + 1).map((other) => [one, other] as const),
   );
+
   const measure = (wanted: typeof pairs): readonly LossyLink[] =>
     wanted.map(([one, other]) => measureLink(one, other));
   const certain = measure(pairs.filter((pair) => pair.some(isAffected))).filter(
@@ -66,6 +68,7 @@ export function listLossyLinks(cluster: ClusterStatus): readonly LossyLink[] {
   );
   // The nodes of a local cluster share their counters with all other programs.
   if (certain.length > 0 || isLocal(cluster)) return certain;
+
   return measure(pairs.filter((pair) => pair.every(isAffected))).filter(
     ({ late }) => late >= MIN_LATE_PINGS,
   );
@@ -74,10 +77,12 @@ export function listLossyLinks(cluster: ClusterStatus): readonly LossyLink[] {
 export function findPacketLoss(cluster: ClusterStatus): readonly Finding[] {
   const links = listLossyLinks(cluster);
   if (links.length === 0) return [];
+
   const nodes = cluster.nodes.filter(isReporting);
   const ends = nodes
     .map(({ id }) => id)
     .filter((id) => links.some((link) => link.ends.includes(id)));
+
   const pairs = links.map((link) => link.ends);
   const [first, second] = blameNodes(pairs, ends, [cluster.leader]);
   const isOneSided =
@@ -85,6 +90,7 @@ export function findPacketLoss(cluster: ClusterStatus): readonly Finding[] {
     first.peers.length > 1 &&
     second === undefined &&
     links[0]?.isCertain === true;
+
   const suspects = isOneSided ? first.nodes : ends;
   const where = isOneSided ? `${list(first.nodes)} and its peers ${list(first.peers)}` : list(ends);
   const evidence = [
@@ -94,6 +100,7 @@ export function findPacketLoss(cluster: ClusterStatus): readonly Finding[] {
     ),
     ...nodes.filter((node) => ends.includes(node.id)).flatMap(describeCounters),
   ];
+
   const addresses = list(suspects.map((id) => addressOf(cluster, id)));
   const remedy = [
     onMachines(
@@ -102,6 +109,7 @@ export function findPacketLoss(cluster: ClusterStatus): readonly Finding[] {
       `check the network of ${addresses} for lost packets (ping, ip -s link, tc qdisc, the firewall)`,
     ),
   ];
+
   return [
     {
       kind: 'packet-loss',

@@ -22,12 +22,14 @@ function findFileShortage(cluster: ClusterStatus, node: ObservedNode): Finding |
     .filter((peer) => reportOn(peer, id)?.isOutOfFiles === true)
     .map((peer) => peer.id);
   if (peers.length === 0 && !(isReporting(node) && node.status.isOutOfFiles === true)) return null;
+
   const evidence = [
     `${id} has reported it${peers.length === 0 ? '' : ` to ${list(peers)}`}.`,
     ...(silence === undefined
       ? []
       : [`This program cannot connect to it: ${withoutTlsHint(silence)}.`]),
   ];
+
   const raise = `raise the limit of open files of ${id} (LimitNOFILE, ulimit -n), then ${describePlannedRestart(cluster, [id])}`;
   const text = `${id} is out of file descriptors: it accepts no new connections.`;
   return {
@@ -54,6 +56,7 @@ function findMove(cluster: ClusterStatus, node: ObservedNode): Finding | null {
   ) {
     return null;
   }
+
   // A relay reaches the node at its old address too.
   if (isReporting(node) && node.route === undefined && sameUrl(node.url, movesTo)) return null;
   const from = hostOf(url);
@@ -62,11 +65,13 @@ function findMove(cluster: ClusterStatus, node: ObservedNode): Finding | null {
     cluster.operatorDir === undefined
       ? 'correct listen and its entry under members in its node.json'
       : `copy the files of ${cluster.operatorDir}/${id} into it, except for data`;
+
   const finish: RemedyStep = {
     type: 'manual',
     machine: URL.parse(url)?.hostname ?? from,
     text: `stop ${id}, move its folder to the machine of ${to}, ${update}, and start it there`,
   };
+
   const cancel = { ...runCommand('member', 'update', `${id}=${from}`), when: 'to cancel the move' };
   return {
     kind: 'moving',

@@ -62,6 +62,7 @@ export function findPoorLinks(cluster: ClusterStatus): readonly Finding[] {
           status,
           Math.max(...ends.map((node) => node.status.loopDelay.maxMs)),
         );
+
         return text === null
           ? []
           : [
@@ -72,6 +73,7 @@ export function findPoorLinks(cluster: ClusterStatus): readonly Finding[] {
             ];
       }),
     );
+
     return blameNodes(
       links.map(({ ends }) => ends),
       cluster.nodes.map(({ id }) => id),
@@ -82,6 +84,7 @@ export function findPoorLinks(cluster: ClusterStatus): readonly Finding[] {
         blamed.peers.length > 1
           ? `of ${list(ids)} with ${list(blamed.peers)}`
           : `between ${list(ids)}`;
+
       const evidence = [
         ...links
           .filter(({ ends }) => ends.some((id) => blamed.nodes.includes(id)))
@@ -90,6 +93,7 @@ export function findPoorLinks(cluster: ClusterStatus): readonly Finding[] {
           .filter(({ id }) => ids.includes(id))
           .map(({ id, status }) => `On ${id}, ${describeTiming(status)}.`),
       ];
+
       return {
         kind: 'poor-link',
         severity: 'warn',

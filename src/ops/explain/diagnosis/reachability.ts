@@ -62,11 +62,13 @@ export function findUnreachableNodes(
 function diagnoseNode(cluster: ClusterStatus, node: ObservedNode): Finding | null {
   const { id, exitReason, silence, state, unknown } = node;
   if (isReporting(node)) return findBypassedPath(cluster, node);
+
   const evidence = [
     ...describeFailedStart(cluster, id),
     ...describeAnswers(cluster, id),
     ...cluster.nodes.flatMap((other) => describeLink(cluster, other, node)),
   ];
+
   const finding = { severity: 'warn', nodes: [id], evidence } as const;
   if (unknown !== undefined) {
     return { ...finding, kind: 'unknown', ...describeUnknown(cluster, node, unknown) };
@@ -86,6 +88,7 @@ function diagnoseNode(cluster: ClusterStatus, node: ObservedNode): Finding | nul
       remedy: [],
     };
   }
+
   const down = {
     ...finding,
     kind: 'node-down',
@@ -103,6 +106,7 @@ function diagnoseNode(cluster: ClusterStatus, node: ObservedNode): Finding | nul
       remedy: [runCommand('resume', id)],
     };
   }
+
   const failed = findFailedOperation(cluster, node);
   if (failed !== null) {
     return {
@@ -112,6 +116,7 @@ function diagnoseNode(cluster: ClusterStatus, node: ObservedNode): Finding | nul
       remedy: [],
     };
   }
+
   const cause = exitReason ?? silence;
   const hasFailedStart = describeFailedStart(cluster, id).length > 0;
   const remedy = bringBack(cluster, node, hasFailedStart);
@@ -181,6 +186,7 @@ function bringBack(
   if (isLocal(cluster) && refusesOwnData(node)) return replaceRefusedData(cluster, id);
   if (exitReason) return [byHand(`make sure that the cause of that error of ${id} is gone`), start];
   if (!hasFailedStart) return [start];
+
   return [
     onPlatform(
       cluster,
@@ -215,6 +221,7 @@ function describeUnknown(
     const lastResort = { ...restart, when: 'if it stays silent for a minute on an idle machine' };
     return { text, remedy: isSilentFailure(unknown) ? [WAIT_FOR_STATUS, lastResort] : [restart] };
   }
+
   const engine = foreignEngineOf(cluster);
   if (engine !== null) {
     const step =
@@ -223,11 +230,13 @@ function describeUnknown(
         : `add an address that reaches ${id} to ${engine.addressFlag}`;
     return { text, remedy: [byHand(step)] };
   }
+
   const links = cluster.nodes.flatMap((other) => reportOn(other, id) ?? []);
   const isHeard = links.some(isPeerHeard);
   if (isHeard || !isSilentFailure(unknown)) {
     return { text, remedy: [restoreRoute(cluster, node, unknown)] };
   }
+
   const answers = listAnswers(cluster, id);
   if (answers.length > 0 && answers.every(({ kind }) => kind === 'mute')) {
     const inspect = `check whether ${id} is paused or hangs, and resume it (SIGCONT) or restart it; if it does not run, end the program on its port`;
@@ -235,6 +244,7 @@ function describeUnknown(
       'Its port accepts connections, but nothing responds, as when a process is paused or hangs.';
     return { text: `${text} ${sign}`, remedy: [onMachines(cluster, [id], inspect)] };
   }
+
   const check = `check that the machine is on, that ${id} runs and is not paused, and that no firewall or missing route blocks ${addressOf(cluster, id)}`;
   return { text, remedy: [onMachines(cluster, [id], check)] };
 }
@@ -250,6 +260,7 @@ function describeLink(
   if (reachesHaltedPeer(link)) {
     return [`${node.id} reaches only a halted process of ${peer.id}, such as an old copy.`];
   }
+
   const details = [
     ...(isPeerSilent(link)
       ? [`has not heard from ${peer.id} for ${Math.floor((link.silentMs ?? 0) / 1_000)} s`]
@@ -260,6 +271,7 @@ function describeLink(
           `has no connection to ${peer.id}${link.failure === undefined ? '' : `: ${withoutTlsHint(link.failure)}`}`,
         ]),
   ];
+
   return details.length === 0 ? [] : [`${node.id} ${details.join(', and ')}.`];
 }
 
@@ -281,15 +293,18 @@ function findBrokenLinks(
   const all = idsOf(nodes);
   const { leader } = cluster;
   const cuts = new Set(observeConnectivity(cluster).cuts);
+
   // A follower notices a silent leader at its election timeout, long before it misses a ping.
   for (const { id, status } of nodes.filter(isReporting)) {
     if (leader !== null && (status.role === 'pre-candidate' || status.role === 'candidate')) {
       cuts.add(`${leader}>${id}`);
     }
   }
+
   const pairs = all.flatMap((from) =>
     all.filter((to) => cuts.has(`${from}>${to}`)).map((to) => [from, to] as const),
   );
+
   const passing = pairs.filter(([from, to]) => isReconnecting(context, from, to));
   return [
     ...describeBrokenLinks(
@@ -319,6 +334,7 @@ function describeBrokenLinks(
       (pair) =>
         pair.some((id) => blamed.nodes.includes(id)) && pair.every((id) => ends.includes(id)),
     );
+
     const isBetween = (a: ObservedNode, b: ObservedNode): boolean =>
       broken.some((pair) => a !== b && pair.includes(a.id) && pair.includes(b.id));
     const isPair = ends.length === 2;
@@ -360,21 +376,25 @@ function checkLinks(
   ) {
     return [];
   }
+
   const failures = broken.flatMap(([from, to]) => {
     const failure = cluster.nodes
       .filter(({ id }) => id === from)
       .map((node) => reportOn(node, to)?.failure)[0];
     return failure === undefined || isSilentFailure(failure) ? [] : [{ from, to, failure }];
   });
+
   const dialer = findFailingDialer(cluster, failures);
   if (dialer !== null) {
     const check = `${dialer} cannot connect to any peer, although they reach each other: check its outgoing firewall rules, its routes, and whether it has free ephemeral ports and file descriptors`;
     return [onMachines(cluster, [dialer], check)];
   }
+
   const checks = [...Map.groupBy(failures, ({ to }) => to)].map(([to, group]) =>
     checkPath(cluster, list(group.map(({ from }) => from)), to, group[0]?.failure ?? ''),
   );
   if (failures.length === broken.length) return checks;
+
   const addresses = (ids: readonly string[]): string =>
     list(ids.map((id) => addressOf(cluster, id)));
   const between =
@@ -406,10 +426,12 @@ function findFailingDialer(
   if (dialer === undefined || needsOtherStep || failures.some(({ from }) => from !== dialer)) {
     return null;
   }
+
   const peers = idsOf(cluster.nodes.filter(isReporting)).filter((id) => id !== dialer);
   const failsAlone = (peer: NodeId): boolean =>
     !isConnected(cluster, dialer, peer) &&
     peers.some((other) => other !== peer && isConnected(cluster, other, peer));
+
   return peers.length > 0 && peers.every(failsAlone) ? dialer : null;
 }
 

@@ -62,6 +62,7 @@ export function startNodes(cluster: ClusterStatus, ids: readonly string[]): Reme
   if (deployment === undefined) {
     return onMachines(cluster, ids, `start ${names}; if a node does not stay up, its log says why`);
   }
+
   const repair = `read the log of ${names}${formatLogCommands(cluster, ids)} and fix any error there`;
   const start = platformCommands(deployment).start(ids);
   if (deployment.platform === 'kubernetes') {
@@ -69,6 +70,7 @@ export function startNodes(cluster: ClusterStatus, ids: readonly string[]): Reme
       `${repair}; Kubernetes restarts pods by itself, and says why one does not start (${start})`,
     );
   }
+
   return onPlatform(cluster, ids, `${repair}, then start ${names} (${start})`);
 }
 
@@ -86,6 +88,7 @@ export function refillNodes(cluster: ClusterStatus, ids: readonly string[]): rea
       deployment === undefined ? text : `${text} (${platformCommands(deployment).refill(id)})`,
     );
   };
+
   return ids.map((id) => (isLocal(cluster) ? runCommand('refill', id, '--yes') : byHandFor(id)));
 }
 
@@ -118,10 +121,12 @@ export function replaceFiles(
 export function describePlannedRestart(cluster: ClusterStatus, ids: readonly string[]): string {
   const restart = describeRestart(cluster, ids);
   if (isLocal(cluster) || cluster.leader === null) return restart;
+
   const voters: readonly string[] = listVoters(cluster);
   if (voters.length <= 2 && ids.some((id) => voters.includes(id))) {
     return `${restart}; writes stop while a voter is down`;
   }
+
   // `can-stop` counts no such node, so it would refuse the very restarts that end the shortage.
   if (
     cluster.nodes.some(
@@ -130,6 +135,7 @@ export function describePlannedRestart(cluster: ClusterStatus, ids: readonly str
   ) {
     return `${restart}, but only while status shows all other nodes up`;
   }
+
   const id = nameOrPlaceholder(ids);
   const commands = cluster.deployment === undefined ? null : platformCommands(cluster.deployment);
   const line = commands === null ? '' : ` (${commands.canStop(id)} && ${commands.restart(id)})`;
@@ -163,6 +169,7 @@ function describeDelivery(
   if (deployment?.platform === 'kubernetes') {
     return `run kubectl apply -k ${quoteForUserShell(operatorDir ?? '.')} to deliver ${names}`;
   }
+
   const replace = `replace ${names} of ${joinWithConjunction(ids)} with the ${files.length === 1 ? 'one' : 'ones'} in ${source}`;
   return deployment === undefined
     ? replace
@@ -247,6 +254,7 @@ export function recoverFromLostDisks(cluster: ClusterStatus): readonly RemedySte
     return [runCommand('stop'), runCommand('recover'), runCommand('start', '--detach')];
   }
   if (canRecoverLive(cluster)) return [...reachAllMembers(cluster), ...recoverOnMachines(cluster)];
+
   // An old disk may have reached a higher term than the intact one.
   const refusals = ({ id, status }: ReportingNode): number =>
     Number(isVerdict(status.halted?.cause) || findRefuser(cluster, id) !== undefined);
@@ -266,6 +274,7 @@ export function recoverFromLostDisks(cluster: ClusterStatus): readonly RemedySte
       ),
     ];
   }
+
   const { id } = best;
   return [
     ...stopRefusedNodes(cluster),

@@ -99,6 +99,7 @@ export function isConnected(cluster: ClusterStatus, id: NodeId, peer: NodeId): b
   ) {
     return !isBlocked(cluster, id, peer) || !isBlocked(cluster, peer, id);
   }
+
   return node?.status?.links.find((link) => link.peer === peer)?.connected ?? true;
 }
 
@@ -114,6 +115,7 @@ export function observeLink(
   if (isLocalEtcdMember(from) && isLocalEtcdMember(to)) {
     return isBlocked(cluster, from.id, to.id) ? 'cut' : 'ok';
   }
+
   const sent = reportOn(from, to.id);
   const received = reportOn(to, from.id);
   if (sent?.connected === false) return 'lost';
@@ -122,6 +124,7 @@ export function observeLink(
       ? 'cut'
       : 'ok';
   }
+
   // Simulated nodes, older releases and their recordings do not report what arrives.
   if (isBlocked(cluster, from.id, to.id)) return 'cut';
   return sent === undefined ? 'unknown' : 'ok';
@@ -163,6 +166,7 @@ const OBSERVED = new WeakMap<ClusterStatus, ClusterConnectivity>();
 export function observeConnectivity(cluster: ClusterStatus): ClusterConnectivity {
   const known = OBSERVED.get(cluster);
   if (known !== undefined) return known;
+
   const running = cluster.nodes.filter(canReplicate);
   const cuts = new Set<string>();
   for (const from of running) {
@@ -171,6 +175,7 @@ export function observeConnectivity(cluster: ClusterStatus): ClusterConnectivity
       if (state === 'lost' || state === 'cut') cuts.add(`${from.id}>${to.id}`);
     }
   }
+
   const all = cluster.nodes.map(({ id }) => id);
   const connectivity = {
     all,
@@ -178,6 +183,7 @@ export function observeConnectivity(cluster: ClusterStatus): ClusterConnectivity
     running: new Set(running.map(({ id }) => id)),
     cuts,
   };
+
   OBSERVED.set(cluster, connectivity);
   return connectivity;
 }

@@ -43,13 +43,16 @@ const processAgeMs = (
 function findReportedLoop(cluster: ClusterStatus, { id, status }: ReportingNode): Finding | null {
   const { restarts } = status;
   if (restarts === undefined) return null;
+
   const ageMs = processAgeMs(status, restarts);
   const { lastFatal, startedAt } = restarts;
+
   // A killed process cannot record its end, so the next start stands for it.
   const ended = restarts.runs.map((run, at) => ({
     ...run,
     endedAt: restarts.runs[at + 1]?.startedAt ?? startedAt,
   }));
+
   const within = (windowMs: number): typeof ended =>
     ended.filter(({ endedAt }) => startedAt - endedAt < windowMs);
   const lately = within(CRASHES.windowMs);
@@ -57,8 +60,10 @@ function findReportedLoop(cluster: ClusterStatus, { id, status }: ReportingNode)
   const runs = crashes.length >= CRASHES.count ? crashes : within(STOPS.windowMs);
   const [first] = runs;
   if (first === undefined || (runs !== crashes && runs.length < STOPS.count)) return null;
+
   const lengths = runs.slice(1 - CRASHES.count).map((run) => run.endedAt - run.startedAt);
   if (ageMs > clamp(2 * Math.max(...lengths), MIN_STABLE_MS, MAX_STABLE_MS)) return null;
+
   const fatal =
     lastFatal !== undefined && lastFatal.time >= first.startedAt ? lastFatal : undefined;
   return {
@@ -81,9 +86,11 @@ function findSeenLoop(cluster: ClusterStatus, node: ObservedNode): Finding | nul
   if (isLocal(cluster) || state !== 'down' || unknown !== undefined || isDisplaced(cluster, node)) {
     return null;
   }
+
   const countOf = (peer: ObservedNode): number => reportOn(peer, id)?.shortRuns ?? 0;
   const count = Math.max(...cluster.nodes.map(countOf));
   if (count < MIN_SHORT_RUNS) return null;
+
   const witnesses = cluster.nodes.filter((peer) => countOf(peer) === count).map((peer) => peer.id);
   return {
     kind: 'restarts',

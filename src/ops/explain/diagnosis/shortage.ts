@@ -22,9 +22,11 @@ export function findShortage(
   const short = nodes.flatMap(({ id, status: { shortage } }) =>
     shortage === undefined ? [] : [{ id, ...shortage }],
   );
+
   const refusing = short.filter(({ refusesWrites }) => refusesWrites);
   const first = refusing.find(({ id }) => id === cluster.leader) ?? refusing[0] ?? short[0];
   if (first === undefined) return [];
+
   const ids = (refusing.length > 0 ? refusing : short).map(({ id }) => id);
   const isQuota = shortageKind(first) === 'quota';
   const limit = isQuota ? 'quota' : 'memory limit';
@@ -32,10 +34,12 @@ export function findShortage(
     first.id === cluster.leader
       ? `Writes are refused: the ${limit} is reached.`
       : `${list(ids)} reached the ${limit}, and as leader would refuse writes.`;
+
   const affected = nodes.filter(({ id }) => ids.includes(id));
   const subject = isQuota
     ? `The data of ${list(ids)} are`
     : `${list(ids)} ${ids.length === 1 ? 'is' : 'are'}`;
+
   return [
     {
       kind: 'shortage',
@@ -76,6 +80,7 @@ function freeMemory(
   if (nodes.some(isNearFileSizeLimit)) {
     return deleteKeysOr(onMachines(cluster, ids, 'raise ulimit -f'));
   }
+
   const isHeldBy = (
     setting: 'historyChanges' | 'snapshotEntries',
     part: 'historyBytes' | 'logBytes',
@@ -85,6 +90,7 @@ function freeMemory(
         status.settings?.[setting] !== undefined &&
         (status.shortage?.[part] ?? 0) >= NOTABLE_SHARE * status.memoryBytes,
     );
+
   const settings = [
     ...(isHeldBy('historyChanges', 'historyBytes') ? ['historyChanges'] : []),
     ...(isHeldBy('snapshotEntries', 'logBytes') ? ['snapshotEntries'] : []),
@@ -95,9 +101,11 @@ function freeMemory(
       { ...raise, when: 'if the settings must stay' },
     ];
   }
+
   const hasFewKeys = nodes.every(
     ({ status }) => (status.dataBytes ?? status.memoryBytes) < NOTABLE_SHARE * status.memoryBytes,
   );
+
   return hasFewKeys ? [raise] : deleteKeysOr(raise);
 }
 

@@ -57,6 +57,7 @@ export function findStorageProblems(cluster: ClusterStatus): readonly Finding[] 
     findLag,
     findUncommittedEntries,
   ];
+
   return [
     ...nodes.flatMap((node) => checks.flatMap((check) => check(cluster, node) ?? [])),
     ...findShortage(cluster, nodes),
@@ -88,9 +89,11 @@ function findDivergence(
       remedy,
     };
   }
+
   const text = divergence.stopped
     ? `${id} does not serve: its data differ from the majority's.`
     : `The data of ${id} differs from that of ${others}, and no majority agrees.`;
+
   const evidence = [`Its data after entry ${divergence.index} differ from those of ${others}.`];
   return { ...finding, text, evidence, remedy: [runCommand('refill', id)] };
 }
@@ -106,25 +109,30 @@ function findFullDisk(
   const lacksBytes = hasRoom
     ? `takes no more data, although ${formatByteSize(space?.freeBytes ?? 0)} are free`
     : 'is full';
+
   const isFull = lacksInodes ? 'is full: it has no free inodes' : lacksBytes;
   const voters = listVoters(cluster);
   const withRoom = cluster.nodes.filter(
     (node) => voters.includes(node.id) && isUp(node) && node.status?.fullDisk === undefined,
   );
+
   const isNeeded =
     cluster.leader !== null && voters.includes(id) && withRoom.length < majority(voters.length);
   const refusesWrites = id === cluster.leader || isNeeded;
   const text = refusesWrites
     ? `Writes are refused: the disk of ${id} ${isFull} (${fullDisk.dir}).`
     : `The disk of ${id} ${isFull} (${fullDisk.dir}): it cannot store new writes.`;
+
   const isStuck = (findLeaderNode(cluster)?.status?.commitWaitMs ?? 0) >= MAX_WAIT_MS;
   const continues = refusesWrites
     ? 'Reads and deletes continue.'
     : 'Writes continue on the other nodes.';
+
   const evidence =
     cluster.leader === null
       ? []
       : [isStuck ? 'Deletes also wait until there is free space.' : continues];
+
   const remedy = [
     onMachines(
       cluster,
@@ -134,6 +142,7 @@ function findFullDisk(
         : `${lacksInodes ? 'delete files of other programs from' : 'free space on'} that disk; ${id} continues by itself`,
     ),
   ];
+
   return { kind: 'disk-full', severity: 'error', nodes: [id], text, evidence, remedy };
 }
 
@@ -144,6 +153,7 @@ function findStalledDisk(cluster: ClusterStatus, node: ReportingNode): Finding |
   const evidence = [
     `A write to its log has waited ${Math.floor((status.diskWaitMs ?? 0) / 1_000)} s.`,
   ];
+
   const remedy = [
     onMachines(
       cluster,
@@ -151,6 +161,7 @@ function findStalledDisk(cluster: ClusterStatus, node: ReportingNode): Finding |
       `find out what blocks the disk of ${id}; the node continues when the disk responds`,
     ),
   ];
+
   return {
     kind: 'disk-stalled',
     severity: 'warn',
@@ -167,11 +178,13 @@ function findStuckNode(cluster: ClusterStatus, { id, status }: ReportingNode): F
   const evidence = [
     'It is not ready and ends its watches, so that clients move to other nodes. Its stale reads return old data.',
   ];
+
   if (status.etcdApi !== undefined) {
     evidence.push(
       "On etcd's port, it also refuses writes, linearizable reads and locks. It still forwards renewals of leases.",
     );
   }
+
   const remedy = [
     onMachines(
       cluster,
@@ -179,6 +192,7 @@ function findStuckNode(cluster: ClusterStatus, { id, status }: ReportingNode): F
       `check the disk of ${id} and its link to the leader; it catches up once both work`,
     ),
   ];
+
   return {
     kind: 'stuck',
     severity: 'warn',
@@ -196,6 +210,7 @@ function findCatchUp(cluster: ClusterStatus, node: ReportingNode): Finding | nul
   const { id, status } = node;
   // Every node catches up for a moment after its start.
   if (status.isCatchingUp !== true || status.uptimeMs < MAX_LAG_MS) return null;
+
   // These states have findings of their own.
   if (
     status.repairing ||
@@ -205,15 +220,18 @@ function findCatchUp(cluster: ClusterStatus, node: ReportingNode): Finding | nul
   ) {
     return null;
   }
+
   const evidence = ['It fails /readyz until it has caught up.'];
   if (status.etcdApi !== undefined) {
     evidence.push(
       `While it is ${MAX_LAG_MS / 1_000} s behind, it refuses new writes and linearizable reads on etcd's port.`,
     );
   }
+
   const remedy = [
     onMachines(cluster, [id], `if this lasts, check the disk of ${id} and its link to the leader`),
   ];
+
   return {
     kind: 'catching-up',
     severity: 'warn',
@@ -232,10 +250,12 @@ function findSnapshotFailure(
   const { count } = status.snapshotFailure;
   const error = withoutLossAdvice(status.snapshotFailure.error);
   if (isOfNewerRelease(error)) return describeOldRelease(cluster, id, error);
+
   const logSize = formatCountWithNoun(status.lastIndex - status.compactedIndex, 'entry', 'entries');
   const evidence = [
     `${formatCountWithNoun(count, 'attempt')} failed. Its log has ${logSize} and grows until a snapshot succeeds.`,
   ];
+
   const remedy = [
     onMachines(
       cluster,
@@ -243,6 +263,7 @@ function findSnapshotFailure(
       `remove the cause of that error of ${id}; the next snapshot clears this`,
     ),
   ];
+
   return {
     kind: 'snapshot',
     severity: 'warn',
@@ -257,6 +278,7 @@ function describeOldRelease(cluster: ClusterStatus, id: string, error: string): 
   const goBack = byHand(
     `follow "Go back with a backup" in ${citeManualPage('docs/reference/old-releases.md')}`,
   );
+
   return {
     kind: 'snapshot',
     severity: 'warn',
@@ -282,17 +304,20 @@ function findOverdueSnapshot(
   if (!isSnapshotOverdue || snapshotFailure !== undefined || repairing || halted !== undefined) {
     return null;
   }
+
   const logSize = formatCountWithNoun(status.lastIndex - status.compactedIndex, 'entry', 'entries');
   const evidence = [
     `Its log has ${logSize} and grows until it takes one.`,
     'In the first term, a leader of release 0.5.0 or one with a larger snapshotEntries can cause this. An election ends it.',
   ];
+
   const successor = listVoters(cluster).find((voter) => voter !== cluster.leader);
   const remedy = [
     successor === undefined
       ? onMachines(cluster, [id], describePlannedRestart(cluster, [id]))
       : runCommand('transfer', successor),
   ];
+
   return {
     kind: 'snapshot',
     severity: 'warn',
@@ -311,12 +336,14 @@ function findSlowDisks(
   const measured = nodes.filter(
     ({ status }) => status.sync.count >= MIN_SYNCS && status.fullDisk === undefined,
   );
+
   const quickest = Math.min(...measured.map(({ status }) => status.sync.p99Ms));
   return measured.flatMap(({ id, status }) => {
     const { election, sync } = status;
     const timeoutMs = electionTimeoutMsOf(status);
     const endangers = election !== null && sync.p99Ms > MAX_SYNC_SHARE * timeoutMs;
     if (!endangers && (sync.p99Ms <= SLOW_SYNC_MS || sync.p99Ms <= 4 * quickest)) return [];
+
     // A sync is timed on the event loop, so a process that stalls makes a fast disk look slow.
     if (sync.p99Ms <= 2 * status.loopDelay.p99Ms) return [];
     const times = Math.round(sync.p99Ms / Math.max(0.1, quickest));
@@ -327,6 +354,7 @@ function findSlowDisks(
           `The election timeout is ${Math.round(timeoutMs)} ms: the leader may change without a failure.`,
         ]
       : [];
+
     const move = `move the data of ${id} to a faster or dedicated disk`;
     const isTypical = sync.p50Ms > SLOW_SYNC_MS;
     const remedy = [
@@ -338,6 +366,7 @@ function findSlowDisks(
           : `most syncs are fast, so look for bursts of other I/O (iostat -x) and for pauses of the process before you ${move}`,
       ),
     ];
+
     return [{ kind: 'slow-disk', severity: 'warn', nodes: [id], text, evidence, remedy }];
   });
 }
@@ -346,6 +375,7 @@ function findRepairs(cluster: ClusterStatus, all: readonly ReportingNode[]): rea
   const { leader } = cluster;
   const nodes = all.filter((node) => !isDetached(node));
   const finding = { kind: 'repairing', severity: 'warn', evidence: [], remedy: [] } as const;
+
   // Without a leader, the outage says what a node with an empty disk waits for.
   const waiting = nodes
     .filter(({ status }) => status.waitsFor !== undefined && leader !== null)
@@ -355,8 +385,10 @@ function findRepairs(cluster: ClusterStatus, all: readonly ReportingNode[]): rea
       text: `${node.status.waitsFor}.`,
       remedy: reachAwaited(cluster, node),
     }));
+
   const repairing = nodes.filter(({ status }) => hasDamagedLog(status));
   if (repairing.length === 0) return waiting;
+
   const ids = repairing.map(({ id }) => id);
   const logs =
     ids.length === 1 ? 'is repairing its log: no vote' : 'are repairing their logs: no votes';
@@ -385,13 +417,16 @@ function findLag(cluster: ClusterStatus, node: ReportingNode): Finding | null {
   if (leader == null || leader.id === node.id || isDetached(node) || node.status.repairing) {
     return null;
   }
+
   const { id } = node;
   const lag = countLaggingEntries(node, cluster);
   const isFilling = leader.peers.some((peer) => peer.id === id && peer.snapshot !== undefined);
   if (lag <= NOTED_LAG_ENTRIES && !isFilling) return null;
+
   const text = lacksSnapshot(node, cluster)
     ? `${id} has no data yet: it lacks the snapshot.`
     : `${id} is ${formatWithCommas(lag)} entries behind.`;
+
   const finding = {
     kind: 'lag',
     nodes: [id],
@@ -399,6 +434,7 @@ function findLag(cluster: ClusterStatus, node: ReportingNode): Finding | null {
     evidence: [],
   } as const;
   if (lag < MAX_LAG_ENTRIES && !isFilling) return { ...finding, severity: 'info', remedy: [] };
+
   return {
     ...finding,
     severity: 'warn',
@@ -409,6 +445,7 @@ function findLag(cluster: ClusterStatus, node: ReportingNode): Finding | null {
 function findUncommittedEntries(cluster: ClusterStatus, node: ReportingNode): Finding | null {
   const gone = node.status.halted === undefined ? findLogDivergence(node, cluster) : null;
   if (gone === null) return null;
+
   const entries = `${formatCountWithNoun(gone.count, 'entry', 'entries')} of ${list(gone.terms.map((term) => `T${term}`))}`;
   const text = `${node.id} holds ${entries} that will be deleted once ${cluster.leader ?? 'a leader'} reaches it.`;
   return {

@@ -83,6 +83,7 @@ export function summarizeHealth(
       ],
     };
   }
+
   const isAtRisk = findings.some(({ kind }) => RISKS.includes(kind));
   const margin =
     isAtRisk || isStopped ? { text: '', short: '' } : describeMargin(cluster, first !== undefined);
@@ -98,6 +99,7 @@ export function summarizeHealth(
           : [`${text} ${routes}`, `${describeLeadership(cluster)} ${routes}`, text],
     };
   }
+
   const line = (...parts: readonly string[]): string =>
     parts.filter((part) => part !== '').join(' ');
   const one = describeFinding(first);
@@ -152,8 +154,10 @@ function describeMargin(
       hasProblem ? '' : 'A single node: while it is down, there are no reads and no writes.',
     );
   }
+
   const spare = countSpareNodes(cluster);
   if (spare === null || spare < 0) return both('');
+
   const hasUnknown = cluster.nodes.some(({ unknown }) => unknown !== undefined);
   if (spare > 0) {
     const least = hasUnknown ? 'at least ' : '';
@@ -163,8 +167,10 @@ function describeMargin(
     };
   }
   if (hasUnknown) return both('One more failure may stop writes.');
+
   const critical = listCriticalNodes(observeMargin(cluster));
   if (critical.length === 0) return { text: 'Writes survive 1 more failure.', short: STILL_WORKS };
+
   const text = `If ${critical.length === cluster.nodes.length ? 'any node' : list(critical, 'or')} fails, writes stop.`;
   return { text, short: hasProblem ? STILL_WORKS : text };
 }

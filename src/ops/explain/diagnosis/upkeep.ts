@@ -59,6 +59,7 @@ export function findUpkeep(context: DiagnosisContext): readonly Finding[] {
     findUnverifiedTls,
     findActiveFaults,
   ];
+
   return checks.flatMap((check) => check(context, nodes));
 }
 
@@ -73,16 +74,19 @@ function findBusyNodes(
   return nodes.flatMap(({ id, status: { loopDelay, scheduling, stalledShare = 0, uptimeMs } }) => {
     const stallsOften = stalledShare > MAX_STALLED_SHARE && uptimeMs > WARM_UP_MS;
     if (loopDelay.p99Ms <= BUSY_LOOP_MS && !stallsOften) return [];
+
     const lateMs = Math.round(Math.max(loopDelay.p99Ms, loopDelay.maxMs));
     // The delays are measured over a shorter time than the share.
     const text =
       lateMs >= MIN_STALL_MS
         ? `${id} stalls: its event loop is up to ${lateMs} ms late.`
         : `${id} stalls: its event loop was held up for ${Math.round(100 * stalledShare)} % of the last half minute.`;
+
     const evidence =
       scheduling === undefined
         ? []
         : [`In the last half minute it ${describeScheduling(scheduling)}.`];
+
     return {
       ...WARNING,
       kind: 'busy-node',
@@ -111,6 +115,7 @@ function findFlappingLeader({ status, events, wall }: DiagnosisContext): readonl
   const wasTransferred = (to: string, at: number): boolean =>
     transfers.some(({ raft, time }) => raft.to === to && Math.abs(at - time) < TRANSFER_MS);
   const roles = events.filter((event) => isRaftEventOfType(event, 'role'));
+
   // The first election may take several terms. On etcd, only a change of the leader is a Raft
   // event.
   const ledTerms = roles.flatMap(({ raft }) => (raft.leader === null ? [] : raft.term));
@@ -124,12 +129,14 @@ function findFlappingLeader({ status, events, wall }: DiagnosisContext): readonl
       ({ node, raft, time }) => !explainsElection(status, time, node, leaderOf(raft.term - 1)),
     );
   if (wins.length < FLAPPING_LEADERS) return [];
+
   const nodes = [...new Set(wins.map(({ node }) => node))];
   // A node that restarts forgets the elections that it has won.
   const text = `The leader changed at least ${wins.length} times in the last ten minutes.`;
   const evidence = wins
     .slice(-FLAPPING_LEADERS)
     .map(({ node, raft }) => `${node} won term ${raft.term}: ${raft.reason}.`);
+
   return [
     {
       ...WARNING,
@@ -154,6 +161,7 @@ function findExpiringCertificates(
           DAY_MS,
       ),
     );
+
   return [...Map.groupBy(nodes, daysLeft)].flatMap(([days, group]) => {
     if (days >= EXPIRY_WARNING_DAYS) return [];
     const ids = group.map(({ id }) => id);
@@ -182,9 +190,11 @@ function findClockOffsets(
       ? []
       : [{ id, offsetMs: wallTime - (wall - (now - seenAt)) }],
   );
+
   const describe = (offsetMs: number): string =>
     `${(Math.abs(offsetMs) / 1_000).toFixed(1)} s ${offsetMs > 0 ? 'ahead' : 'behind'}`;
   const off = offsets.filter(({ offsetMs }) => Math.abs(offsetMs) >= MAX_CLOCK_OFFSET_MS);
+
   // Local nodes share this machine's clock. One that seems a little behind has sent a status that
   // was read late.
   const isLate = (offsetMs: number): boolean =>
@@ -206,6 +216,7 @@ function findClockOffsets(
       },
     ];
   }
+
   return off.map(({ id, offsetMs }) => {
     const text = `The clock of ${id} is ${describe(offsetMs)}: times in its log and of its changes are off. Data and elections are not affected.`;
     return {
@@ -226,6 +237,7 @@ function findEvenVoters(
   const newest = nodes.find(({ id }) => id === cluster.leader) ?? nodes[0];
   const voters = newest?.status.configuration.voters.length ?? 1;
   if (voters % 2 === 1) return [];
+
   const text = `${voters} voters tolerate ${formatFailures(voters / 2 - 1)}, the same as ${voters - 1}, but each write needs one more acknowledgement.`;
   const [learner] = newest?.status.configuration.learners ?? [];
   if (learner !== undefined) {
@@ -244,9 +256,11 @@ function findEvenVoters(
       },
     ];
   }
+
   const remedy = [
     isLocal(cluster) ? runCommand('member', 'add') : byHand('add a member, or remove one'),
   ];
+
   return [{ ...WARNING, kind: 'even-voters', nodes: [], text, remedy }];
 }
 
@@ -258,6 +272,7 @@ function findUnevenVersions(
     nodes.map(({ id, status }) => [id, status.version ?? 'of an earlier release']),
   );
   if (new Set(versions.values()).size < 2) return [];
+
   const text = `The nodes run different versions: ${[...versions].map(([id, version]) => `${id} ${version}`).join(', ')}.`;
   return [
     {
@@ -288,11 +303,13 @@ function findRefusedClients(
 ): readonly Finding[] {
   const refusing = nodes.filter(({ status }) => status.etcdApi?.refusedClient !== undefined);
   if (refusing.length === 0) return [];
+
   const text =
     "A client of etcd's API gets PROTOCOL_ERROR for every call, probably because it sends an invalid :authority.";
   const evidence = refusing.map(
     ({ id, status }) => `${id} refused the calls from ${status.etcdApi?.refusedClient}.`,
   );
+
   const remedy = [
     {
       ...byHand('use a build with client 3.5.1 or newer'),
@@ -303,6 +320,7 @@ function findRefusedClients(
       when: 'if it is etcdctl 3.4',
     },
   ];
+
   return [
     {
       ...WARNING,

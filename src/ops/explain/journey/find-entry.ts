@@ -25,9 +25,11 @@ export function findEntry(
 ): FollowedEntry | null {
   const found = write.entry ?? findRow(write, rows);
   if (found === undefined) return null;
+
   const changes = rows.flatMap(({ index, members }) =>
     members === undefined ? [] : { index, members },
   );
+
   return {
     index: found.index,
     term: found.term,

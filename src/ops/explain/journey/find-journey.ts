@@ -38,17 +38,21 @@ export function findJourney(
 ): Journey | NoJourney {
   const { index, term, leader } = entry;
   if (listMemberIds(entry.members).length === 1) return journeyOfOnlyNode(entry);
+
   const stretch = findStretch(trace, entry);
   if (stretch === null) {
     return trace.some(({ type }) => type === 'gap') ? 'gap' : 'start-not-traced';
   }
+
   const { steps, startTime, cutBy } = stretch;
   const proof = steps.find((step) => commitIndexBefore(step) >= index);
   if (proof === undefined) return cutBy ?? 'commit-not-traced';
+
   const uncommitted = steps.slice(0, steps.indexOf(proof));
   const members = findMembers(uncommitted, entry);
   const commit = findCommit({ uncommitted, proof, startTime, members }, entry);
   if (commit === null) return entry.laterMembers.length > 0 ? 'members-changed' : 'gap';
+
   const followers = listMemberIds(members).filter((node) => node !== leader);
   const legs = followers.map((node) => ({
     node,
@@ -56,6 +60,7 @@ export function findJourney(
     isUnreachable: isUnreachable(trace, node),
     ...timeLeg(stretch, node, entry),
   }));
+
   const endMs = (steps.at(-1) ?? proof).time - startTime;
   return { index, term, leader, members, legs, commit, endMs, isCut: cutBy !== null };
 }

@@ -36,10 +36,12 @@ export async function* readBackup(
   } catch (error) {
     return yield [{ ...fatal(`not a valid backup: ${errorMessageOf(error)}`), line: 1, end: 0 }];
   }
+
   const ttlsMs = new Map<number, number>();
   for (const chunk of chunks) {
     decodeSnapshotChunk(chunk, { ...IGNORE, lease: (id, ttlMs) => ttlsMs.set(id, ttlMs) });
   }
+
   let line = 0;
   for (const chunk of chunks) {
     const items: Item[] = [];

@@ -69,6 +69,7 @@ export async function* readCsv(
     yield await reader.push(' '.repeat(8));
     throw error;
   }
+
   yield await reader.end();
 }
 
@@ -92,6 +93,7 @@ export function sampleCsv(
       return `no header with the columns key and value follows "sep=${declared}": add --header-rows`;
     }
   }
+
   if (separator !== null) return split(sample, separator);
   const samples = SEPARATORS.map((each) => split(sample, each));
   const withHeader =
@@ -152,6 +154,7 @@ function parseRows(
     if (!isEmptyRow(cells)) rows.push({ cells, line: lines });
     return null;
   };
+
   try {
     parseWhole(text, { ...OPTIONS, delimiter: separator, on_record });
     if (isCut && rows.length > 1 && !text.endsWith('\n')) rows.pop();

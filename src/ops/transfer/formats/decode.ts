@@ -42,6 +42,7 @@ export async function* decode(
     yield text;
     if (invalid !== null) throw new UnreadableError(describeInvalid(invalid, encoding), line);
   }
+
   try {
     decoder.decode();
   } catch {
@@ -77,6 +78,7 @@ export function findInvalidUtf8(head: Buffer, isComplete: boolean): ImportWarnin
     ? head
     : head.subarray(0, head.findLastIndex((byte) => byte < 0x80) + 1);
   if (isUtf8(complete)) return null;
+
   let at = 0;
   for (const bytes of cutAfterLines(complete)) {
     if (!isUtf8(bytes)) {
@@ -87,6 +89,7 @@ export function findInvalidUtf8(head: Buffer, isComplete: boolean): ImportWarnin
     }
     at += bytes.length;
   }
+
   return null;
 }
 
@@ -96,10 +99,12 @@ export function describeInvalid(line: Uint8Array, encoding: string): string {
     0,
     line.findIndex((byte) => byte >= 0x80),
   );
+
   const preview = line.subarray(
     Math.max(0, first - PREVIEW_BYTES.before),
     first + PREVIEW_BYTES.after,
   );
+
   const readings = COMMON_ENCODINGS.filter((name) => name !== encoding).flatMap((name) => {
     try {
       const text = new TextDecoder(name, { fatal: true }).decode(preview, { stream: true });
@@ -109,6 +114,7 @@ export function describeInvalid(line: Uint8Array, encoding: string): string {
       return [];
     }
   });
+
   const hint =
     readings.length === 0 || encoding.startsWith('utf-16') ? '' : ` (${readings.join(', ')})`;
   return `the line is not ${encoding.toUpperCase()}: name the file's encoding with --encoding${hint}`;

@@ -98,6 +98,7 @@ function byMembers(sample: Sample): Detection | null {
   const members = parts.flatMap(({ type, text }) =>
     type === 'member' ? (splitMember(text) ?? []) : [],
   );
+
   const header = objectOf(members.find(({ name }) => name === 'header')?.source);
   const isOfEtcd = 'cluster_id' in header || 'raft_term' in header;
   const kv = objectOf(parts.find(({ type }) => type === 'element')?.text);
@@ -105,6 +106,7 @@ function byMembers(sample: Sample): Detection | null {
     if (isOfEtcd || isEtcdRecord(kv)) return 'etcd';
     return fromBase64(kv['key']) === null ? null : ['etcd', 'json'];
   }
+
   return isOfEtcd && members.every(({ name }) => ETCD_MEMBERS.includes(name)) ? 'etcd' : null;
 }
 

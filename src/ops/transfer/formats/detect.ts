@@ -70,12 +70,14 @@ export function detectFormat(
     );
   }
   if (found !== 'TOML or INI' && found !== 'XML') return found;
+
   const message = `${name} looks like ${found}, which import does not read; if it is not, add --format`;
   if (found === 'XML') {
     throw new UsageError(message, {
       next: advise(`convert it: jc --xml < FILE | ${IMPORT_CONVERTED}`),
     });
   }
+
   throw new UsageError(message, {
     details: [advise(`convert INI with: jc --ini < FILE | ${IMPORT_CONVERTED}`)],
     next: advise(`convert TOML with: tomlq . FILE | ${IMPORT_CONVERTED}`),
@@ -88,6 +90,7 @@ function candidates(named: ImportFormat | ForeignFormat | undefined, sample: Sam
   if (hasBracket && (named === 'ndjson' || named === 'json')) {
     return detectJson(sample, named === 'ndjson');
   }
+
   const lines = firstLines(sample, SAMPLE_LINES).filter((line) => /[^ ]/.test(line));
   const [first = ''] = lines;
   // The content outranks the other names: `export` writes any format under any of them.
@@ -95,6 +98,7 @@ function candidates(named: ImportFormat | ForeignFormat | undefined, sample: Sam
   if (named !== undefined && named !== 'json' && named !== 'ndjson') {
     return asExported(lines, named) ?? named;
   }
+
   return named === 'json' && first.includes('\t') ? 'tsv' : (named ?? byLines(lines));
 }
 
@@ -133,6 +137,7 @@ function byLines(lines: readonly string[]): Detection {
     return data.some((line) => /^[\w.-]+ *=/.test(line)) ? 'properties' : 'unnamed YAML';
   }
   if (first.includes('\t') && data.every((line) => /[,;]/.test(line))) return ['tsv', 'csv'];
+
   return data.find((line) => /[\t,;]/.test(line))?.includes('\t') === false ? 'csv' : 'tsv';
 }
 

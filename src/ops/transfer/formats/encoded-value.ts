@@ -37,9 +37,11 @@ function markerOf([name, content]: Field): Marker | null {
       ? { encoding: word.replace(/^(?:base64url|b64)$/, 'base64'), subject: encoded }
       : null;
   }
+
   const subject = BASE64_SWITCH.exec(label)?.[1];
   if (subject === undefined) return null;
   if (['false', '0', 'no'].includes(word)) return { encoding: 'plain', subject };
+
   return ['true', '1', 'yes'].includes(word) ? { encoding: 'base64', subject } : null;
 }
 
@@ -71,10 +73,12 @@ export function recordWithFields(
   const { own = [], others = [] } = Object.groupBy(marked, ({ marker }) =>
     marker !== null && belongsTo(marker, valueName, hasContent) ? 'own' : 'others',
   );
+
   const used = own.filter(({ marker }) => marker?.encoding !== 'plain');
   const unclear = others.filter(
     ({ marker }) => marker?.subject === '' && marker.encoding !== 'plain',
   );
+
   const namesOf = (list: typeof marked): string[] => list.map(({ name }) => name);
   const all = [
     ...remarks,
@@ -82,6 +86,7 @@ export function recordWithFields(
     ...remarkIf(used.length > 0, 'decoded', ...namesOf(used)),
     ...remarkIf(used.length === 0 && unclear.length > 0, 'not-decoded', ...namesOf(unclear)),
   ];
+
   const encoding = [...new Set(used.map(({ marker }) => marker?.encoding))].join('+');
   if (encoding === '') return record(key, value, all);
   if (encoding !== 'base64' && encoding !== 'hex') {
@@ -90,6 +95,7 @@ export function recordWithFields(
       key,
     );
   }
+
   const digits = value.replace(/[\r\n]/g, '');
   const isWhole = digits.replace(/={1,2}$/, '').length % (encoding === 'hex' ? 2 : 4) !== 1;
   return isWhole && ALPHABETS[encoding].test(digits)

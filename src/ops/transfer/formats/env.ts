@@ -47,6 +47,7 @@ function parsePlain(name: string, source: string, isExported: boolean): Parsed {
   if (/;\s*export\s/.test(value) || (isExported && /\s\w+=/.test(value.trim()))) {
     return problem('a line holds one assignment: split the line, or put the value in quotes', name);
   }
+
   return record(name, value.trim(), [
     ...remarkIf(comment !== undefined, 'comment', name),
     ...remarkIf(EXPANSION.test(value) || TEMPLATE.test(value), 'variable', name),
@@ -69,8 +70,10 @@ function parseQuoted(name: string, source: string, quote: string): Parsed {
       name,
     );
   }
+
   const typed = record(name, source.slice(1, end - 1));
   if (typed.type === 'problem') return typed;
+
   const value = parseEnv(`V=${source.slice(0, end)}\n`)['V'] ?? '';
   return record(name, value, [
     ...remarkIf(value !== typed.value, 'newline', name),

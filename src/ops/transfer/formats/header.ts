@@ -119,6 +119,7 @@ export function parseHeader(row: Cells, wanted: ColumnNames): Header | string | 
       ? exact
       : names.flatMap((cell, i) => (cell === name.toLowerCase() ? [i] : []));
   };
+
   const isNamed = !hasNames(wanted) && isPlainHeader(row) && !names.includes('key');
   const [key, secondKey] = isNamed ? [0] : find(wanted.key ?? 'key');
   const [value, secondValue] = find(wanted.value ?? 'value');
@@ -129,6 +130,7 @@ export function parseHeader(row: Cells, wanted: ColumnNames): Header | string | 
   }
   if (secondKey !== undefined) return `two columns are named "${row[key]}"`;
   if (secondValue !== undefined) return `two columns are named "${row[value]}"`;
+
   return { key, value, marks: names.indexOf(MARK_COLUMN), names: row };
 }
 
@@ -187,12 +189,14 @@ function checkTop(rows: readonly Row[], { columns, skipBad }: TableOptions): Imp
   if (hasNames(columns)) {
     return warn(rows, named < 0 && comments > 0 ? comments : named, 'a header', null);
   }
+
   // Further down, a pair of types is a record.
   const isLabelled = ({ cells }: Row, i: number): boolean =>
     cells.length === 2 && (i < comments + 2 ? looksLikeHeader(...cells) : hasLabels(cells));
   const header = named >= 0 ? named : rows.findIndex(isLabelled);
   if (header >= 0) return warn(rows, header, 'a header', Math.min(comments, header));
   if (skipBad && rows.slice(0, comments).every(({ cells }) => cells.length !== 2)) return null;
+
   const below = comments === 0 ? [] : (rows[comments]?.cells ?? []);
   // A table with more than two columns cannot be read without its header.
   if (below.length > 2) {
@@ -201,6 +205,7 @@ function checkTop(rows: readonly Row[], { columns, skipBad }: TableOptions): Imp
   if (hintsAtHeader(below[0] ?? '', below[1] ?? '')) {
     return warn(rows, comments, 'a header', comments);
   }
+
   return warn(rows, comments - 1, 'a comment', 0);
 }
 
@@ -212,6 +217,7 @@ function checkBelow(
   const { rows } = sample;
   const second = rows[1]?.cells;
   if (second === undefined) return null;
+
   const again = rows.find(({ cells }, i) => i > 0 && repeats(cells, header));
   if (again !== undefined && !skipBad && !mayBeExport(sample)) {
     return again === rows[1]
@@ -220,6 +226,7 @@ function checkBelow(
   }
   if (again === rows[1] || header.marks >= 0 || mayBeExport(sample)) return null;
   if (second[header.key] === '' && !skipBad) return warn(rows, 1, 'a second header', null);
+
   return looksLikeHeader(second[header.key], second[header.value])
     ? warn(rows, 1, 'a second header', 1)
     : null;

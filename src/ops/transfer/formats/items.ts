@@ -115,14 +115,17 @@ export function record(
     remarks,
     ...(lease !== undefined && { lease }),
   };
+
   const isBytes = typeof value !== 'string' && !isUtf8(value);
   const tooLarge =
     isBytes && value.length > LIMITS.valueBytes
       ? `a value has at most ${LIMITS.valueBytes} bytes`
       : undefined;
+
   const refusal =
     findKeyProblem(key)?.detail ?? (isBytes ? tooLarge : findValueProblem(text)?.detail);
   if (refusal === undefined) return parsed;
+
   const fitsEtcd = key !== '' && isByteText(key) && (isBytes || text.isWellFormed());
   return { ...problem(refusal, key), ...(fitsEtcd && { forEtcd: parsed }) };
 }

@@ -6,10 +6,12 @@ export function splitMember(
 ): { readonly name: string; readonly source: string } | null {
   const start = text.indexOf('"');
   if (start < 0 || text.slice(0, start).trim() !== '') return null;
+
   let end = start + 1;
   while (end < text.length && text[end] !== '"') end += text[end] === '\\' ? 2 : 1;
   const colon = text.indexOf(':', end);
   if (colon < 0 || text.slice(end + 1, colon).trim() !== '') return null;
+
   try {
     return {
       name: String(JSON.parse(text.slice(start, end + 1))),
@@ -100,6 +102,7 @@ export class JsonSplitter {
       }
       this.#previous = code;
     }
+
     if (!this.#failed) this.#append(text.slice(from), members);
     return members;
   }
@@ -159,15 +162,18 @@ export class JsonSplitter {
       this.#finishMember(false, members);
       return true;
     }
+
     const base = this.#containers.length;
     if (!(character === ',' && this.#depth === base) && !(closes && this.#depth < base)) {
       return false;
     }
+
     const container = this.#containers.at(-1);
     if (closes && (character === ']') !== (container === '[')) {
       this.#fail(`${container} is closed by ${character}`, members);
       return true;
     }
+
     this.#append(pending, members);
     this.#finishMember(closes, members);
     if (closes) this.#containers.pop();
@@ -192,12 +198,14 @@ export class JsonSplitter {
       this.#depth = 1;
       return true;
     }
+
     this.#fail(
       this.#closed
         ? 'something follows the end of the JSON document'
         : 'neither an object nor an array',
       members,
     );
+
     return true;
   }
 

@@ -113,8 +113,10 @@ export function parseRecord(text: string): Parsed | null {
   if (text.trim() === '') return null;
   if (marksFailedExport(text)) return FAILED_EXPORT;
   if (text.trim() === '{') return problem('not JSON on one line: convert the file with jq -c .');
+
   const parsed = parseObject(text);
   if (typeof parsed === 'string') return problem(parsed, guessKey(text));
+
   const { base64, key: shown, keyBase64, value } = parsed;
   // For a value that is not UTF-8, `get --json` writes an empty `value` and the bytes in `base64`.
   const hasBytes =
@@ -123,8 +125,10 @@ export function parseRecord(text: string): Parsed | null {
     return problem('not an object with "key" and "value"', shown);
   }
   if (typeof shown !== 'string') return problem('"key" is not a string');
+
   const key = typeof keyBase64 === 'string' ? readBinaryKey(shown, keyBase64) : shown;
   if (typeof key !== 'string') return key;
+
   const known = ['key', 'value', ...(typeof keyBase64 === 'string' ? ['keyBase64'] : [])];
   if (!hasBytes) {
     const fields = Object.entries(parsed).filter(([name]) => !known.includes(name));
@@ -132,6 +136,7 @@ export function parseRecord(text: string): Parsed | null {
       ? recordWithFields(key, value, 'value', fields)
       : recordWithFields(key, sourceOf(text, 'value'), null, fields);
   }
+
   const bytes = fromBase64(base64);
   return bytes === null
     ? problem('"base64" is not base64', key)
@@ -158,6 +163,7 @@ function readBinaryKey(shown: string, keyBase64: string): string | Problem {
 function parseMember(text: string): Parsed {
   const member = splitMember(text);
   if (member === null) return problem('not a member of a JSON object');
+
   const { name, source } = member;
   try {
     if (source.startsWith('"')) return record(name, String(JSON.parse(source)));
@@ -174,12 +180,14 @@ function parseMember(text: string): Parsed {
 function parseEtcdRecord(text: string): Parsed {
   const parsed = parseObject(text);
   if (typeof parsed === 'string') return problem(parsed);
+
   const key = fromBase64(parsed['key']);
   const value = fromBase64(parsed['value'] ?? '');
   if (key === null) return problem('the key is not in base64, as etcdctl writes it', parsed['key']);
   if (value === null) {
     return problem('the value is not in base64, as etcdctl writes it', key.toString());
   }
+
   return record(bytesToText(key), value, [
     ...remarkIf(isSet(parsed['lease']), 'lease'),
     ...remarkIf(parsed['value'] === undefined, 'no-value'),
@@ -211,6 +219,7 @@ export function parseObject(text: string): JsonObject | string {
   if (shape !== null) {
     return shape === 'unbalanced' ? 'not JSON' : `a value has at most ${LIMITS.valueBytes} bytes`;
   }
+
   try {
     const parsed: unknown = JSON.parse(text);
     return typeof parsed === 'object' && parsed !== null && !Array.isArray(parsed)

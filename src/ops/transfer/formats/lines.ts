@@ -115,12 +115,14 @@ class LineJoiner {
     if (this.#length + bytes.length > MAX_RECORD_LENGTH || this.#lines.length > LIMITS.valueBytes) {
       return [{ ...fatal('the record is too long'), line: this.#firstLine, end }];
     }
+
     let text: string;
     try {
       text = decoder.decode(bytes.at(-1) === 0x0d ? bytes.subarray(0, -1) : bytes);
     } catch {
       return [{ ...refuse(describeInvalid(bytes, 'utf-8')), line, end }];
     }
+
     this.#lines.push(text);
     this.#length += text.length;
     return this.#parser.continues?.(text, this.#lines.length === 1) === true

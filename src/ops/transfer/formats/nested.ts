@@ -59,6 +59,7 @@ export function collectLeaves(visit: (add: AddLeaf) => void): readonly Leaf[] {
     if (first !== undefined) throw duplicateError(key, line, first.line);
     byKey.set(key, leaf);
   });
+
   return [...byKey.values()];
 }
 
@@ -88,5 +89,6 @@ export async function readWhole(source: AsyncIterable<string>): Promise<string> 
     }
     pieces.push(piece);
   }
+
   return pieces.join('');
 }

@@ -13,16 +13,20 @@ export const propertiesParser: LineParser = {
   parse: (text) => {
     const refusal = findEscapeProblem(text);
     if (refusal !== null) return refusal;
+
     const [entry] = parseLines(text);
     if (!Array.isArray(entry)) return null;
+
     const [key = '', value = ''] = entry;
     if (/^\[[^=:]*\]$/.test(text.trim())) {
       return problem('this is an INI section header: add its name to the keys below it', key);
     }
+
     const escapes = text.replaceAll('\\\\', '');
     if (/\\u(?![0-9a-fA-F]{4})/.test(escapes)) {
       return problem('\\u needs four hexadecimal digits; write \\\\ for a backslash', key);
     }
+
     return record(key, value, [
       ...remarkIf(/\\[^u\n:=#! ]|\\ *$/.test(escapes), 'backslash', key),
       ...remarkIf(/[ \t]$/.test(value), 'spaces'),

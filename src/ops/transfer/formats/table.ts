@@ -60,14 +60,17 @@ export class Table {
     }
     if (isEmptyRow(row)) return null;
     if (row.length === 1 && marksFailedExport(row[0])) return FAILED_EXPORT;
+
     this.#rows += 1;
     const { columns, headerRows } = this.#options;
     if (this.#rows > this.#top) return this.#findMismatch(row) ?? this.#record(row, remarks);
+
     const found = this.#header ?? parseHeader(row, columns);
     if (isHeader(found)) this.#header = found;
     if (typeof found === 'string' && this.#rows === this.#top) return fatal(found);
     if (found !== null || headerRows !== null) return null;
     if (row.length === 2) return this.#record(row, remarks);
+
     return fatal(
       `the first row has ${cells(row)} and does not name the columns key and value: see --key-column, --value-column and --header-rows`,
     );
@@ -95,6 +98,7 @@ export class Table {
           : 'put text with separators in quotes';
       return problem(`the row has ${cells(row)}, for ${expected}; ${advice}`, row[key]);
     }
+
     this.#mayBeExport &&= compareKeys(this.#lastKey, row[key] ?? '') < 0;
     this.#lastKey = row[key] ?? '';
     const isRepeated =
@@ -102,6 +106,7 @@ export class Table {
       this.#options.headerRows === null &&
       !this.#mayBeExport &&
       repeats(row, header);
+
     return isRepeated ? problem(REPEATED_HEADER) : null;
   }
 
@@ -129,6 +134,7 @@ export class Table {
     if (key === null || value === null) {
       return problem(`the column "${MARK_COLUMN}" marks a cell that is not a JSON string`, key);
     }
+
     const used = [header.key, header.value, header.marks];
     const isOdd =
       looksLikeHeader(key, value) || isComment(key) || TOTAL.test(key) || repeats(row, header);
@@ -136,9 +142,11 @@ export class Table {
       this.#rows === 1 &&
       this.#options.headerRows === null &&
       (isOdd || value === '' || !this.#mayBeExport || hintsAtHeader(key, value));
+
     const fields = header.names.flatMap((name, i) =>
       (row[i] ?? '') === '' || used.includes(i) ? [] : [[name, row[i]] as const],
     );
+
     return recordWithFields(key, value, header.names[header.value] ?? null, fields, [
       ...remarks,
       ...remarkIf(key.trim() !== key || value.startsWith(' ') || value.endsWith(' '), 'spaces'),

@@ -149,6 +149,7 @@ function* parseTokens(text: string, lines: LineCounter): Generator<CST.Token> {
       throw new UnreadableError(TOO_DEEP, lines.lineStarts.length);
     }
   }
+
   yield* parser.end();
 }
 
@@ -168,12 +169,15 @@ function describeError(error: YAMLError, text: string): string {
   if (isAboutTag(error)) {
     return `the tag ${excerpt(text.slice(start, end))} is not supported here: remove it, or put the value in quotes if it is text`;
   }
+
   const [line = ''] = text.slice(text.lastIndexOf('\n', start - 1) + 1).split('\n', 1);
   if (line.startsWith('```')) {
     return 'a Markdown code fence is not YAML: remove the lines that begin with ```';
   }
+
   const space = SEPARATING_UNICODE_SPACE.exec(line)?.[1];
   if (space !== undefined) return describeUnicodeSpace(space);
+
   return /^[^"'#]*\{[{%]/.test(line)
     ? UNQUOTED_TEMPLATE
     : `not valid YAML: ${shorten(error.message)}`;

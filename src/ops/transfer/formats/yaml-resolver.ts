@@ -77,6 +77,7 @@ export class YamlResolver {
     if (anchor.value === null) {
       throw this.#error(`the alias ${name} is inside its own anchor`, alias);
     }
+
     this.#count(alias, anchor.values, anchor.characters);
     return anchor.value;
   }
@@ -109,6 +110,7 @@ export class YamlResolver {
       if (first !== undefined) throw duplicateError(name, line, first.line);
       entries.set(name, { value: this.resolve(value), line });
     }
+
     return merged === null ? entries : new Map([...merged, ...entries]);
   }
 

@@ -46,6 +46,7 @@ async function parseInThread(request: YamlRequest): Promise<YamlResponse> {
       maxOldGenerationSizeMb: NESTED_LIMITS.parserHeapMb,
     },
   });
+
   try {
     const [response] = await once(thread, 'message');
     return response;

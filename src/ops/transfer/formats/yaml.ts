@@ -51,6 +51,7 @@ function collectKeys(
       if (!(error instanceof UnreadableError)) throw error;
     }
   }
+
   return keys;
 }
 
@@ -92,10 +93,12 @@ function readTopLevel({ root, lineAt }: YamlDocument, resolver: YamlResolver): Y
       lineAt(root.range[0]),
     );
   }
+
   // Aliases can nest values more deeply than the text does.
   for (const { value, line } of top.entries.values()) {
     if (isDeeperThan(value, NESTED_LIMITS.depth - 1)) throw new UnreadableError(TOO_DEEP, line);
   }
+
   return top.entries;
 }
 

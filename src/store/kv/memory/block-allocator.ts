@@ -122,8 +122,10 @@ export class BlockAllocator {
       );
       this.#onMove(from.view.getUint32(at, true), place);
     }
+
     found.count = last;
     const pages = Math.ceil(last / (1 << found.shift));
+
     // A row of memory blocks keeps one free page, so that adding and removing a single block does
     // not allocate a page each time.
     if (found.pages.length > pages + 1 || last === 0) {

@@ -85,6 +85,7 @@ export class PackedChanges {
       packedByteLength(keySize) +
       packedByteLength(valueSize) +
       packedByteLength(formerSize);
+
     const isLeased = lease !== 0 || formerLease !== 0;
     const spot = this.#rows.push(leasesAt + (isLeased ? LEASES_BYTES : 0));
     const { view, at } = spot;
@@ -104,6 +105,7 @@ export class PackedChanges {
       view.setFloat64(at + leasesAt, lease, true);
       view.setFloat64(at + leasesAt + 8, formerLease, true);
     }
+
     view.setUint32(at + KEY_SIZE_AT, keySize, true);
     view.setUint32(at + VALUE_SIZE_AT, valueSize, true);
     view.setUint32(at + FORMER_SIZE_AT, formerSize, true);
@@ -145,15 +147,18 @@ export class PackedChanges {
       time: asWallClockTime(number(TIME_AT)),
       session: orNull(SESSION_AT),
     };
+
     const key = keyOf(spot);
     const [value, former] = keysOnly
       ? ['', '']
       : (this.#values.get(this.#dropped + place) ?? [readValue(spot), formerOf(spot)]);
+
     const previous = previousOf(spot, key, former);
     if (isDeletion(spot)) {
       assert(previous !== null, 'what was deleted was there', () => at);
       return { type: 'delete', revision: at, origin, key, previous };
     }
+
     const createRevision = asRevision(number(CREATED_AT));
     const deletedAt = orNull(DELETED_AT);
     return {
@@ -273,6 +278,7 @@ function previousOf(
   const { view, at } = spot;
   const createRevision = view.getFloat64(at + PREVIOUS_CREATED_AT, true);
   if (createRevision === NULL) return null;
+
   const modRevision = asRevision(view.getFloat64(at + PREVIOUS_CHANGED_AT, true));
   const version = view.getFloat64(at + PREVIOUS_VERSION_AT, true);
   return createKeyValue(

@@ -101,9 +101,11 @@ export class PackedValues implements SkipListPayloadStore<StoredKeyValue> {
     if (isString) bytes.write(value, valueAt, valueBytes, 'utf8');
     else if (valueBytes > MAX_COPIED_BYTES) this.#shared.set(slot, value);
     else value.bytes.copy(bytes, valueAt);
+
     const part = isString
       ? hashKeyWithPackedValue(key, view, valueAt, meta)
       : hashKeyWithPackedValue(key, createMemoryPageFromBuffer(value.bytes).view, 0, meta);
+
     this.#seal(view, at, meta, isString || value.isText, part);
   }
 
@@ -138,10 +140,12 @@ export class PackedValues implements SkipListPayloadStore<StoredKeyValue> {
         new ValueBytes(Buffer.from(chunk.bytes.subarray(valueAt, valueAt + valueBytes)), isText),
       );
     }
+
     const part =
       keyAt === null
         ? hashKeyWithPackedValue(key, chunk.view, valueAt, record)
         : hashPackedKeyValue(chunk.view, keyAt, key.length, chunk.view, valueAt, record);
+
     this.#seal(view, at, record, isText, part);
   }
 
@@ -179,6 +183,7 @@ export class PackedValues implements SkipListPayloadStore<StoredKeyValue> {
     const row = blockSizeClass(
       VALUE_AT + (lease === 0 ? 0 : LEASE_BYTES) + (valueBytes > MAX_COPIED_BYTES ? 0 : valueBytes),
     );
+
     const before = this.#row(slot);
     if (before !== NO_ROW) this.#forget(slot);
     if (before !== row) {
@@ -186,6 +191,7 @@ export class PackedValues implements SkipListPayloadStore<StoredKeyValue> {
       this.#where[2 * slot] = row;
       this.#where[2 * slot + 1] = this.#blocks.add(row, slot);
     }
+
     return this.#page(slot);
   }
 
@@ -201,6 +207,7 @@ export class PackedValues implements SkipListPayloadStore<StoredKeyValue> {
       valueBytes + (isText ? 0 : IS_BINARY) + (lease === 0 ? 0 : HAS_LEASE),
       true,
     );
+
     if (lease !== 0) view.setFloat64(at + VALUE_AT, lease, true);
     this.#valueBytes += valueBytes;
     view.setFloat64(at + CREATE_AT, createRevision, true);

@@ -206,6 +206,7 @@ export class RevisionRing {
       this.#looseChanges -= isSeveral(loose) ? loose.length : 1;
       revisions += 1;
     }
+
     this.#loose.splice(0, revisions);
   }
 

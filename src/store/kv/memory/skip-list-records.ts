@@ -88,6 +88,7 @@ export class SkipListRecords {
       this.#free[height] = this.next(freed, 0);
       return freed;
     }
+
     assert(this.#slots < MAX_SLOTS, 'the list has room for 67 million keys');
     const at = this.#usedWords;
     this.#usedWords += HEADER_WORDS + LINK_WORDS * height;

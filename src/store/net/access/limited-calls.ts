@@ -117,9 +117,11 @@ export class LimitedCalls {
       const checked = (): unknown => handler(this.#check(method, params, needs), context);
       return this.#mustCatchUp(needs) ? this.#catchUp(params, context).then(checked) : checked();
     };
+
     const adapt = this.#adapters[method] as
       | ((params: Params, run: unknown, context: RpcCallContext) => unknown)
       | undefined;
+
     return (unparsed, context) => {
       if (RPC_NEEDS[method] === undefined) throw this.#limits.refuse(`call ${method}`);
       const params = parseRpcParams(method, unparsed) as Params;
@@ -185,6 +187,7 @@ export class LimitedCalls {
         key: cancellationKeyOf(this.#options.randomHex(16)),
       });
     }
+
     this.#limits.check(needs, this.#findLease);
     return this.#decryptSession(
       needs.some((need) => typeof need[1] === 'number')
@@ -239,10 +242,12 @@ export class LimitedCalls {
         refusals.set(writes.length + refusals.size, error);
       }
     }
+
     const { responses } = writes.length === 0 ? { responses: [] } : await run({ ...batch, writes });
     for (const [at, { kind, data }] of refusals) {
       responses.splice(at, 0, { error: buildRpcErrorResponse(null, kind, data).error });
     }
+
     return { responses };
   }
 }

@@ -122,12 +122,15 @@ export class TokenLimits implements NamedRules {
   ): void {
     this.#checkMayUseLeases();
     if (lease === undefined) return;
+
     const isOwn = this.ownsLease(lease.alias);
     if (isOwn && !revokes) return;
+
     const action = `${revokes ? 'revoke' : 'use'} lease ${id}`;
     if (!isOwn && (revokes || lease.keys.size === 0)) {
       throw this.refuse(`${action}, which was not granted to it`);
     }
+
     for (const key of lease.keys) {
       if (!this.rights.allowsKey('write', key)) {
         throw this.refuse(`${action}, which has keys that it may not write`);

@@ -31,6 +31,7 @@ export function createBatchHandler(service: Proposer, router: Pick<LeaderCallRou
         detail: 'kv.batch is off during lose-reply: send the writes one by one.',
       });
     }
+
     const runHere = (deadlineMs: number): Promise<BatchResult> =>
       runBatch(service, params, deadlineMs, connection);
     const result = (await router.run(
@@ -40,9 +41,11 @@ export function createBatchHandler(service: Proposer, router: Pick<LeaderCallRou
       runHere,
       connection,
     )) as BatchResult;
+
     if (link) {
       link.counters.errors += result.responses.filter(({ error }) => error !== undefined).length;
     }
+
     return result;
   };
 }
@@ -74,8 +77,10 @@ async function runBatch(
       return { error: buildRpcErrorResponse(null, error.kind, error.data).error };
     }
   };
+
   const responses = await Promise.all(writes.map(run));
   if (validCount > 0 && refusals.length === validCount) throw refusals[0];
+
   return { responses };
 }
 

@@ -121,6 +121,7 @@ export function createPublicRpcHandlers(
             local(params.deadlineMs ?? LIMITS.requestDeadlineMs),
         }
       : new LeaderCallRouter(options.self, options.service, options.forwarder, options.clock);
+
   const { pace = (_, answer) => answer() } = options;
   const calls = new ReplicatedCalls(options.service, router, pace);
   let etcdCalls: Promise<EtcdCalls> | undefined;
@@ -174,6 +175,7 @@ export function createPublicRpcHandlers(
     ...(options.recovery ?? NO_RECOVERY),
     ...createTraceHandlers(options.trace),
   };
+
   return new Map(
     Object.entries(methods).map(([name, run]) => [
       name,
@@ -235,6 +237,7 @@ function readMethods(
       return pace(connection, () => answer(service.store()));
     }) as Promise<RpcMethodResult<M>>;
   };
+
   const readRange: Methods['kv.range'] = (params, connection) =>
     read('kv.range', params, connection, (store) => {
       const query = rangeQueryOf(params);
@@ -248,6 +251,7 @@ function readMethods(
         ...listLeaseAliases(kvs, store.leaseIds),
       };
     });
+
   return {
     'kv.get': (params, connection) =>
       read('kv.get', params, connection, (store) => {
@@ -460,6 +464,7 @@ function memberMethods(admin: NodeAdminService): Pick<Methods, MemberMethodName>
       index,
     } as RpcMethodResult<'cluster.promoteMember'>;
   };
+
   return {
     'cluster.addMember': ({ id, url, learner = false, ...rest }) =>
       run({ type: 'add', id, url, staysLearner: learner }, { id, ...rest }),

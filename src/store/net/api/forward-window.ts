@@ -59,8 +59,10 @@ export class ForwardWindow {
   run(write: ForwardedWrite): Promise<unknown> {
     const { deadline, writer } = write;
     if (this.#hasRoom) return this.#send(write);
+
     const response = this.#waiting.has(writer) ? null : this.#overtake(write);
     if (response !== null) return response;
+
     this.#turns ??= new FairOrder();
     return new Promise((resolve) => {
       const queue = this.#waiting.get(writer) ?? new Set();
@@ -68,12 +70,14 @@ export class ForwardWindow {
         this.#refuse(waiting);
         this.#letOvertake(writer);
       });
+
       const settle = (outcome: Promise<unknown>): void => {
         cancelTimer();
         queue.delete(waiting);
         if (queue.size === 0) this.#waiting.delete(writer);
         resolve(outcome);
       };
+
       const waiting = { ...write, settle };
       this.#waiting.set(writer, queue.add(waiting));
     });
@@ -109,6 +113,7 @@ export class ForwardWindow {
   async #send({ send, units, writer }: ForwardedWrite): Promise<unknown> {
     const response = send(this.#transit.transferMs(units));
     if (units < LARGE_UNITS) return response;
+
     this.#turns?.appended(writer, units);
     this.#count(writer, units);
     const sent = this.#transit.sent(units);

@@ -103,6 +103,7 @@ export class Forwarder {
       call.state = 'sent';
       return timeOutDropped(clock, until);
     }
+
     // A machine that loses power during the handshake never answers it, and later calls would wait
     // for the same connection.
     const socket = await this.#socketTo(leader, Math.min(deadlineMs, LIMITS.handshakeMs));
@@ -116,6 +117,7 @@ export class Forwarder {
       const leaderMs = Math.max(1, leftMs() / 2, leftMs() - transferMs);
       return socket.request(method, { ...params, deadlineMs: Math.floor(leaderMs) }, leftMs());
     };
+
     const reply =
       writer === undefined
         ? socket.request(method, params, leftMs())
@@ -126,12 +128,15 @@ export class Forwarder {
             followsOthers: followsOthers(params),
             send: sendWrite,
           });
+
     // A refusal travels over the same link as a result.
     await Promise.allSettled([reply]);
     const back = fate(leader.id, self);
     if (back === 'drop') return timeOutDropped(clock, until);
+
     await sleep(clock, delayOf(back));
     if (clock.now() > until) throw new RpcError('UNKNOWN_OUTCOME');
+
     return reply;
   }
 
@@ -155,10 +160,12 @@ export class Forwarder {
     if (this.#closed) return Promise.reject(new RpcError('SHUTTING_DOWN'));
     const known = this.#sockets.get(leader.id);
     if (known !== undefined) return known;
+
     const { token, peerToken, tls, log } = this.#options;
     const forget = (): void => {
       if (this.#sockets.get(leader.id) === opening) this.#sockets.delete(leader.id);
     };
+
     const opening = connectRpcSocket(
       {
         url: leader.url,
@@ -171,6 +178,7 @@ export class Forwarder {
       { handlers: new Map(), log, overloads: this.#overloads, onClose: forget },
       this.#host,
     );
+
     this.#sockets.set(leader.id, opening);
     opening.catch(forget);
     return opening;

@@ -50,6 +50,7 @@ class LeaderWaitQueue {
       else if (known) waiter.done(true);
       else this.#waiters.push(waiter);
     }
+
     if (this.#waiters.length > 0) return;
     this.#cancelPoll?.();
     this.#cancelPoll = null;
@@ -164,6 +165,7 @@ export class LeaderCallRouter {
         effect === 'write' ? writer : undefined,
       );
     }
+
     try {
       const response = await local(remainingMs);
       this.#refusedHere = false;

@@ -49,6 +49,7 @@ export function createLeaseRpcHandlers(
           return { lease, ttlMs: asMillis(ttlMs), ...(alias !== undefined && { alias }) };
         },
       );
+
       connection.link?.noteLease(granted.alias ?? String(granted.lease));
       return granted;
     },

@@ -18,6 +18,7 @@ export function toPutCommand(params: RpcMethodParams<'kv.put'>): PutCommand {
   if (lease === null && !isBinary(value)) {
     return { type: 'put', key, value: value.toString(), request };
   }
+
   return {
     type: 'transaction',
     compares: [],

@@ -71,6 +71,7 @@ export class RangeIndex<Item extends KeyRangeBounds> {
     ) {
       return;
     }
+
     this.#search(from, root, keys, visit);
     visitGroup(group, keys, visit);
     this.#search(root + 1, to, keys, visit);

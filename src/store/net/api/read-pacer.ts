@@ -46,6 +46,7 @@ export class ReadPacer {
     if (this.#hasBudget && !this.#queues.has(connection) && !isFull(connection)) {
       return this.#measure(answer);
     }
+
     this.#schedule();
     const queue = this.#queues.get(connection) ?? { reads: [], servedAt: this.#clock.now() };
     this.#queues.set(connection, queue);

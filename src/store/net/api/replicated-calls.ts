@@ -95,8 +95,10 @@ export class ReplicatedCalls {
         ? this.#pace(connection, () => encode(reply))
         : encode(reply);
     });
+
     const units = isLocal ? 0 : estimateJsonUnits(result);
     if (units <= MAX_UNPACED_UNITS || this.#heldUnits > MAX_HELD_UNITS) return result;
+
     this.#heldUnits += units;
     try {
       return await this.#pace(connection, () => result);

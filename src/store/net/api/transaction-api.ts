@@ -39,6 +39,7 @@ export function createTransactionHandlers(
       if (needsLog) {
         return calls.writePaced('kv.txn', params, command, connection, encodeTransactionReply);
       }
+
       return calls.read('kv.txn', params, async (deadlineMs) => {
         await service.read(deadlineMs, params.forward ? 'here' : 'leader');
         return pace(connection, () =>

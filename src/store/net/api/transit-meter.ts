@@ -121,6 +121,7 @@ export class TransitMeter {
     if (limit >= MAX_UNANSWERED_UNITS || units < limit / 2 || end - this.#markedUnits < limit / 4) {
       return;
     }
+
     const markedAt = this.#clock.now();
     const isSent = this.#sendMarker(() => {
       if (units >= MIN_LIMIT_UNITS) {
@@ -128,6 +129,7 @@ export class TransitMeter {
       }
       this.#arriveUpTo(end);
     });
+
     if (isSent) this.#markedUnits = end;
   }
 

@@ -34,6 +34,7 @@ export function createViewHandlers(
     views.get(connection)?.[Symbol.dispose]();
     views.delete(connection);
   };
+
   const load = async (connection: Connection, view: RevisionView): Promise<void> => {
     views.set(connection, view);
     try {
@@ -45,6 +46,7 @@ export function createViewHandlers(
       throw error;
     }
   };
+
   const known = new WeakSet<Connection>();
   const closed = new WeakSet<Connection>();
   const open = async (
@@ -59,6 +61,7 @@ export function createViewHandlers(
         close(connection);
       });
     }
+
     await confirm();
     close(connection);
     if (views.size >= LIMITS.views) {
@@ -67,6 +70,7 @@ export function createViewHandlers(
         `${node} is already serving ${views.size} backups or exports.`,
       );
     }
+
     const store = service.store();
     const at = revision ?? store.revision;
     const query = {
@@ -78,10 +82,12 @@ export function createViewHandlers(
       keysOnly: true,
       countOnly: true,
     };
+
     const { count } = store.rangeAt(query, at);
     if (!closed.has(connection)) await load(connection, store.view(resolveKeyRange(query), at));
     return { node, revision: at, count };
   };
+
   return {
     'view.open': ({ deadlineMs = LIMITS.requestDeadlineMs, forward, ...selection }, connection) =>
       open(selection, connection, () => service.read(deadlineMs, forward ? 'here' : 'leader')),

@@ -101,6 +101,7 @@ export class WatchCursor {
       }
       left -= Math.max(1, history.countOf(next));
     }
+
     return { events, next, part: 0 };
   }
 
@@ -126,6 +127,7 @@ export class WatchCursor {
       for (const change of more) changes.push(change);
       left -= Math.max(1, history.countOf(revision));
     }
+
     return { changes, next };
   }
 

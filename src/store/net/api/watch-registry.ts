@@ -159,6 +159,7 @@ export class WatchRegistry {
       prevKv = false,
       fromRevision = history.newest + 1,
     } = params;
+
     const range = key === null ? resolveKeyRange({ start, end, prefix }) : singleKeyRange(key);
     const next = this.#findStart(range, fromRevision, history);
     const mine = this.#watches.get(connection) ?? this.#enter(connection);
@@ -166,20 +167,24 @@ export class WatchRegistry {
     if (mine.size >= LIMITS.watchesPerConnection) {
       throw this.#limit.overloads.error('connection-watches');
     }
+
     const id = params.watch ?? freeId(mine);
     if (mine.has(id)) {
       throw new RpcError('INVALID_PARAMS', { detail: `watch ${id} is in use on this connection` });
     }
+
     const takesOneEvent = isOlderClient(connection, params);
     // A watching client of an older release that would lose events of the first revision is refused
     // at once. If its watch ended later, the client would open it again forever.
     if (takesOneEvent && history.select(next, range).length > 1) throw lostEventsError(next);
+
     this.#add(
       { ...range, id, connection, receiver: connection, takesOneEvent },
       fromRevision,
       next,
       prevKv,
     );
+
     return { watch: id, revision: history.newest };
   }
 
@@ -187,6 +192,7 @@ export class WatchRegistry {
   follow(connection: Connection, follower: RangeFollower): FollowedRange {
     const next = this.#findStart(follower.range, follower.from, this.#service.changes());
     if (this.#limit.isReached) throw this.#limit.refuse();
+
     this.#followers += 1;
     const id = this.#followers;
     const { cursor } = this.#add(
@@ -195,6 +201,7 @@ export class WatchRegistry {
       next,
       true,
     );
+
     return {
       sentUpTo: () => cursor.next(this.#indexed) - 1,
       close: () => this.close(connection, id),
@@ -229,12 +236,15 @@ export class WatchRegistry {
       heldSince: null,
       wantsProgress: false,
     };
+
     this.#index.add(watch);
     this.#ready.add(watch);
+
     // A watch that begins in the past needs progress too, even if no revision follows.
     this.#progress.revision = Math.min(this.#progress.revision, from - 1);
     (this.#watches.get(watch.connection) ?? this.#enter(watch.connection)).set(watch.id, watch);
     this.#limit.used += 1;
+
     // The first events of a new key watch are sent in a later turn of the event loop, so that the
     // client gets the response with the watch's id first.
     this.#scheduleFeed();
@@ -310,6 +320,7 @@ export class WatchRegistry {
         if (this.#clock.now() - now > LIMITS.turnMs) break;
       }
     }
+
     for (const watch of this.#blocked) this.#ready.add(watch);
     this.#blocked.clear();
     this.#requestProgress(now);
@@ -324,6 +335,7 @@ export class WatchRegistry {
       this.#progress = { time: now, revision: this.#indexed };
       this.#round = { due: this.#watches.values(), lastRevision: revision };
     }
+
     const { due, lastRevision } = this.#round;
     const isUrgent = compactedBelow > 0 && lastRevision < (compactedBelow + newest) / 2;
     let left = isUrgent ? PROGRESS_CONNECTIONS.urgent : PROGRESS_CONNECTIONS.usual;
@@ -354,8 +366,10 @@ export class WatchRegistry {
     const idle = [...mine.values()].filter(
       ({ cursor, notifiedUpTo }) => notifiedUpTo < upTo && cursor.next(upTo) > upTo,
     );
+
     const [first, ...others] = idle;
     if (first === undefined || others.length === 0 || this.#service.servingError() !== null) return;
+
     const { receiver } = first;
     if (
       'notify' in receiver &&
@@ -378,6 +392,7 @@ export class WatchRegistry {
     const servingError = this.#service.servingError();
     if (servingError !== null) this.#endAll(servingError.message);
     if (this.count === 0) return;
+
     const history = this.#service.changes();
     this.#lookUp(history);
     const startedAt = this.#clock.now();
@@ -386,11 +401,13 @@ export class WatchRegistry {
       this.#feed(watch, history, startedAt);
       if (this.#clock.now() - startedAt > LIMITS.turnMs) break;
     }
+
     if (this.count === 0) return;
     let needed = this.#indexed + 1;
     for (const { cursor } of [...this.#ready, ...this.#blocked]) {
       needed = Math.min(needed, cursor.next(this.#indexed));
     }
+
     history.hold(needed - 1);
     if (this.#ready.size > 0 || this.#indexed < history.newest) this.#scheduleFeed();
   }
@@ -405,6 +422,7 @@ export class WatchRegistry {
       }
       this.#indexed = history.heldAfter;
     }
+
     const until = this.#clock.now() + LIMITS.turnMs;
     while (this.#indexed < history.newest) {
       this.#indexed += 1;
@@ -448,10 +466,12 @@ export class WatchRegistry {
     const { events, next } = batch;
     const lost = watch.takesOneEvent ? firstSharedRevision(events) : null;
     if (lost !== null) return this.#endBefore(watch, lost, events);
+
     const isNew = events.length > 0 || (watch.wantsProgress && next - 1 > watch.notifiedUpTo);
     const twins =
       events.length > 0 && watch.receiver.sharesNotices ? this.#equalWatches(watch) : [];
     if (isNew && !this.#notify(watch, events, next - 1, twins)) return false;
+
     for (const twin of twins) this.#ready.delete(twin);
     for (const each of [watch, ...twins]) this.#advance(each, batch, history);
     return true;

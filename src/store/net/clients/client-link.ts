@@ -168,6 +168,7 @@ export class ClientLink {
       this.#enforce(await hold('reply'));
       return result;
     };
+
     return continueWith(await hold('request'));
   }
 
@@ -191,6 +192,7 @@ export class ClientLink {
     const { faults } = this.#host;
     const disturbance = this.#disturbance;
     if (disturbance === null) return;
+
     if (
       [...disturbance.broken].some(
         (direction) => !faults.has(this.name, 'cut', direction, this.#id),
@@ -198,9 +200,11 @@ export class ClientLink {
     ) {
       this.#abort();
     }
+
     for (const direction of DIRECTIONS) {
       if (!faults.has(this.name, 'delay', direction, this.#id)) disturbance[direction].release();
     }
+
     if (!faults.has(this.name, 'lose-reply')) disturbance.unanswered.release();
     if (!faults.isActive) this.#forget();
   }
@@ -241,6 +245,7 @@ export class ClientLink {
     const count = (bytes: number): void => {
       this.#host.heldBytes += bytes;
     };
+
     const queue = (): DelayQueue => new DelayQueue(this.#host.clock, count);
     this.#disturbance ??= {
       requests: queue(),
@@ -248,6 +253,7 @@ export class ClientLink {
       unanswered: queue(),
       broken: new Set(),
     };
+
     this.#host.disturbed.add(this);
     return this.#disturbance;
   }

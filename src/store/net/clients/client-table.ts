@@ -83,6 +83,7 @@ export class ClientTable implements LinkHost {
       row.connections -= 1;
       row.leftAt = this.clock.now();
     });
+
     this.#cancelSamples ??= this.clock.every(SAMPLE_MS, () => this.#sample());
     return link;
   }
@@ -94,6 +95,7 @@ export class ClientTable implements LinkHost {
     for (const [lease, row] of this.#leases) {
       if (this.#hasLease(lease)) leases.set(row, (leases.get(row) ?? 0) + 1);
     }
+
     return [...this.#rows.values()]
       .filter((row) => row.connections > 0 || now - row.leftAt < LINGER_MS || leases.has(row))
       .map((row) => {
@@ -146,6 +148,7 @@ export class ClientTable implements LinkHost {
       leftAt: 0,
       samples,
     };
+
     this.#rows.set(name, row);
     return row;
   }

@@ -67,6 +67,7 @@ export class AccessCheck {
     const readsLeases = needs?.some(
       ([kind, id]) => kind === 'revoke-lease' || (kind === 'use-lease' && !limits.ownsLease(id)),
     );
+
     if (readsLeases) await this.#leader.confirm(call);
     const refusal = this.#passes(limits, method, needs)
       ? refuseChosenId(method, request, limits)
@@ -81,6 +82,7 @@ export class AccessCheck {
     if (readsLeases) return this.#runWithLeases(limits, method, request, respond);
     if (method === 'LeaseGrant') return respond(this.#withOwnId(request, limits) as never);
     if (method !== 'LeaseTimeToLive') return respond(request);
+
     const lease = (await respond(request)) as Partial<ResponseOf<'LeaseTimeToLive'>>;
     return {
       ...lease,
@@ -107,9 +109,11 @@ export class AccessCheck {
         : put;
     if (method === 'Put') return respond(replace(request as PutRequest) as never);
     if (method === 'Txn') return respond(mapPuts(request as TxnRequest, replace) as never);
+
     const { ID } = request as RequestOf<'LeaseRevoke' | 'LeaseKeepAlive'>;
     if (method === 'LeaseRevoke' && isUnclaimed(ID)) throw etcdError('lease-not-found');
     if (method === 'LeaseKeepAlive' && isUnclaimed(ID)) return { ID, TTL: 0 } as Response;
+
     return respond(request as never);
   }
 

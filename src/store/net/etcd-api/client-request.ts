@@ -26,6 +26,7 @@ export function toClientRequest(method: MethodName, request: object): ClientRequ
     request,
     ...steps.flatMap((step): Fields | [] => step.request_put ?? step.request_range ?? []),
   ];
+
   const write = isWrite(method, request) ? toClientWrite(method, request) : null;
   const keysOf = ({ name, key = name }: Fields): string | [] =>
     key instanceof Uint8Array ? bytesToText(key) : [];

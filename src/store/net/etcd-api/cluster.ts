@@ -66,6 +66,7 @@ export class EtcdCluster {
       isKnown: this.#reports.has(member.id),
       done: this.#query(member),
     }));
+
     await Promise.all(queries.map(({ isKnown, done }) => isKnown || done));
     return {
       members: members.map(({ id, url, role }) => {
@@ -118,11 +119,13 @@ export class EtcdCluster {
   status(): Init<etcd.StatusResponse> {
     const status = this.#options.service.status();
     const { leader, dataBytes = 0, quotaBytes } = status;
+
     // Tools take a size of 0 for a failure.
     const dbSize = Math.max(1, dataBytes);
     const alarms = alarmsOf(status).map(
       (alarm) => `memberID:${this.ids.member_id} alarm:${alarm} `,
     );
+
     return {
       version: ETCD_VERSION,
       storageVersion: ETCD_MINOR_VERSION,
@@ -147,26 +150,31 @@ export class EtcdCluster {
         'alarms cannot be set or cleared: they end when their cause is fixed; see: raftkv-tui doctor',
       );
     }
+
     const wanted = meaningOf(
       'alarm',
       { NONE: null, NOSPACE: 'NOSPACE', CORRUPT: 'CORRUPT' },
       alarm,
     );
+
     const members = this.#options.service.members();
     await Promise.all(members.map((member) => this.#query(member)));
     const all = members.flatMap(({ id }) =>
       alarmsOf(this.#reports.get(id) ?? {}).map((it) => ({ memberID: this.#idOf(id), alarm: it })),
     );
+
     return { alarms: all.filter((it) => wanted === null || it.alarm === wanted) };
   }
 
   async moveLeader({ targetID }: etcd.MoveLeaderRequest, deadlineMs: number): Promise<void> {
     const { self, service, admin, clock } = this.#options;
     if (service.leader()?.id !== self) throw etcdError('notLeader');
+
     const target = service
       .members()
       .find(({ id, role }) => role === 'voter' && this.#idOf(id) === targetID);
     if (target === undefined) throw etcdError('badTransferee');
+
     if (target.id !== self) admin.transfer(target.id);
     for (
       const until = clock.now() + deadlineMs;

@@ -107,6 +107,7 @@ export class EtcdConnection<S extends ConnectionSocket = Socket> {
     this.#table = table;
     this.#admission = admission;
     if (!rules.needsLogin) this.#enterIfRoom();
+
     // Each call is a stream or request of its own, so there is nothing to pause: the transports
     // limit their number.
     this.#queue = admission.join({
@@ -121,6 +122,7 @@ export class EtcdConnection<S extends ConnectionSocket = Socket> {
       pause: () => {},
       resume: () => this.#queue.resumed(),
     });
+
     socket.once('close', () => this.#endIfIdle());
   }
 
@@ -225,9 +227,11 @@ export class EtcdConnection<S extends ConnectionSocket = Socket> {
       typeof ownName === 'string'
         ? `${caller.name}\n${ownName.slice(0, MAX_NAME_HEADER_LENGTH)}`
         : caller;
+
     const known = this.#links.get(key);
     if (known !== undefined) return known;
     if (key !== caller && this.#links.size >= MAX_OWN_NAMES) return this.linkOf(caller, undefined);
+
     const link = this.#rules.clients.join({
       name: nameClient(caller, ownName),
       port: 'etcd',
@@ -236,6 +240,7 @@ export class EtcdConnection<S extends ConnectionSocket = Socket> {
       terminate: () => this.destroy(),
       whenClosed: (run) => (this.#hasEnded ? run() : void this.#onClose.add(run)),
     });
+
     this.#links.set(key, link);
     return link;
   }
@@ -281,14 +286,17 @@ export class EtcdConnection<S extends ConnectionSocket = Socket> {
   #callerOf(token: string): Caller | null {
     const known = this.#tokens.get(token);
     if (known !== undefined) return known;
+
     const role = this.#rules.tokens.roleOf(`Bearer ${token}`);
     if (role === null || role === 'peer') return null;
+
     const limits = this.#rules.tokens.limitsOf(`Bearer ${token}`);
     const caller = {
       role,
       ...(limits && { limits }),
       name: this.#rules.tokens.nameOf(`Bearer ${token}`) ?? role,
     };
+
     this.#tokens.set(token, caller);
     return caller;
   }
@@ -320,8 +328,10 @@ export class EtcdConnection<S extends ConnectionSocket = Socket> {
       hasArrived = true;
       arrival.resolve(true);
     });
+
     if (hasArrived) return run(0);
     if (this.#hasEnded) throw cancelledError();
+
     const lose = (): void => arrival.resolve(false);
     this.#onClose.add(lose);
     this.#lateRequests += 1;

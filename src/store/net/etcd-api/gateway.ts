@@ -75,6 +75,7 @@ export async function serveGateway(
     if (exchange.link?.isFaulty) exchange.link.pass('replies', bytes, write);
     else write();
   };
+
   const send = (status: number, json: object): void => {
     if (isAnswered || response.destroyed) return;
     const body = Buffer.isBuffer(json) ? json : toBytes(json);
@@ -86,6 +87,7 @@ export async function serveGateway(
       response.writeHead(status, { ...HEADERS, 'Content-Length': body.length }).end(body),
     );
   };
+
   const fail = ({ code, message }: EtcdError): void => {
     const status = HTTP_STATUS[code] ?? 500;
     // etcd 3.6 calls the field `code`, and earlier releases `grpc_code`.
@@ -93,6 +95,7 @@ export async function serveGateway(
     if (!response.headersSent) send(status, { error: message, message, code });
     else if (!response.writableEnded) reply(0, () => response.end(line));
   };
+
   response.once('close', connection.track(fail));
   try {
     const answer = await route(parts, connection, request, response, exchange);
@@ -108,6 +111,7 @@ export async function serveGateway(
         : parts.api.explain(error),
     );
   }
+
   // The rest of the body is dropped, so that the client can finish sending and read the response.
   request.resume();
 }
@@ -122,6 +126,7 @@ async function route(
 ): Promise<HttpPage | readonly [number, object] | null> {
   const access = authenticator.judgePage(request);
   if (!access.ok) throw ownError('denied', access.hint);
+
   const [path = '', query] = (request.url ?? '').split('?');
   if (path === '/version') {
     return [
@@ -130,8 +135,10 @@ async function route(
     ];
   }
   if (path === '/metrics') return readMetrics(pages, connection, request.headers.authorization);
+
   const probe = await answerProbe(node, path, new URLSearchParams(query));
   if (probe !== null) return probe;
+
   const method = methodOf(path);
   if (request.method !== 'POST') {
     const message = `raftkv-tui: ${path} takes a POST with a JSON body${request.headers.upgrade === undefined ? '' : ', not a WebSocket'}`;
@@ -147,6 +154,7 @@ async function route(
       }),
     ];
   }
+
   const { authorization, host, 'grpc-metadata-hasleader': hasLeader } = request.headers;
   // Patroni asks for the members before it logs in. It learns only the address that it has used.
   if (method === 'MemberList' && connection.loginOrNull(authorization) === null) {
@@ -155,6 +163,7 @@ async function route(
       { members: [{ clientURLs: [`${connection.isPlain ? 'http' : 'https'}://${host}`] }] },
     ];
   }
+
   const caller = connection.login(authorization);
   const link = connection.linkOf(caller, request.headers[CLIENT_NAME_HEADER]);
   exchange.link = link;
@@ -172,6 +181,7 @@ async function route(
     },
   };
   if (isStream(method)) return serveStream(api, method, call, request, response);
+
   const { body, reservation } = await readReserved(budget, connection, request);
   let json: Buffer = Buffer.of();
   await answerUnary(api, call, {
@@ -183,6 +193,7 @@ async function route(
       json = joinParts(parts);
     },
   });
+
   return [200, json];
 }
 
@@ -194,6 +205,7 @@ async function readReserved(
 ): Promise<{ readonly body: Buffer; readonly reservation: Reservation }> {
   const bytes = Number(request.headers['content-length'] ?? MAX_BODY_BYTES);
   if (bytes > MAX_BODY_BYTES) throw etcdError('tooLarge');
+
   const granted = Promise.withResolvers<void>();
   const reservation = budget.reserve(connection, bytes, granted.resolve);
   try {
@@ -277,9 +289,11 @@ async function serveStream(
       call.link.pass('replies', line.length, () => response.write(line));
     },
   };
+
   await api.streams.serve(method, stream, call).finally(() => {
     hasEnded = true;
   });
+
   return null;
 }
 

@@ -79,9 +79,11 @@ export class GrpcCall {
           reject(error);
         }
       });
+
       this.stream.on('end', () =>
         this.#onlyMessage === null ? reject(notOneRequestError()) : resolve(this.#onlyMessage),
       );
+
       this.stream.on('aborted', () => reject(cancelledError()));
     });
   }
@@ -199,6 +201,7 @@ export class GrpcCall {
     this.#chunks.push(chunk);
     this.#bytes += chunk.length;
     if (this.#bytes < this.#neededBytes) return;
+
     // A chunk is part of all that the connection has just read, so a message that is kept must not
     // share its memory.
     let rest = Buffer.concat(this.#chunks);
@@ -216,6 +219,7 @@ export class GrpcCall {
       yield rest[0] === 0 ? message : this.#decompress(rest[0], message, maxBytes);
       rest = rest.subarray(this.#neededBytes);
     }
+
     this.#chunks = rest.length === 0 ? [] : [rest];
     this.#bytes = rest.length;
   }
@@ -228,6 +232,7 @@ export class GrpcCall {
         `the compressed flag ${flag} is not valid with the encoding "${encoding}"`,
       );
     }
+
     const decompress = DECOMPRESS.get(encoding);
     if (decompress === undefined) {
       throw ownError(
@@ -235,6 +240,7 @@ export class GrpcCall {
         `the compression "${encoding}" is not supported; use gzip, deflate or none`,
       );
     }
+
     try {
       return decompress(message, { maxOutputLength: maxBytes });
     } catch (error) {

@@ -69,11 +69,13 @@ export class GrpcServer {
       stream.on('error', ignore).on('close', noteClientWork);
       onCall();
       if (session.refusesStream(stream)) return;
+
       const call = new GrpcCall(stream, headers);
       this.#respond(call, connection, session).catch((error) => {
         if (call.isOpen) countError(call);
         call.end(this.#api.explain(error));
       });
+
       if (connection.isAdmitted) return;
       pending += 1;
       this.#pendingCalls += 1;
@@ -81,10 +83,12 @@ export class GrpcServer {
         pending -= 1;
         this.#pendingCalls -= 1;
       });
+
       if (this.#pendingCalls > PENDING_CALLS.all && pending > PENDING_CALLS.each) {
         connection.socket.destroy();
       }
     });
+
     return session;
   }
 
@@ -94,9 +98,11 @@ export class GrpcServer {
     if (verb !== 'POST') return call.refuse(405);
     if (path === '/grpc.health.v1.Health/Check') return checkHealth(call);
     if (path === '/grpc.health.v1.Health/Watch') return watchHealth(call, connection);
+
     const method = METHOD_BY_PATH.get(path);
     // Kubernetes falls back from RangeStream to Range on this code.
     if (method === undefined) throw ownError('unimplemented', `there is no method ${path}`);
+
     if (method === 'Authenticate') {
       await this.#authenticate(call, connection);
     } else {
@@ -110,6 +116,7 @@ export class GrpcServer {
         ? this.#serveStream(method, call, context)
         : this.#serveUnary(method, call, context, session));
     }
+
     call.end();
   }
 
@@ -139,6 +146,7 @@ export class GrpcServer {
       }
       call.send(parts);
     };
+
     const encode = codecOf(method).responseSerialize;
     await answerUnary(this.#api, context, {
       method,

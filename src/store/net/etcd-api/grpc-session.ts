@@ -91,12 +91,14 @@ export class GrpcSession {
       .on('error', () => {})
       .on('ping', noteClientWork)
       .on('goaway', noteClientWork);
+
     // Until its login, a client gets the window of the standard, whatever Node's default is.
     this.http2.once('connect', () => {
       if (!this.#isWindowOpen && !this.http2.destroyed) {
         this.http2.setLocalWindowSize(STREAM_WINDOW_BYTES.usual);
       }
     });
+
     this.http2.on('localSettings', () => this.#tuneSoon());
   }
 
@@ -145,11 +147,13 @@ export class GrpcSession {
       state = 'done';
       this.#startNext();
     };
+
     const reserve = (bytes: number): boolean => {
       reservation = this.#budget.reserve(this.#connection, bytes, () => {
         leaveQueue();
         call.stream.resume();
       });
+
       if (bytes > STREAM_WINDOW_BYTES.usual) this.#noteLargeRequest();
       if (reservation.isGranted) {
         leaveQueue();
@@ -157,8 +161,10 @@ export class GrpcSession {
         state = 'waiting';
         this.#countWaiting(1);
       }
+
       return reservation.isGranted;
     };
+
     try {
       if (!call.isOpen) throw cancelledError();
       const message = await call.readOne(maxBytes, reserve);

@@ -61,6 +61,7 @@ const LEADER_CALLS: { readonly [M in LeaderMethod]: (request: RequestOf<M>) => W
   LeaseGrant: ({ ID, TTL }) => {
     const ttlMs = Math.max(LIMITS.minLeaseTtlMs, Number(TTL) * 1_000);
     if (ttlMs > LIMITS.maxLeaseTtlMs) throw etcdError('ttlTooLarge');
+
     return async (service, deadlineMs, origin) => {
       const command = {
         type: 'grant-lease',
@@ -102,6 +103,7 @@ const LEADER_CALLS: { readonly [M in LeaderMethod]: (request: RequestOf<M>) => W
     async (service, deadlineMs) => {
       const lease = await withLease(service, ID, deadlineMs, (id) => service.lease(id, deadlineMs));
       if (lease === null) return { header: headerOf(service), ID, TTL: -1 };
+
       const names = keys ? sortKeys(lease.keys).map((key) => textToBytes(key)) : [];
       if (names.reduce((sum, name) => sum + name.length, 0) > LIMITS.transactionReadBytes) {
         throw ownError(
@@ -109,10 +111,12 @@ const LEADER_CALLS: { readonly [M in LeaderMethod]: (request: RequestOf<M>) => W
           `the keys of this lease take more than ${LIMITS.transactionReadBytes} bytes`,
         );
       }
+
       const times = {
         TTL: Math.floor(lease.remainingMs / 1_000),
         grantedTTL: Math.floor(lease.ttlMs / 1_000),
       };
+
       return { header: headerOf(service), ID, ...times, keys: names };
     },
   LeaseLeases: () => async (service, deadlineMs) => {
@@ -144,6 +148,7 @@ export async function answerForwardedCall(
   } catch {
     throw new RpcError('INVALID_PARAMS', { detail: `request: is not a request of ${method}` });
   }
+
   try {
     return {
       code: 0,

@@ -35,6 +35,7 @@ export class LeaderRoute {
     this.#service = options.service;
     this.#clock = options.clock;
     this.#retries = { read: new RetryQueue(options.clock), write: new RetryQueue(options.clock) };
+
     // A request is encoded only if it is forwarded.
     this.#router = new LeaderCallRouter(
       options.self,
@@ -44,10 +45,12 @@ export class LeaderRoute {
           if (name !== 'etcd.call') {
             return options.forwarder.call(leader, name, params, deadlineMs, writer);
           }
+
           const { method, request } = params as {
             method: LeaderMethod;
             request: RequestOf<LeaderMethod>;
           };
+
           const encoded = grpcMethod(method).requestSerialize(request).toString('base64');
           // etcd promises no order within a connection, so a small write need not wait behind its
           // large ones.
@@ -155,10 +158,13 @@ export class LeaderRoute {
     const keepLocal = async (leftMs: number): Promise<void> => {
       local = await runHere(leftMs);
     };
+
     const result = await this.#router.run('etcd.call', params, effect, keepLocal, connection);
     if (local !== null) return local;
+
     const { code, response } = parseRpcResult('etcd.call', result);
     if (code !== 0) throw new EtcdError(code, response);
+
     const decoded = grpcMethod(method).responseDeserialize(Buffer.from(response, 'base64'));
     // As in etcd, this node's next serializable read sees the write. If the node is cut off or
     // behind, the write still happened.

@@ -199,12 +199,14 @@ export class LockService {
     const takeOver = {
       request_put: { ...PUT, key, value: value ?? NO_BYTES, ignore_value: value === null, lease },
     };
+
     const read = { request_range: { ...RANGE, key } };
     const response = await this.#run(
       'Txn',
       { compare: [createdAt(key, 0)], success: [create], failure: [read, takeOver] },
       call,
     );
+
     const old = firstRowOf(response);
     const contender: Contender = {
       name,
@@ -212,6 +214,7 @@ export class LockService {
       lease,
       rev: old?.create_revision ?? response.header?.revision ?? 0,
     };
+
     return { contender, header: response.header, isNew: old === undefined };
   }
 
@@ -226,6 +229,7 @@ export class LockService {
     const { contender } = place;
     // These steps do not fail for the caller's deadline. `ended` reports it.
     const steps = { ...call, expiresAt: Number.POSITIVE_INFINITY, isCancelled: () => false };
+
     // The range includes the contender's key, since a bound of 0 would mean no bound.
     const request_range = {
       ...queueOf(contender.name),
@@ -234,6 +238,7 @@ export class LockService {
       limit: 2,
       keys_only: true,
     } as const;
+
     try {
       for (;;) {
         const { header, succeeded, responses } = await persist(
@@ -272,6 +277,7 @@ export class LockService {
       result: 'EQUAL',
       mod_revision: header?.revision ?? 0,
     } as const;
+
     // An earlier call with this lease may own the name. A repeated call that is cancelled must not
     // take it away.
     const queue = queueOf(name);
@@ -280,9 +286,11 @@ export class LockService {
       range_end: queue.range_end,
       result: 'GREATER',
     } as const;
+
     const leave = isNew
       ? remove
       : { request_txn: { compare: [isOwner], success: [], failure: [remove] } };
+
     await this.#run('Txn', { compare: [isLastCall], success: [leave], failure: [] }, call).catch(
       () => {},
     );
@@ -337,6 +345,7 @@ export class LockService {
       },
       whenClosed: (run: () => void) => void cleanups.push(run),
     };
+
     let isDone = false;
     ended.addEventListener('abort', abort);
     try {

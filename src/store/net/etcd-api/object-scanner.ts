@@ -30,6 +30,7 @@ export class ObjectScanner {
         if (this.#depth === 0) return at + 1;
       }
     }
+
     return null;
   }
 }
@@ -58,5 +59,6 @@ export async function* splitObjects(chunks: AsyncIterable<Buffer>): AsyncIterabl
     }
     if (text.length > LIMITS.syntaxBytes) throw etcdError('tooLarge');
   }
+
   if (text !== '') throw new MalformedJsonError('the body ends within a JSON object');
 }

@@ -145,6 +145,7 @@ export class OpenCalls {
       this.#options.overloads.refuse('streams');
       throw ownError('exhausted', detail);
     }
+
     const ended = new AbortController();
     const end = (error: EtcdError): void => ended.abort(error);
     this.#open.set(end, method);
@@ -154,6 +155,7 @@ export class OpenCalls {
     const cancelTimer = Number.isFinite(leftMs)
       ? this.#clock.after(leftMs, () => end(deadlineError()))
       : null;
+
     try {
       return await run(ended.signal);
     } finally {

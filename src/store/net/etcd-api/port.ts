@@ -90,6 +90,7 @@ export class EtcdPort {
     this.#http = process
       .getBuiltinModule('node:http')
       .createServer({ maxHeaderSize: LIMITS.headerBytes, keepAliveTimeout: 0 });
+
     const { authenticator, pages, service } = options;
     const node = {
       alarms: () => alarmsOf(service.status()),
@@ -98,6 +99,7 @@ export class EtcdPort {
         service.members().some(({ id, role }) => id === options.self && role === 'learner'),
       canRead: () => api.isHealthy(),
     };
+
     const gateway: GatewayParts = {
       api,
       authenticator,
@@ -106,21 +108,25 @@ export class EtcdPort {
       node,
       isStopping: () => this.#listenerClosed !== null,
     };
+
     this.#http.on('request', (request, response) => {
       noteClientWork();
       const connection = this.#connections.get(peerOf(request.socket));
       if (connection === undefined) response.destroy();
       else void serveGateway(gateway, connection, request, response);
     });
+
     // A client that offers both is not a gRPC client, and the gateway speaks HTTP/1 only.
     const choice = {
       ALPNProtocols: ['http/1.1', 'h2'],
       requestCert: true,
       rejectUnauthorized: false,
     };
+
     this.#tls =
       options.tls &&
       createTlsServer({ ...options.tls, ...choice }, (socket) => this.#onSecure(socket));
+
     this.#tls?.on('tlsClientError', (_, socket) => socket.destroy());
   }
 
@@ -190,6 +196,7 @@ export class EtcdPort {
       }
       await pause(FLUSH_MS);
     }
+
     for (const connection of this.#connections.values()) connection.destroy();
     await this.#listenerClosed;
   }
@@ -204,6 +211,7 @@ export class EtcdPort {
       host,
       needsLogin,
     } = this.#options;
+
     const peer = peerOf(socket);
     const rules = { tokens, clients, clock, needsLogin, needsTls: !isLoopbackHost(host) };
     admission.accepted();
@@ -215,6 +223,7 @@ export class EtcdPort {
     socket.once('close', () => {
       if (this.#connections.get(peer) === connection) this.#connections.delete(peer);
     });
+
     this.#detectProtocol(socket);
   }
 

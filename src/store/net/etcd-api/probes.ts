@@ -51,13 +51,16 @@ export async function answerProbe(
     const reason = await findHealthProblem(node, excluded, query.get('serializable') === 'true');
     return createJsonHttpPage(reason === '' ? 200 : 503, { health: String(reason === ''), reason });
   }
+
   const checks = CHECKS_BY_PATH.get(path)?.filter((check) => !excluded.includes(check));
   if (checks === undefined) return null;
+
   const failures = await Promise.all(checks.map((check) => CHECKS[check](node)));
   const report = checks.map((check, at) =>
     failures[at] === null ? `[+]${check} ok\n` : `[-]${check} failed: ${failures[at]}\n`,
   );
   if (failures.some((failure) => failure !== null)) return createTextHttpPage(503, report.join(''));
+
   return createTextHttpPage(200, `${query.has('verbose') ? report.join('') : ''}ok\n`);
 }
 

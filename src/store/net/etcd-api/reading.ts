@@ -61,6 +61,7 @@ export class Reading {
       }),
     );
     if (reply.type !== 'transaction') throw refusalError('reads-too-large');
+
     // Its response is encoded in one step.
     this.#limit = { rows: LIMITS.etcdTransactionRows, bytes: LIMITS.transactionReadBytes };
     const results = [];
@@ -74,6 +75,7 @@ export class Reading {
         ...(await this.#gather(rangeOf(range), clamp(range.revision), reply.revision)),
       } as const);
     }
+
     return txnResponseOf(request, { ...reply, results }, this.#store().leaseIds);
   }
 
@@ -98,6 +100,7 @@ export class Reading {
       const store = this.#store();
       newest ??= store.revision;
       if (requested > newest) throw etcdError('future-revision');
+
       const at = asRevision(requested || newest);
       const page = at === store.revision ? store.range(scan, PAGE) : store.rangeAt(scan, at, PAGE);
       const matching =
@@ -112,10 +115,12 @@ export class Reading {
         rows = sortRows(rows, selection, query.reverse);
         this.#add(rows.splice(limit), -1);
       }
+
       this.#checkSize();
       const rest = scan.reverse ? { end: last } : { start: smallestKeyAfter(last) };
       if (!isDone) scan = { ...scan, ...rest, limit: scan.limit === 0 ? 0 : limit - found };
     };
+
     while (!isDone) await this.#pace(step);
     const more = !query.countOnly && rows.length < (selection === undefined ? (count ?? 0) : found);
     const kvs = keysOnly === query.keysOnly ? rows : rows.map((kv) => ({ ...kv, value: '' }));

@@ -85,6 +85,7 @@ export function rangeOf(request: RangeRequest): RangeOperation {
     keysOnly: request.keys_only,
     countOnly: request.count_only,
   };
+
   const sortBy = meaningOf('sort_target', SORT_TARGETS, request.sort_target);
   const created = spanOf(request.min_create_revision, request.max_create_revision);
   const modified = spanOf(request.min_mod_revision, request.max_mod_revision);
@@ -92,6 +93,7 @@ export function rangeOf(request: RangeRequest): RangeOperation {
     sortBy === 'key' &&
     created[0] + modified[0] === 0 &&
     Math.min(created[1], modified[1]) === NEVER;
+
   return isPlain || query.countOnly
     ? { type: 'range', query }
     : { type: 'range', query, selection: { sortBy, created, modified } };
@@ -127,6 +129,7 @@ export function commandOf(request: TxnRequest): KvCommand {
       return { type: 'transaction', compares: [], success: [only], failure: [], request: null };
     }
   }
+
   const command = { type: 'etcd-transaction', compares, success, failure, request: null } as const;
   // The history differs between nodes, so they would not all get the same result.
   if (allRequests(request).some(({ request_range }) => (request_range?.revision ?? 0) > 0)) {
@@ -135,6 +138,7 @@ export function commandOf(request: TxnRequest): KvCommand {
       'a transaction that writes cannot read at a revision: read that range by itself',
     );
   }
+
   return command;
 }
 
@@ -203,10 +207,12 @@ function stepsOf(op: RequestOp): readonly EtcdStep[] {
   }
   if (op.request_range !== undefined) return [rangeOf(op.request_range)];
   if (op.request_txn !== undefined) return [{ type: 'nested', ...translate(op.request_txn) }];
+
   const request = (op.request_put ?? op.request_delete_range) as PutRequest | DeleteRangeRequest;
   const change =
     'value' in request ? putOf(request) : ({ type: 'delete', ...checkedBounds(request) } as const);
   if (!request.prev_kv) return [change];
+
   const bounds =
     change.type === 'put' ? { start: change.key, end: smallestKeyAfter(change.key) } : change;
   return [{ type: 'range', query: rangeQueryOf(bounds) }, change];
@@ -220,6 +226,7 @@ function putOf({ key, value, lease, ignore_value, ignore_lease }: PutRequest): E
   if (key.length > LIMITS.keyBytes) {
     throw ownError('invalid', `a key has at most ${LIMITS.keyBytes} bytes`);
   }
+
   return {
     type: 'put',
     key: bytesToText(key),
@@ -243,12 +250,15 @@ function comparisonOf(compare: Compare): EtcdComparison {
   if (field === 'value') {
     return { ...keys, result, target: field, operand: storedValueOf(compare.value ?? Buffer.of()) };
   }
+
   const operand = compare[field] ?? 0;
   if (field === 'lease') {
     return { ...keys, result, target: 'public-lease', operand: String(operand) };
   }
+
   const target = NUMBER_TARGETS[field];
   if (operand >= 0) return { ...keys, result, target, operand: clamp(operand) };
+
   return {
     ...keys,
     result: result === 'greater' || result === 'not-equal' ? 'not-equal' : 'equal',

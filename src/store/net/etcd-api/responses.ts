@@ -47,6 +47,7 @@ export function txnResponseOf(
 ): Init<etcd.TxnResponse> {
   const outcomes = [outcome.succeeded, ...(outcome.nested ?? [])];
   const results = outcome.results.values();
+
   // The operations before the first change report the revision before it.
   let revision = outcome.revision - (outcome.results.some(isChange) ? 1 : 0);
   const next = (): TransactionOperationResult => {
@@ -55,6 +56,7 @@ export function txnResponseOf(
     if (isChange(result)) revision = outcome.revision;
     return result;
   };
+
   const rowsOf = (result: TransactionOperationResult) =>
     result.type === 'range' ? result.kvs.map((kv) => keyValueOf(kv, leases)) : [];
   const respond = ({
@@ -74,10 +76,12 @@ export function txnResponseOf(
       response_range: { header, kvs: rowsOf(result), more: result.more, count: result.count },
     };
   };
+
   const walk = ({ success, failure }: etcd.TxnRequest): Init<etcd.TxnResponse> => {
     const succeeded = outcomes.shift() === true;
     return { succeeded, responses: (succeeded ? success : failure).map(respond) };
   };
+
   return { header: { revision: outcome.revision }, ...walk(request) };
 }
 

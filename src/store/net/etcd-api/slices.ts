@@ -26,5 +26,6 @@ export async function mapSlices<Row, Part>(
     from = at + 1;
     bytes = 0;
   }
+
   return parts;
 }

@@ -54,6 +54,7 @@ export class EtcdStreams {
     if (call.needsLeader && !this.#parts.open.seesLeader()) {
       await this.#parts.open.waitForElection();
     }
+
     if (call.needsLeader && this.#parts.service.leader() === null) throw etcdError('noLeader');
     // The deadline ends the stream as a whole, and does not apply to each of its messages.
     const each = {
@@ -62,6 +63,7 @@ export class EtcdStreams {
       expiresAt: Number.POSITIVE_INFINITY,
       isCancelled: () => false,
     };
+
     await this.#parts.open.run(method, call, async (ended) => {
       if (method === 'Observe') return this.#observe(stream as Stream<'Observe'>, each, ended);
       const { promise, resolve, reject } = Promise.withResolvers<void>();
@@ -73,6 +75,7 @@ export class EtcdStreams {
       } else {
         this.#watch(stream as Stream<'Watch'>, each, life).catch(reject);
       }
+
       await promise.finally(() => {
         for (const cleanup of cleanups.splice(0)) cleanup();
       });
@@ -113,6 +116,7 @@ export class EtcdStreams {
       if (unanswered.push(answered) >= KEEP_ALIVES_AT_ONCE) await unanswered[0];
       await hasRoom(this.#parts.clock, stream, ended);
     }
+
     await unanswered.at(-1);
   }
 
@@ -140,10 +144,12 @@ export class EtcdStreams {
       },
       fail: reject,
     });
+
     this.#streams.add(watches);
     cleanups.push(() => this.#streams.delete(watches));
     const { clock } = this.#parts;
     const isOpen = (): boolean => this.#streams.has(watches);
+
     // Timers run only for the streams that ask for progress, so that idle ones cost nothing.
     let isAnswering = false;
     let isNotifying = false;
@@ -154,6 +160,7 @@ export class EtcdStreams {
       }
       isAnswering = false;
     };
+
     const notifyProgress = async (): Promise<void> => {
       isNotifying = true;
       for (
@@ -164,6 +171,7 @@ export class EtcdStreams {
         watches.notifyProgress();
       }
     };
+
     const receive = async (request: RequestOf<'Watch'>): Promise<void> => {
       await call.connection.admitMessage(async () => {
         this.#parts.count('Watch', call);
@@ -175,6 +183,7 @@ export class EtcdStreams {
         notifyProgress().catch(reject);
       }
     };
+
     for await (const request of stream.requests) {
       const { key, range_end } = request.create_request ?? {};
       // Clients match the responses by their order, so no request may overtake a held one.

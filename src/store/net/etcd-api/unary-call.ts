@@ -30,6 +30,7 @@ export async function answerUnary(api: EtcdApi, call: Call, request: UnaryReques
   } finally {
     reservation.release();
   }
+
   if (lost === null) return;
   await lost.timedOut;
   throw etcdError('timedOut');

@@ -177,6 +177,7 @@ export class WatchStream {
         compact_revision: (error.data.compactedBelow ?? 0) + 1,
       });
     }
+
     return null;
   }
 
@@ -222,8 +223,10 @@ export class WatchStream {
     const events = changes
       .filter(({ type }) => !omitted.includes(type))
       .map((change) => eventOf(change, prev_kv, leaseIds));
+
     const watch = this.#watches.get(id);
     if (watch === undefined || events.length === 0) return;
+
     watch.isQuiet = false;
     const parts = fragment ? fragmentsOf(events) : [events];
     for (const part of parts) {
@@ -266,5 +269,6 @@ function fragmentsOf(events: readonly Init<Event>[]): readonly Init<Event>[][] {
     parts.at(-1)?.push(event);
     room -= bytes;
   }
+
   return parts;
 }

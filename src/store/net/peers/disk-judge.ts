@@ -102,6 +102,7 @@ export function judgeApplicant(
   const halted = claim?.halt === undefined ? null : { hint: `${peer} has stopped serving` };
   // A node that was refused is judged again, since some verdicts end when they are not repeated.
   if (halted !== null && !isVerdict(claim?.halt)) return halted;
+
   const isOlder = refusesDisk(evidence, applicant);
   if (holder === null) {
     if (!isOlder) return halted;
@@ -111,18 +112,22 @@ export function judgeApplicant(
       : `a newer state of the disk of ${peer} was seen at ${url}`;
     return { hint, copy: 'older', cause: 'older-disk', url, isOlder };
   }
+
   // A handshake that was given up may arrive after the one that replaced it.
   if (processOf(holder.applicant) === processOf(applicant)) {
     return isOlder ? { hint: `this handshake of ${peer} is out of date` } : halted;
   }
+
   const { ip, url } = holder.applicant;
   const hint = `another process of ${peer} is connected from ${ip}, with the address ${url}`;
   const copy =
     hasOverlap || ip !== applicant.ip || !sameUrl(url, applicant.url) ? 'second' : 'older';
+
   // An empty disk on either side has promised nothing, so the applicant may follow when the holder
   // has gone.
   const isRival = hasOverlap && holder.disk?.disk != null && claim?.state !== 'empty';
   if (!isOlder && !isRival) return { hint, copy };
+
   return {
     hint,
     copy,
@@ -192,11 +197,13 @@ export function judgeDisk(
       known.formerUrl !== null && sameUrl(url, known.formerUrl) && !sameUrl(url, memberUrl);
     return hasLeft ? 'older' : 'current';
   }
+
   // An empty disk asks all members before it promises anything, unless it takes its cluster for
   // new.
   if (claim.state === 'empty') {
     return claim.isFirstStart === true && !isAtLeast(claim.last, known) ? 'older' : 'current';
   }
+
   // A majority serves with this disk, and has brought it further than this node knows. Any lost
   // entries show as a conflict.
   const hasOvertaken = claim.isServing === true && isAtLeast(claim.committed, known);
@@ -234,8 +241,10 @@ function continues(known: KnownDisk, claim: DiskClaim): boolean {
       (mayLackEntries || isAtLeast(claim.lastEntry ?? claim.committed, known))
     );
   }
+
   const same = claim.runs.find(({ number }) => number === run.number);
   const next = claim.runs.find(({ number }) => number > run.number);
+
   // A history that begins after the known run was shortened.
   const hasRun = same === undefined ? next !== undefined : same.id === run.id;
   return hasRun && isAtLeast(next ?? claim.last, known);
@@ -293,6 +302,7 @@ export interface Guarantor {
 export function maySetAside(self: Guarantor, evidence: Evidence, claim: DiskClaim): boolean {
   const { configuration, id, term } = self.status;
   if (evidence.holder !== null || areInConflict(evidence.lineage, claim.lineage)) return false;
+
   // A second copy may be intact. Once the other process has gone, it is judged by its disk, except
   // in release 0.4.0.
   if (claim.halt === 'second-copy' && !storesVerdicts(claim)) return false;
@@ -302,6 +312,7 @@ export function maySetAside(self: Guarantor, evidence: Evidence, claim: DiskClai
   );
   if (!isPair && !leadsMajority(self)) return false;
   if (claim.state === 'empty' || claim.last.index === 0 || hasLastEntry(self, claim)) return true;
+
   // An intact disk that another peer has accused may hold the entries of a later leader.
   const mayBeAhead = claim.last.term > term && !refusesDisk(evidence, applicantOf(claim));
   return !mayBeAhead && isEarlierImage(evidence.known, claim);
@@ -347,6 +358,7 @@ function hasLastEntry({ status, log }: Guarantor, { committed, lastEntry }: Disk
   ) {
     return false;
   }
+
   const [own] = log.entries(asLogIndex(lastEntry.index), 1);
   return (
     own?.term === lastEntry.term &&

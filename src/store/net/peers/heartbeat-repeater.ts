@@ -82,8 +82,10 @@ export class HeartbeatRepeater implements RaftTransport {
   readonly repeatIfLate = (busyMs: number): void => {
     const { clock, electionMs, heartbeatMs } = this.#options;
     if (busyMs < heartbeatMs) return;
+
     const now = clock.now();
     if (now - this.#repeatedAt < heartbeatMs) return;
+
     this.#repeatedAt = now;
     const status = this.#options.status();
     for (const [peer, { message, sentAt }] of this.#lastSent) {
@@ -96,6 +98,7 @@ export class HeartbeatRepeater implements RaftTransport {
         this.#inner.send(message);
       }
     }
+
     this.flush();
   };
 }

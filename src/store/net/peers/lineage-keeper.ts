@@ -38,6 +38,7 @@ export class LineageKeeper {
   follow(log: CommittedLog): void {
     const { commitIndex } = log;
     if (commitIndex === this.#followedIndex) return;
+
     const [term, first = 0, last = 0, name = null] = this.#lineage.at(-1) ?? [];
     const continuesSpan = term === log.termAt(commitIndex) && this.#followedIndex > first;
     this.#followedIndex = commitIndex;
@@ -46,8 +47,10 @@ export class LineageKeeper {
     } else {
       this.#replace(extend(this.#lineage, log));
     }
+
     const { incoming } = this;
     if (incoming === undefined || log.compactedIndex < lastIndexOf(incoming)) return;
+
     this.incoming = undefined;
     if (!areInConflict(this.#lineage, incoming)) this.#replace(merge(this.#lineage, incoming));
   }

@@ -61,6 +61,7 @@ export function merge(own: Lineage, other: Lineage): Lineage {
       knownName ?? name,
     ]);
   }
+
   return [...spans.values()].sort(([one], [another]) => one - another).slice(-MAX_SPANS);
 }
 
@@ -96,5 +97,6 @@ function readSpans(log: CommittedLog): Lineage {
     spans.unshift([term, first, last, null]);
     last = first - 1;
   }
+
   return spans;
 }

@@ -22,8 +22,10 @@ export function encodeMemberListHttpHeader({ since, voters }: VoterList): string
 export function decodeMemberListHttpHeader(header: unknown): VoterList | null {
   const [, since, names] = TEXT.exec(typeof header === 'string' ? header : '') ?? [];
   if (since === undefined || names === undefined) return null;
+
   const voters = names.split(',');
   if (voters.length > LIMITS.maxNodes) return null;
+
   try {
     return {
       since: asLogIndex(Number(since)),

@@ -87,18 +87,21 @@ export class PeerDisks {
     const hasOverlap = overlapMs > OVERLAP_MS;
     const judged = judgeApplicant(evidence, applicant, hasOverlap);
     if (judged?.copy === undefined) return judged;
+
     const { copy: kind, ...verdict } = judged;
     const copy = {
       kind,
       copy: addressOf(applicant),
       member: addressOf(evidence.holder?.applicant ?? evidence.known ?? applicant),
     };
+
     const isProven = hasOverlap || (verdict.isOlder === true && earlier !== undefined);
     this.#noteRefusal(peer, earlier, {
       process: processOf(applicant),
       overlapMs,
       copy: isProven ? copy : null,
     });
+
     return verdict;
   }
 

@@ -219,6 +219,7 @@ export class PeerLink {
       log,
       disks,
     } = this.#options;
+
     const wasHalted = disks?.isHalted === true;
     const blocked = this.#blocked;
     this.#blocked = null;
@@ -234,11 +235,13 @@ export class PeerLink {
         ? {}
         : { [MEMBER_LIST_HTTP_HEADER]: encodeMemberListHttpHeader(memberList()) }),
     };
+
     let haltReason: string | null = null;
     const onRefused = (reason: string, answered: IncomingHttpHeaders): void => {
       if (disks?.refusedBy(peer.id, answered, wasHalted) === 'halted') haltReason = reason;
       else if (!wasHalted) this.#onRefused(reason, answered);
     };
+
     try {
       await host.dial(
         {

@@ -74,6 +74,7 @@ export class PeerSocket {
     const { host, peer, pingMs, log } = options;
     this.#socket = socket;
     this.#options = options;
+
     // One acknowledgement can free a follower's whole window, which takes too long to send in one
     // turn.
     this.#writer = new FrameWriter(socket, host.clock, LIMITS.turnBytes, true);
@@ -88,11 +89,13 @@ export class PeerSocket {
         this.#abort('the peer has not received all entries of a past term');
       },
     });
+
     socket.on('pong', (data) => this.#backlog.onPong(data.toString()));
     socket.on('message', (data, isBinary) => {
       if (isBinary) this.close(UNSUPPORTED_DATA, 'text frames only');
       else this.#receive(data.toString());
     });
+
     socket.raft?.listen(
       (message) => {
         this.#noteFrame();
@@ -100,6 +103,7 @@ export class PeerSocket {
       },
       () => this.#notePart(),
     );
+
     // A protocol error of the peer is only logged: the socket then closes, which is handled by the
     // listener for `close`.
     socket.on('error', (error) => log('debug', 'socket error', { peer, error: error.message }));
@@ -109,10 +113,12 @@ export class PeerSocket {
       stopPinging();
       options.onClose(this.#whyAborted ?? 'the connection was closed');
     });
+
     socket.on('ping', (data) => {
       this.#pingText = data.toString();
       options.onHeard?.(false);
     });
+
     this.#liveness = new LivenessMonitor(socket, {
       clock: host.clock,
       everyMs: pingMs,
@@ -127,6 +133,7 @@ export class PeerSocket {
         options.onRoundTrip?.(ms);
       },
     });
+
     const stopPinging = host.onClientWork(this.#liveness.pingIfLate);
   }
 
@@ -211,6 +218,7 @@ export class PeerSocket {
       onReport?.(report);
       return;
     }
+
     const frame = decodeRaftFrame(text, peer, self);
     if (!frame.ok) {
       // After an invalid message, the connection to the peer is closed: the peer runs the same
@@ -219,6 +227,7 @@ export class PeerSocket {
       this.close(POLICY_VIOLATION, 'bad message');
       return;
     }
+
     if (onMessage !== undefined) for (const message of frame.messages) onMessage(message);
   }
 

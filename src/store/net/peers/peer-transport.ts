@@ -193,6 +193,7 @@ export class PeerTransport implements RaftTransport {
       peer.isGuest = false;
       peer.link.url = url;
     }
+
     for (const [id, peer] of this.#peers) if (!members.has(id)) this.#disconnect(id, peer);
   }
 
@@ -210,6 +211,7 @@ export class PeerTransport implements RaftTransport {
     assert(message.to !== self, 'a node sends no message to itself', () => message);
     const peer = this.#peers.get(message.to);
     if (peer?.link.send(message) !== true) this.#options.onDrop?.(message);
+
     // A node that catches up also greets the members of old configurations, which may have been
     // removed since.
     if (peer === undefined && message.type !== 'hello' && !this.#unreachable.has(message.to)) {
@@ -235,6 +237,7 @@ export class PeerTransport implements RaftTransport {
       socket.terminate();
       return;
     }
+
     const replaced = peer.incoming;
     const { self, disks, log, pingMs = PING_MS } = this.#options;
     const admitted = route && disks?.peers.admit(id, disks.applicant(id, route));
@@ -269,12 +272,14 @@ export class PeerTransport implements RaftTransport {
         this.#onLost(id, peer);
       },
     });
+
     peer.incoming = incoming;
     peer.route = route;
     peer.link.announced = route?.urls ?? [];
     peer.lossReported = false;
     this.#reportReached(id, peer);
     replaced?.terminate();
+
     // The peer has just connected, so it is alive: this node connects back without waiting for its
     // next retry.
     peer.link.dialNow();
@@ -342,6 +347,7 @@ export class PeerTransport implements RaftTransport {
       lossReported: false,
       cancelFarewell: null,
     };
+
     this.#peers.set(address.id, peer);
     this.#unreachable.delete(address.id);
     return peer;
@@ -375,6 +381,7 @@ export class PeerTransport implements RaftTransport {
       random,
       log,
     } = this.#options;
+
     const options = this.#options;
     return new PeerLink({
       host: this.#host,

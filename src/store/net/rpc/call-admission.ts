@@ -242,6 +242,7 @@ export class CallAdmission {
       }
       if (queue.isWaiting) this.#waiting.push(queue);
     }
+
     if (this.#waiting.length > 0 && this.#framesLeft <= 0) this.#scheduleTurn(since);
   }
 
@@ -259,6 +260,7 @@ export class CallAdmission {
       const earnedMs = (now - this.#refusedAt) * refusalShare;
       this.#refusalBudgetMs = Math.min(turnMs * refusalShare, this.#refusalBudgetMs + earnedMs);
       if (this.#refusalBudgetMs > 0) this.#refuseLate(now);
+
       // The refusals are sent immediately so that the measured time includes it: sending them takes
       // as long as creating them.
       flushQueuedWebSocketFrames();

@@ -65,6 +65,7 @@ export class CallDispatcher {
       void this.#answerBatch(calls, refused).finally(() => onEnd(totalWeight(calls)));
       return;
     }
+
     for (const call of calls) {
       void this.#server.receive(call, this.#options.context).then((response) => {
         onEnd(weightOf(call));
@@ -77,6 +78,7 @@ export class CallDispatcher {
         else void lost.then(() => this.#reply(timedOut(response), true));
       });
     }
+
     for (const problem of refused) this.#reply(refusalOf(problem), true);
   }
 
@@ -85,11 +87,13 @@ export class CallDispatcher {
       ...calls.flatMap(({ id }) => (id === undefined ? [] : [errorResponse(id, kind, data)])),
       ...refused.map(refusalOf),
     ];
+
     const counters = this.#options.link?.counters;
     if (counters !== undefined) {
       counters.calls += totalWeight(calls);
       counters.errors += totalWeight(calls);
     }
+
     if (batch && !this.#options.answersSingly) {
       if (responses.length > 0) this.#reply(responses, false);
     } else {
@@ -124,6 +128,7 @@ export class CallDispatcher {
     if (link?.isFaulty) {
       for (const call of calls.filter(hasCommitted)) lost ??= link.loseReply(toClientWrite(call));
     }
+
     if (lost !== null) {
       const errors = all.map(timedOut);
       void lost.then(() => this.#reply(errors, false));

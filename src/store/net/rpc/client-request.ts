@@ -22,6 +22,7 @@ const READS: Readonly<Record<string, string>> = {
 export function toClientRequest(method: string, params: object): ClientRequest | null {
   const isWrite = isWriteMethod(method);
   if (!isWrite && !Object.hasOwn(READS, method)) return null;
+
   const checked = Object(parseRpcParams(method as RpcMethodName, params));
   const { success = [], failure = [], leases = [], revision, ttlMs = 0 } = checked;
   const steps: readonly { readonly type?: string; readonly lease?: number }[] = [
@@ -29,6 +30,7 @@ export function toClientRequest(method: string, params: object): ClientRequest |
     ...success,
     ...failure,
   ];
+
   const named = toClientWrite({ method, params: Object(params) });
   return {
     method: READS[method] ?? named.method,

@@ -153,6 +153,7 @@ export class ConnectionQueue {
       }
       frames.push(waiting.frame);
     }
+
     if (frames.length === 0) this.#withNext(refuse);
     else this.#withNext(() => bulk?.refuse(frames), frames.length);
   }

@@ -143,6 +143,7 @@ export class FrameWriter {
     );
     // No frame may follow the close frame.
     if (this.#socket.readyState !== this.#socket.OPEN) return;
+
     const { stream } = this.#features;
     if (
       this.canSendEncoded &&
@@ -152,6 +153,7 @@ export class FrameWriter {
       stream?.write(encodeSmallFrames(frames));
       return;
     }
+
     stream?.cork();
     for (const text of frames) this.#socket.send(text);
     stream?.uncork();

@@ -126,6 +126,7 @@ export class LivenessMonitor {
     ) {
       return false;
     }
+
     this.#markersInRound += 1;
     this.#sentMarkers += 1;
     const text = `marker ${this.#sentMarkers}`;
@@ -153,15 +154,18 @@ export class LivenessMonitor {
     this.#pings = 0;
     this.#markersInRound = 0;
     if (this.#options.paused()) return;
+
     if (this.#heard) this.#unanswered = 0;
     if (this.#unanswered >= MAX_MISSED_PINGS) {
       this.#options.onDead('no answer to pings');
       return;
     }
+
     if (this.#options.measures || !this.#heard) {
       this.#unanswered += 1;
       this.#ping();
     }
+
     this.#heard = false;
   }
 
@@ -172,6 +176,7 @@ export class LivenessMonitor {
       this.#cancelHeldPing = this.#options.clock.inBackground(CUT_POLL_MS, () => this.#ping());
       return;
     }
+
     this.#pingedAt = this.#options.clock.now();
     const text = this.#options.pingText?.();
     const isTiming = this.#pending.some(({ sentAt }) => sentAt !== null);

@@ -35,6 +35,7 @@ export function encodeRefusals(calls: readonly Buffer[]): Buffer {
   const frames = Buffer.allocUnsafe(
     calls.length * (MAX_HEADER_BYTES + BEFORE_ID.length + MAX_ID_DIGITS + ERROR.length),
   );
+
   let end = 0;
   for (const call of calls) {
     const copiedBytes = findEndOfId(call);
@@ -43,6 +44,7 @@ export function encodeRefusals(calls: readonly Buffer[]): Buffer {
     frames.set(ERROR, end + copiedBytes);
     end += copiedBytes + ERROR.length;
   }
+
   return frames.subarray(0, end);
 }
 

@@ -88,6 +88,7 @@ export class RpcSocket {
       reply: (text, joins) => this.#reply(text, joins),
       onUnwritable: () => this.#abort('an answer could not be written'),
     });
+
     const bounds = { calls: this.#limits.inflightCalls, bytes: this.#limits.inflightBytes };
     this.#admission = new FrameAdmission(socket, bounds, admission, {
       serve: (frame) => this.#parse(frame, (calls) => this.#serve(calls, frame.length)),
@@ -98,6 +99,7 @@ export class RpcSocket {
         refuse: (frames) => this.#refusePlainCalls(frames),
       },
     });
+
     this.#liveness = new LivenessMonitor(socket, {
       clock,
       everyMs: this.#limits.pingMs,
@@ -107,6 +109,7 @@ export class RpcSocket {
       onDead: (why) => this.#abort(why),
       onPart: () => this.#onPart(),
     });
+
     this.#listen();
   }
 
@@ -248,16 +251,19 @@ export class RpcSocket {
         this.#admission.receive(data);
       }
     });
+
     if (role === 'server') {
       this.#socket.on('ping', (text) => {
         if (text.toString() === RECEIVING) this.#progressAt = this.#options.clock.now();
       });
     }
+
     // A protocol error of the other end is only logged: the socket then closes, which is handled by
     // the listener for `close`.
     this.#socket.on('error', (error) =>
       log('debug', 'socket error', { role, error: error.message }),
     );
+
     this.#socket.on('close', (code, reason) => this.#onClosed(code, reason.toString()));
   }
 
@@ -274,6 +280,7 @@ export class RpcSocket {
     ) {
       return;
     }
+
     this.#partAt = now;
     if (this.role === 'server') {
       this.#progressAt = now;
@@ -305,16 +312,19 @@ export class RpcSocket {
       this.#dispatcher.refuse(frame, this.#refusal.kind, {});
       return;
     }
+
     const weight = totalWeight(frame.calls);
     if (!this.#admission.begin(weight, bytes)) {
       this.close(TRY_AGAIN_LATER, 'too many calls in flight');
       return;
     }
+
     let unansweredCalls = weight;
     this.#dispatcher.dispatch(frame, (answeredCalls) => {
       unansweredCalls -= answeredCalls;
       this.#admission.end(answeredCalls, unansweredCalls === 0 ? bytes : 0);
     });
+
     if (frame.refused !== undefined) this.#countBadFrame(false);
   }
 

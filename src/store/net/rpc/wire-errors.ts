@@ -47,6 +47,7 @@ function errorData(data: unknown): ErrorData {
   const { leader, url, retryAfterMs, compactedBelow, detail, reason } = data as Readonly<
     Record<string, unknown>
   >;
+
   return {
     ...(isShortText(leader) || leader === null ? { leader } : {}),
     ...(isShortText(url) || url === null ? { url } : {}),

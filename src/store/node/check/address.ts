@@ -48,6 +48,7 @@ export async function checkAddress(
       remedy,
     });
   }
+
   return problems;
 }
 

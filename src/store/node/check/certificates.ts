@@ -31,15 +31,18 @@ export async function checkCertificates({
 }: LoadedNodeConfig): Promise<readonly StartProblem[]> {
   const unusable = [...checkUsable('tls', tls), ...checkUsable('etcdApi.tls', etcdTls ?? null)];
   if (unusable.length > 0) return unusable;
+
   // The authority of that port signs its clients, and need not have signed its own certificate.
   const ofEtcd = [
     ...checkExpiry('etcdApi.tls.certFile', parseCertificates(etcdTls?.cert ?? '')),
     ...checkAuthorities('etcdApi.tls.caFile', etcdTls?.ca ?? ''),
   ];
   if (tls === null) return ofEtcd;
+
   const chain = parseCertificates(tls.cert);
   const [own] = chain;
   if (own === undefined) return [problem('error', 'tls.certFile holds no certificate'), ...ofEtcd];
+
   // A single node works with a certificate that peers would refuse.
   const level = config.members.length > 1 ? 'error' : 'note';
   const failure = await shakeHands(tls);
@@ -59,6 +62,7 @@ export async function checkCertificates({
       ),
     );
   }
+
   if (!names.split(', ').includes(`DNS:${config.id}`)) {
     problems.push(
       problem(
@@ -74,6 +78,7 @@ export async function checkCertificates({
       ),
     );
   }
+
   return problems;
 }
 
@@ -98,6 +103,7 @@ function shakeHands(files: TlsCredentials): Promise<string | null> {
       'error',
       fail,
     );
+
     const judge = (accepted: TLSSocket): void => {
       accepted.on('error', fail);
       if (!client.authorized) {
@@ -110,6 +116,7 @@ function shakeHands(files: TlsCredentials): Promise<string | null> {
         );
       }
     };
+
     createServer({ ...options, requestCert: true }, judge)
       .on('tlsClientError', fail)
       .emit('connection', far);
@@ -130,6 +137,7 @@ function describeFailure(
   if (failure.includes('INVALID_PURPOSE')) {
     return 'a node needs the extended key usages serverAuth and clientAuth, from an issuer that may sign certificates';
   }
+
   const now = new Date();
   const invalid = [...chain, ...authorities].find(
     ({ validFromDate, validToDate }) => now < validFromDate || now > validToDate,
@@ -137,11 +145,13 @@ function describeFailure(
   if (invalid !== undefined && /EXPIRED|NOT_YET_VALID/.test(failure)) {
     return `${quoteName(invalid.subject)} in ${chain.includes(invalid) ? 'tls.certFile' : 'tls.caFile'} is valid from ${invalid.validFromDate.toISOString()} to ${invalid.validToDate.toISOString()}, and the machine's clock shows ${now.toISOString()}`;
   }
+
   const trusted =
     authorities
       .slice(0, 4)
       .map(({ subject }) => quoteName(subject))
       .join(', ') || 'no certificate';
+
   return `the chain in tls.certFile ends with the issuer ${quoteName(chain.at(-1)?.issuer)}, and tls.caFile holds ${trusted}`;
 }
 

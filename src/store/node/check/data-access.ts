@@ -47,6 +47,7 @@ export async function checkAccess(
       { topic: 'data', level: 'fatal', text, remedy: 'mount the volume, or correct the link' },
     ];
   }
+
   const { dataDir } = loaded;
   const folder = { dataDir, exists: existing === dataDir, otherUser: await findOtherUser(loaded) };
   for (const need of await listNeeds(dataDir, existing)) {
@@ -55,6 +56,7 @@ export async function checkAccess(
       found && (findWrongKind(need, found) ?? (await findMissingRight(need, found, folder)));
     if (obstacle !== null) return [{ topic: 'data', ...obstacle }];
   }
+
   return [];
 }
 
@@ -66,10 +68,12 @@ async function listNeeds(dataDir: string, existing: string): Promise<readonly Ne
     .filter((name) => parseLogSegmentNumber(name) !== null)
     .sort()
     .map((name) => join(wal, name));
+
   const inSnap = await listNames(snap);
   const newestSnapshot = filterSnapshotFileNames(inSnap)
     .slice(-1)
     .map((name) => join(snap, name));
+
   const folders = [existing, wal, snap];
   const need = (
     level: Need['level'],
@@ -77,6 +81,7 @@ async function listNeeds(dataDir: string, existing: string): Promise<readonly Ne
     kind: Need['kind'],
     paths: readonly string[],
   ): readonly Need[] => paths.map((path) => ({ path, kind, mode, level }));
+
   return [
     ...need('fatal', existing === dataDir ? R_OK | X_OK : W_OK | X_OK, 'folder', folders),
     ...need('fatal', R_OK | W_OK, 'file', [
@@ -116,6 +121,7 @@ async function findMissingRight(
   const give = exists
     ? `give ${quoteForPosixShell(dataDir)} and its files to user ${user} (chown -R, chmod -R u+rwX)`
     : `create the data folder as root (install -d -m 700 -o ${user} ${quoteForPosixShell(dataDir)}), or, in a container, give the host's folder that is mounted at ${quoteForPosixShell(path)} to user ${user} (chown)`;
+
   const code = await access(path, mode).then(() => null, systemErrorCodeOf);
   if (code === 'EROFS') {
     return {
@@ -125,6 +131,7 @@ async function findMissingRight(
     };
   }
   if (code === 'EACCES') return { level, text: `user ${user} ${denial}`, remedy: give };
+
   // A running node deletes old files.
   if (code != null && code !== 'ENOENT') {
     return {
@@ -140,6 +147,7 @@ async function findMissingRight(
       remedy: give,
     };
   }
+
   return null;
 }
 

@@ -55,6 +55,7 @@ export async function checkDataFolder(loaded: LoadedNodeConfig): Promise<readonl
   while (existing !== dirname(existing) && (await lstat(existing).catch(() => null)) === null) {
     existing = dirname(existing);
   }
+
   return [
     ...(await checkAccess(loaded, existing)),
     ...(await checkContents(loaded)),
@@ -76,6 +77,7 @@ async function checkContents(loaded: LoadedNodeConfig): Promise<readonly StartPr
       ),
     ];
   }
+
   let record: RecoveryRecord;
   try {
     record = readRecoveryRecord(realFiles, loaded);
@@ -84,6 +86,7 @@ async function checkContents(loaded: LoadedNodeConfig): Promise<readonly StartPr
       problem('fatal', errorMessageOf(error), 'give the node its own data folder, or an empty one'),
     ];
   }
+
   // The next start replaces the files that are here now.
   if (record.steps !== undefined) return [];
   const { config } = withRecoveredId(loaded, record);
@@ -91,6 +94,7 @@ async function checkContents(loaded: LoadedNodeConfig): Promise<readonly StartPr
     clusterId: config.dataClusterId ?? config.clusterId,
     nodeId: asNodeId(config.id),
   };
+
   for (const name of [FORMAT_FILE, ...HARD_STATE_FILE_NAMES]) {
     const path = join(dataDir, name);
     const bytes = await readFile(path).catch(() => null);
@@ -99,6 +103,7 @@ async function checkContents(loaded: LoadedNodeConfig): Promise<readonly StartPr
       name === FORMAT_FILE ? checkFormatMark(bytes, path) : decodeHardStateCopy(bytes, path, owner);
     if (found instanceof StorageError) return [describeRefusedFile(found, bytes)];
   }
+
   return [];
 }
 
@@ -111,6 +116,7 @@ function describeRefusedFile(refusal: StorageError, bytes: Buffer): StartProblem
   if (!(refusal instanceof UnreadableMarkError)) {
     return problem('fatal', text, 'use the release that wrote these data');
   }
+
   const damage = findJsonDamage(bytes.toString());
   return problem(
     'fatal',
@@ -137,6 +143,7 @@ async function checkRoom(dir: string): Promise<readonly StartProblem[]> {
     );
   }
   if (freeInodes >= MIN_INODES) return [];
+
   return lack(
     `has ${freeInodes === 0 ? 'no' : 'almost no'} free inodes`,
     'delete files of other programs from that disk; df -i shows its inodes',

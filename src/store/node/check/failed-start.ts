@@ -54,6 +54,7 @@ export async function reportFailedStart(
           REAL_DIAL_HOST,
         );
         if (!socket.notesFailedStarts) return socket.close();
+
         await socket
           .request(
             'node.noteFailedStart',

@@ -18,6 +18,7 @@ export async function checkIgnoredFiles({
     ...(folder === undefined ? [] : [join(folder, MEMBERS_FILE_NAME)]),
     ...[DISK_FILE, PEER_DISKS_FILE, FEATURES_FILE].map((name) => join(dataDir, name)),
   ];
+
   const problems: StartProblem[] = [];
   for (const path of paths) {
     const damage = await readFile(path).then(
@@ -32,6 +33,7 @@ export async function checkIgnoredFiles({
       });
     }
   }
+
   return problems;
 }
 

@@ -39,12 +39,14 @@ export async function checkNextStart(
       problems: [{ topic: 'configuration', level: 'fatal', text, remedy: 'correct that file' }],
     };
   }
+
   const holder = running ?? ((await isRunning(loaded)) ? loaded : null);
   const problems = await checkLoaded(
     loaded,
     holder === null ? [] : listPorts(holder.config),
     timeoutMs,
   );
+
   return {
     loaded,
     problems: [...problems, ...(running === undefined ? [] : listChanges(running, loaded))],
@@ -64,11 +66,13 @@ export async function checkLoaded(
     ['address', checkAddress(loaded.config, ownPorts)],
     ['data', checkDataFolder(loaded)],
   ] as const;
+
   const results = parts.map(([topic, part]) =>
     withinTimeout(part, timeoutMs).catch((error): readonly StartProblem[] => [
       { topic, level: 'note', text: `${describeUnfinished(topic)}: ${errorMessageOf(error)}` },
     ]),
   );
+
   const damaged = (loaded.damagedFiles ?? []).map(
     (text): StartProblem => ({
       topic: 'certificate',
@@ -77,9 +81,11 @@ export async function checkLoaded(
       remedy: 'correct that file',
     }),
   );
+
   const doubts = (loaded.doubts ?? []).map(
     (text): StartProblem => ({ topic: 'configuration', level: 'note', text }),
   );
+
   return [...damaged, ...doubts, ...(await Promise.all(results)).flat()];
 }
 
@@ -110,6 +116,7 @@ function listChanges(running: LoadedNodeConfig, next: LoadedNodeConfig): readonl
     ['listen', 'address', ({ config: { listen } }) => `${listen.host} port ${listen.port}`],
     ['leaseReads', 'configuration', ({ config }) => String(config.leaseReads === true)],
   ];
+
   return readers
     .filter(([, , read]) => read(running) !== read(next))
     .map(([name, topic, read]) => ({

@@ -17,6 +17,7 @@ export function describeNodeConfigErrors(
       return `${path.join('.') || 'the file'}: ${isMissing ? 'is missing' : message}`;
     });
   }
+
   const { id, listen, members, tls, etcdApi } = checked.data;
   const ids = members.map((member) => member.id);
   const repeated = ids.filter((each, position) => ids.indexOf(each) !== position);

@@ -22,14 +22,17 @@ export function expandVariables(
     if (found === '') missing.add(name);
     return found;
   };
+
   const value: unknown = JSON.parse(JSON.stringify(config), (key, each: unknown) => {
     if (typeof each !== 'string') return each;
     const text = each.replace(VARIABLE, lookUp);
     return key === 'port' && text !== each && /^\d+$/.test(text) ? Number(text) : text;
   });
+
   const problem =
     missing.size === 0
       ? null
       : `these environment variables are not set or empty: ${[...missing].join(', ')}`;
+
   return { value, problem };
 }

@@ -88,6 +88,7 @@ function assertSameAuthority(old: TlsCredentials, fresh: TlsCredentials | null):
   if (fresh === null) {
     throw new Error('tls is missing from node.json; turning it off needs a restart');
   }
+
   const trusted = parseCertificates(old.ca);
   const authorities = parseCertificates(fresh.ca);
   if (
@@ -97,6 +98,7 @@ function assertSameAuthority(old: TlsCredentials, fresh: TlsCredentials | null):
       "tls.caFile has none of the authorities that this node trusts; use this cluster's ca.crt",
     );
   }
+
   const chain = parseCertificates(fresh.cert);
   if (
     !chain.some((certificate) => authorities.some(({ publicKey }) => certificate.verify(publicKey)))

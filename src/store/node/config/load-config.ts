@@ -87,6 +87,7 @@ export async function loadNodeConfig(
   const at = (path: string): string => resolve(folder, path);
   const { value, problem } = expandVariables(parseJson(file, readText(file)), env);
   if (problem !== null) throw new NodeConfigError(`${file}: ${problem}`);
+
   // Checks the node's configuration. `jitless` stops Zod from generating code for the schema, which
   // pays off only from about the hundredth value on.
   const checked = NodeConfig.safeParse(value, { jitless: true });
@@ -94,6 +95,7 @@ export async function loadNodeConfig(
   const accessTokens = readTokens(value, at, files);
   const tls = readTls(value, at, files, inUse?.tls ?? null);
   const etcdTls = readTls(checked.data?.etcdApi, at, files, inUse?.etcdTls ?? null);
+
   // Whether the node belongs to a local cluster. It then needs no members.json, because its
   // node.json is rewritten whenever the members change.
   const isLocal = checked.success && checked.data.faults?.enabled === true;
@@ -107,6 +109,7 @@ export async function loadNodeConfig(
   if (!checked.success || problems.length > 0) {
     throw new NodeConfigError(`${file}: ${problems.join('; ')}`);
   }
+
   const config = { ...checked.data, members: chooseInitialMembers(checked.data.members, known) };
   const ownToken = (role: AccessToken['role']): string =>
     accessTokens.find((each) => each.role === role)?.token ?? '';
@@ -209,8 +212,10 @@ class ConfigFileReader {
   limitedTokens(path: string): readonly AccessToken[] {
     this.versions.set(path, versionOfFile(path));
     if (!existsSync(path)) return [];
+
     const { endsWithinLine, text } = this.secret(path);
     if (text === '') this.doubts.push(`${path} ${IS_EMPTY}, so the node accepts no limited token`);
+
     // A line that is cut within a prefix is still valid, and grants more keys.
     if (endsWithinLine) this.doubts.push(`${path} ${LACKS_LINE_BREAK}`);
     try {
@@ -251,19 +256,23 @@ function readTokens(
 ): readonly AccessToken[] {
   const named = NodeConfig.pick({ tokens: true }).strip().safeParse(value, { jitless: true });
   if (!named.success) return [];
+
   const { client, admin, peer } = named.data.tokens;
   const tokens = [
     ...files.tokens(at(client), 'client'),
     ...files.tokens(at(admin), 'admin'),
     ...files.tokens(at(peer), 'peer'),
   ];
+
   const limited = resolve(dirname(at(client)), LIMITED_TOKEN_FILE);
   if (![client, admin, peer].map(at).includes(limited)) {
     tokens.push(...files.limitedTokens(limited));
   }
+
   if (new Set(tokens.map(({ token }) => token)).size < tokens.length) {
     files.add('all tokens must differ');
   }
+
   return tokens;
 }
 
@@ -275,6 +284,7 @@ function readTls(
 ): LoadedNodeConfig['tls'] {
   const named = NodeConfig.pick({ tls: true }).strip().safeParse(value, { jitless: true });
   if (!named.success || named.data.tls === undefined) return null;
+
   const { certFile, keyFile, caFile } = named.data.tls;
   const cert = files.pem(at(certFile), 'certificate', inUse !== null);
   const key = files.pem(at(keyFile), 'private key', inUse !== null);
@@ -283,6 +293,7 @@ function readTls(
       ? files.authorities(at(caFile))
       : (files.pem(at(caFile), 'certificate', true) ?? inUse.ca);
   if (cert === null || key === null) return inUse && { ...inUse, ca };
+
   if (!belongTogether(cert, key)) files.add(`${at(keyFile)} is not the key of ${at(certFile)}`);
   return { cert, key, ca };
 }

@@ -72,6 +72,7 @@ export function describeManualEdit(
   ) {
     return null;
   }
+
   const [ids, present] = [configured, known.members].map((list) => list.map(({ id }) => id));
   const added = configured.filter(({ id }) => present?.includes(id) === false);
   const removed = present?.filter((id) => ids?.includes(id) === false) ?? [];
@@ -79,6 +80,7 @@ export function describeManualEdit(
     ...added.map(({ id, url }) => `raftkv-tui member add ${id}=${new URL(url).host}`),
     ...removed.map((id) => `raftkv-tui member remove ${id}`),
   ];
+
   const before = known.configured.map(({ id }) => id).join(', ');
   return `members: was edited. Restore it to ${before}, and change the members while the cluster runs: ${commands.join('; ')}`;
 }

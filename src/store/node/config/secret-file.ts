@@ -38,6 +38,7 @@ export function readSecretFile(
   } catch (error) {
     return refused(`cannot read the secret ${path}: ${errorMessageOf(error)}`);
   }
+
   try {
     const stats = fstatSync(descriptor);
     // Docker creates a folder in place of a missing file that it is asked to mount.

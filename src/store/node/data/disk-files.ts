@@ -75,16 +75,19 @@ export async function beginRun(
 ): Promise<OwnDisk> {
   const isEmpty = isNodeStateEmpty(recovered);
   const schema = ownDiskSchema();
+
   // An empty disk asks all members before it votes, so it needs no verdict, unless it takes its
   // cluster for new.
   const found =
     isEmpty && !hasFirstStartMark(place.host.files, place.dataDir)
       ? null
       : read(place, DISK_FILE, schema, log);
+
   const stored = isEmpty ? null : found;
   // Release 0.4.0 stores verdicts as `halt`, including those from another history. They are judged
   // again.
   if (stored?.halt !== undefined && !isVerdict(stored.halt.cause)) return stored;
+
   const kept = { life: stored?.life, outdated: found?.outdated };
   const history = stored?.history ?? { disk: createId(place), beganEmpty: isEmpty, runs: [] };
   const run = {
@@ -93,6 +96,7 @@ export async function beginRun(
     term: recovered.hardState.term,
     index: recovered.offset.index + recovered.entries.length,
   };
+
   const own = { history: { ...history, runs: [...history.runs, run].slice(-MAX_RUNS) }, ...kept };
   try {
     await promisify(writeFileAtomically)(

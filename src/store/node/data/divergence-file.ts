@@ -26,6 +26,7 @@ export function readDivergenceFile(files: FileReader, dataDir: string): StateDiv
     if (systemErrorCodeOf(error) === 'ENOENT') return null;
     text = '';
   }
+
   const { index, from } = parseFile(text);
   return {
     index: asLogIndex(Number.isSafeInteger(index) ? Number(index) : 0),

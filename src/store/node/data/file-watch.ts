@@ -55,6 +55,7 @@ export class FileWatch {
     for (const path of this.#seen.keys()) {
       if (!needed.some((file) => file.path === path)) this.#seen.delete(path);
     }
+
     for (const file of needed) {
       const cause = await this.#compare(file).then(
         (isSame) => (isSame ? null : ('files-replaced' as const)),
@@ -66,6 +67,7 @@ export class FileWatch {
         return { cause, file: file.path };
       }
     }
+
     return null;
   }
 
@@ -79,11 +81,13 @@ export class FileWatch {
       this.#seen.set(path, { inode, sizeBytes, sample: null });
       return true;
     }
+
     const read = (position: number): Promise<Buffer> =>
       this.#files.readAt(path, position, SAMPLE_BYTES);
     const position = endBytes - SAMPLE_BYTES;
     const bytes = await read(position);
     if (isUnwritten(bytes)) return false;
+
     const old = before?.sample ?? null;
     if (
       old !== null &&
@@ -91,6 +95,7 @@ export class FileWatch {
     ) {
       return false;
     }
+
     // The size would include the zeros ahead of the log's end, which a full disk cuts off.
     this.#seen.set(path, { inode, sizeBytes: endBytes, sample: { position, bytes } });
     return true;

@@ -76,6 +76,7 @@ export async function openNodeStorage(
       `raftkv-tui recover has not finished in ${dataDir}: run the same command again`,
     );
   }
+
   const folder = await host.claimFolder(loaded, log);
   const self = asNodeId(config.id);
   const enabled = config.faults?.enabled === true;
@@ -86,11 +87,13 @@ export async function openNodeStorage(
     new LatestFile(faults.disk, dataDir, name, ({ message }) =>
       log('warn', `cannot write ${name}`, { error: message }),
     );
+
   const files = {
     features: latest(FEATURES_FILE),
     ownDiskFile: latest(DISK_FILE),
     peerDisksFile: latest(PEER_DISKS_FILE),
   };
+
   return new Promise((resolve, reject) => {
     const { dataClusterId: clusterId = config.clusterId, members } = config;
     const alone = members.length === 1;
@@ -103,6 +106,7 @@ export async function openNodeStorage(
     const observeSyncs = (listener: typeof onSync): void => {
       onSync = listener;
     };
+
     const pauses = { pause, watchPause, markPause };
     const options = {
       disk: faults.disk,
@@ -119,6 +123,7 @@ export async function openNodeStorage(
       onProgress,
       onSync: (milliseconds: number) => onSync(milliseconds),
     };
+
     openRaftLogStore(host.probe?.adjustStorage(options) ?? options, (error, value) => {
       if (value === null) return void release().finally(() => reject(error));
       const { store: logStore, snapshots, neededFiles, recovered } = value;

@@ -73,6 +73,7 @@ export class NodeFaultInjector {
       faults.filter(
         ({ node, until }) => (node === '*' || node === self) && (until === null || until > now),
       );
+
     const disks = mine(this.#plan.disks);
     const clocks = mine(this.#plan.clocks);
     this.#faultyDisk.set(disks);
@@ -80,13 +81,16 @@ export class NodeFaultInjector {
       rate: clocks.reduce((product, { rate }) => product * rate, 1),
       offsetMs: clocks.reduce((sum, { offsetMs }) => sum + offsetMs, 0),
     });
+
     const clients = (this.#plan.clients ?? []).filter(
       ({ nodes, until }) => nodes.includes(self) && (until === null || until > now),
     );
+
     this.clients.set(clients);
     const ends = [...disks, ...clocks, ...clients]
       .map(({ until }) => until)
       .filter((until) => until !== null);
+
     if (ends.length > 0) {
       this.#cancel = clock.after(asMillis(Math.min(...ends) - now), () => this.#apply());
     }

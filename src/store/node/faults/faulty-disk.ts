@@ -144,6 +144,7 @@ export class FaultyDisk implements Disk {
         }),
       close: (done) => inner.close(done),
     };
+
     return file;
   }
 
@@ -159,6 +160,7 @@ export class FaultyDisk implements Disk {
       done(systemError('EIO', 'i/o error, write'));
       return;
     }
+
     const used = this.#used.get(path) ?? 0;
     const isFull = this.#effects.some(({ full }) => full);
     if (isFull && at + bytes.length > used) {
@@ -169,6 +171,7 @@ export class FaultyDisk implements Disk {
       );
       return;
     }
+
     this.#use(path, bytes, at);
     inner.write(bytes, at, done);
   }

@@ -56,6 +56,7 @@ export class OperationLog {
       log = new OperationLog(path, null, 0, maxBytes);
       log.#giveUp();
     }
+
     log.note({ op: 'start' });
     return log;
   }
@@ -120,6 +121,7 @@ function begin(path: string, dataDir: string): number {
     }
     size += length;
   };
+
   try {
     for (const entry of fs.readdirSync(dataDir, { recursive: true, withFileTypes: true })) {
       const name = join(entry.parentPath, entry.name);
@@ -134,6 +136,7 @@ function begin(path: string, dataDir: string): number {
   } finally {
     fs.closeSync(descriptor);
   }
+
   renameSync(draft, path);
   return size;
 }

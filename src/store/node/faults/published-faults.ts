@@ -58,11 +58,13 @@ export class PublishedFaults implements NodeFaultController {
       disks: plan.disks.length,
       clocks: plan.clocks.length,
     };
+
     const clients = plan.clients?.length;
     const forClients = clients === undefined ? '' : `, ${clients} for clients`;
     publisher.fault(
       `rules in force: ${rules.links} for links, ${rules.disks} for disks, ${rules.clocks} for clocks${forClients}`,
     );
+
     log('info', 'faults', { ...rules, ...(clients !== undefined && { clients }) });
   }
 
@@ -92,11 +94,13 @@ export class PublishedFaults implements NodeFaultController {
     const clients: unknown = nullIfMissing(() =>
       JSON.parse(readFileSync(join(dirname(file), CLIENT_PLAN_FILE), 'utf8')),
     );
+
     this.#options.injector.clients.claim = (fault, number, write) =>
       claimFile(join(dirname(file), LOST_REPLIES_FOLDER, `${fault}.${number}`), write);
     const checked = RPC_METHODS['fault.set'].params.safeParse({
       plan: plan && clients ? { ...plan, clients } : plan,
     });
+
     if (!checked.success) {
       this.#options.log('warn', 'the plan file is damaged; no faults are injected', { file });
     } else if (!isDeepStrictEqual(checked.data.plan, this.#plan)) {

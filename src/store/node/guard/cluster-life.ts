@@ -127,6 +127,7 @@ export class ClusterLife {
     ) {
       return handlers;
     }
+
     const checked =
       (handler: RpcHandler): RpcHandler =>
       (params, context) => {
@@ -135,6 +136,7 @@ export class ClusterLife {
         if (expected !== this.#id) throw this.#refusal();
         return handler(params, context);
       };
+
     return new Map(
       [...handlers].map(([method, handler]) => [
         method,
@@ -151,14 +153,17 @@ export class ClusterLife {
     const offered = sources
       .map(reportOf)
       .find((report) => report?.term === term && report.life !== undefined)?.life;
+
     const hasNone = (member: NodeId): boolean =>
       reportOf(member) !== null && reportOf(member)?.life === undefined;
     const mustDraw = this.#id === undefined && members[0] === self && others.every(hasNone);
+
     // The members that have filled this node may have left before it took their life. Its data
     // continue that life all the same.
     const inherited = [...this.#reported].find(([peer]) => !members.includes(peer))?.[1];
     const chosen = mustDraw ? (inherited ?? createId()) : (offered ?? this.#id);
     if (chosen === this.#id) return;
+
     this.#id = chosen;
     save();
   }

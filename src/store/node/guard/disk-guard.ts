@@ -119,11 +119,13 @@ export class DiskGuard implements DiskGate {
     this.#suspension = new Suspension(host.clock, () => this.#applyVerdicts());
     this.#outdated = opened.ownDisk.outdated;
     const { known, lineage, incoming } = readPeerDisks(this.#place, log);
+
     // After --accept-data-loss, other entries may take the place of those that the log has lost.
     this.#lineage = new LineageKeeper(cutAfter(lineage, options.lastIndex), () => {
       this.#savePeers();
       this.#dropOtherHistories();
     });
+
     this.#lineage.incoming = incoming;
     opened.snapshots.beforePublish = (receivedIndex, done) =>
       this.#saveLineage(receivedIndex, done);
@@ -135,6 +137,7 @@ export class DiskGuard implements DiskGate {
       onMilestone: () => this.#savePeers(),
       onReport: (peer, report) => this.#onReport(peer, report),
     });
+
     this.life = new ClusterLife({
       stored: opened.ownDisk.life,
       beganEmpty: opened.ownDisk.history.beganEmpty,
@@ -166,6 +169,7 @@ export class DiskGuard implements DiskGate {
     const { halted } = this.#replica;
     if (halted !== null) this.#logHalt(halted);
     if (!this.hasHaltedForGood) this.committed();
+
     // If that has not taken the stored one, its snapshot was never installed.
     this.#lineage.incoming = undefined;
     await this.checkFiles();
@@ -175,6 +179,7 @@ export class DiskGuard implements DiskGate {
       // The last attempt may have found the disk full.
       if (this.#mustSaveAgain) void this.#saveOwnDisk();
     };
+
     this.#timers = [
       clock.every(CHECK_FILES_MS, () => void this.checkFiles()),
       clock.every(SAVE_MS, save),
@@ -262,12 +267,15 @@ export class DiskGuard implements DiskGate {
       [DISK_HEADERS.claim]: encodeDiskHeader(this.#claim()),
       ...this.#options.recovery().headers(),
     };
+
     const outdated = sameUrl(url, this.#memberUrl(peer))
       ? this.#outdatedClaims.get(peer)
       : undefined;
     if (outdated === undefined) return claim;
+
     this.#outdatedClaims.delete(peer);
     if (!this.#vouchesFor(peer, outdated)) return claim;
+
     return {
       ...claim,
       [DISK_HEADERS.mayRefill]: storesVerdicts(outdated) ? '1' : outdated.process,
@@ -283,14 +291,17 @@ export class DiskGuard implements DiskGate {
     const applicant = this.applicant(peer, route);
     const verdict = this.#verdictOn(peer, applicant);
     if (verdict === null) return null;
+
     if (route.mayRefill === this.#processId && isVerdict(this.#replica.halted?.cause)) {
       this.#refill();
     }
+
     // A copy of an older release does not hang up, and would keep getting the messages of its
     // member.
     if (route.claim === null && verdict.cause !== undefined) {
       this.#options.transport().hangUp(peer, applicant.url);
     }
+
     const { hint, ...refusal } = verdict;
     // A node that cannot take a verdict back gets one only from a serving majority.
     const takesVerdictAsFinal = route.claim !== null && storesVerdicts(route.claim);
@@ -313,12 +324,15 @@ export class DiskGuard implements DiskGate {
     if (isReplaced && this.#servingStatus() === null) {
       this.#replica.halt({ cause: 'log-conflict', recovery: 'replaced-cluster', peer });
     }
+
     const refusal = decodeDiskRefusal(headers[DISK_HEADERS.refusal]);
     if (refusal === null || this.#timers.length === 0 || this.life.isOther(refusal.by.life)) {
       return 'serving';
     }
+
     const { by, url = this.#url } = refusal;
     if (isVerdict(by.halt)) this.#outdatedClaims.set(peer, by);
+
     // Release 0.4.0 refuses every halted node as older, without looking at its disk.
     if (wasHalted && storesVerdicts(by) && by.halt === undefined) return 'serving';
     const { isOutdated, isSecondCopy } = weighRefusal(
@@ -326,10 +340,12 @@ export class DiskGuard implements DiskGate {
       refusal,
       this.#servingStatus() !== null,
     );
+
     const address = sameUrl(url, this.#url) ? {} : { address: url };
     if (isOutdated && !this.#overruled.has(peer)) {
       this.#markOutdated({ cause: 'older-disk', peer, ...address });
     }
+
     this.#suspension.set(peer, isSecondCopy ? { cause: 'second-copy', peer, ...address } : null);
     this.#applyVerdicts();
     return by.halt === undefined ? 'serving' : 'halted';
@@ -390,6 +406,7 @@ export class DiskGuard implements DiskGate {
       log,
       holderOf: (member: NodeId) => this.peers.holderOf(member),
     };
+
     return (
       isSameLife &&
       notServing === null &&
@@ -466,12 +483,14 @@ export class DiskGuard implements DiskGate {
     const { log, onChange, transport } = this.#options;
     const reason = this.#suspension.reason ?? this.#outdated ?? null;
     if (isDeepStrictEqual(reason, this.#replica.suspension)) return;
+
     this.#replica.suspension = reason;
     if (this.hasHaltedForGood) return;
     if (reason !== null) {
       this.#withdraw(reason);
       return;
     }
+
     log('info', 'no verdict against this disk stands: joining the cluster again');
     transport().dialAll();
     onChange();
@@ -520,13 +539,16 @@ export class DiskGuard implements DiskGate {
       halt,
       outdated: this.#outdated,
     });
+
     opened.ownDiskFile.set(text);
     this.#mustSaveAgain = (await opened.ownDiskFile.written) !== null;
     if (this.#mustSaveAgain || !this.#maySave) return;
+
     this.life.markSaved(life);
     for (const peer of this.peers.known.keys()) {
       if (this.life.isOther(this.peers.holderOf(peer)?.report?.life)) transport().disconnect(peer);
     }
+
     transport().report();
     onChange();
   }

@@ -45,6 +45,7 @@ const ofThisProcess = (): CgroupSource => ({
 export function readGroupMemory(source: CgroupSource = ofThisProcess()): GroupMemory | null {
   const hierarchy = findHierarchy(source);
   if (hierarchy === null) return null;
+
   const { groups, limitFiles, mount, usageCounters } = hierarchy;
   const limits = groups.flatMap((group) =>
     limitFiles.map((name) => ({
@@ -52,6 +53,7 @@ export function readGroupMemory(source: CgroupSource = ofThisProcess()): GroupMe
       limitBytes: Number.parseInt(readText(join(mount, group, name)), 10),
     })),
   );
+
   // In a container, version 1 also tells the limit of parents that are out of sight.
   const inherited = groups.map((group) => ({
     group,
@@ -59,10 +61,12 @@ export function readGroupMemory(source: CgroupSource = ofThisProcess()): GroupMe
       counterIn(readText(join(mount, group, 'memory.stat')), 'hierarchical_memory_limit') ??
       Number.NaN,
   }));
+
   const [lowest] = [...limits, ...inherited]
     .filter(({ limitBytes }) => limitBytes < totalmem())
     .sort((a, b) => a.limitBytes - b.limitBytes);
   if (lowest === undefined) return null;
+
   const stat = readText(join(mount, lowest.group, 'memory.stat'));
   return {
     ...lowest,

@@ -129,6 +129,7 @@ export class FileChecker {
     const stamp = await stampOf(path);
     const known = this.#verdicts.get(path);
     if (known?.stamp === stamp && performance.now() - known.at < REPEAT_MS) return;
+
     const damage = await this.#verify(file);
     if (damage !== null) {
       await pause(this.#pace.confirmMs, this.#stopped.signal);
@@ -143,10 +144,12 @@ export class FileChecker {
         });
       }
     }
+
     // A write that was under way has changed the stamp already, but its records were not read.
     const isBehind = this.#needed().some(
       (each) => each.path === path && each.endBytes !== file.endBytes,
     );
+
     this.#verdicts.set(path, { stamp: isBehind ? '' : stamp, at: performance.now(), damage });
   }
 
@@ -183,10 +186,12 @@ export class FileChecker {
       if (readAt !== null && this.#pace.pieceMs > 0) {
         await pause(Math.max(this.#pace.pieceMs, PAUSE_FACTOR * computedMs), signal);
       }
+
       // An open file would keep the space of a compacted one.
       if (signal.aborted || !this.#isNeeded(path)) {
         throw new Error('the check of this file was abandoned');
       }
+
       if (buffer.length < count) buffer = Buffer.allocUnsafeSlow(count);
       const { bytesRead } = await handle.read(buffer, 0, count, position);
       readAt = performance.now();

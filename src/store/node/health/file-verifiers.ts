@@ -86,6 +86,7 @@ export async function verifySegment(
   let pieceAt = 0;
   const start = readSegmentStart(piece, path);
   if (start === null) return 'its header is damaged';
+
   let { chain } = start;
   let at = LOG_SEGMENT_HEADER_BYTES;
   const isComplete = (): boolean =>
@@ -94,6 +95,7 @@ export async function verifySegment(
     piece = await read(at, Math.max(count, PIECE_BYTES));
     pieceAt = at;
   };
+
   while (!isComplete()) {
     if (at + LOG_RECORD_HEADER_BYTES > pieceAt + piece.length) await load(LOG_RECORD_HEADER_BYTES);
     const header = readLogRecordHeader(piece, at - pieceAt, start.seed);
@@ -108,5 +110,6 @@ export async function verifySegment(
     chain = header.headerChecksum;
     at = next;
   }
+
   return null;
 }

@@ -103,10 +103,12 @@ export class HealthMonitor {
     ) {
       return undefined;
     }
+
     const shareOf = (at: number): number =>
       Math.round(
         ((last.scheduled[at] ?? 0) - (first.scheduled[at] ?? 0)) / (last.at - first.at) / 1e4,
       ) / 100;
+
     return { runningShare: shareOf(0), waitingShare: shareOf(1) };
   }
 
@@ -129,9 +131,11 @@ export class HealthMonitor {
       stalledMs: this.#stalledMs(),
       tcp: readTcpCounters(),
     };
+
     this.#samples = [...this.#samples.slice(-LINK_WINDOW_MS / SAMPLE_MS), sample];
     // A disk that hangs must not block more than one thread.
     if (this.#isMeasuringSpace) return;
+
     this.#isMeasuringSpace = true;
     void measureSpace(this.#dataDir).then((space) => {
       this.#space = space;

@@ -98,6 +98,7 @@ export class LinkMonitor {
       agoMs: Math.round(now - at),
       text,
     });
+
     return defined({
       incomingIp: record.incoming?.ip,
       breaks: lastBreak && { count: record.breaks.length, last: withAge(lastBreak) },

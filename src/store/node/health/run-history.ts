@@ -65,6 +65,7 @@ export class RunHistory {
       outOfMemoryKills: killsBefore,
       runs: former,
     } = readRuns(this.#dataDir);
+
     const outOfMemoryKills = countOutOfMemoryKills();
     const isOutOfMemory = (outOfMemoryKills ?? 0) > (killsBefore ?? Number.POSITIVE_INFINITY);
     const runs = former.map((run) =>
@@ -72,6 +73,7 @@ export class RunHistory {
         ? { ...run, isOutOfMemory }
         : run,
     );
+
     const startedAt = Date.now();
     this.#report = { count, runs, startedAt, lastFatal };
     const present: EndedRun = { startedAt, end: 'killed' };
@@ -88,10 +90,12 @@ export class RunHistory {
     const stored = this.#stored;
     const present = stored?.runs.at(-1);
     if (stored === null || present === undefined) return;
+
     const lastFatal: FatalError | undefined =
       error === null
         ? stored.lastFatal
         : { time: Date.now(), error: error.message.slice(0, MAX_ERROR_LENGTH) };
+
     this.#write({
       ...stored,
       runs: stored.runs.with(-1, { ...present, end: error === null ? 'stopped' : 'failed' }),

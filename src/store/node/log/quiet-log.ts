@@ -84,6 +84,7 @@ function limitLinesPerMinute(log: NodeLogger, now: () => number): NodeLogger {
       minuteEndsAt = now() + MINUTE_MS;
       written.clear();
     }
+
     const key = `${level} ${message}`;
     const ofLevel = written.get(level) ?? 0;
     const ofMessage = written.get(key) ?? 0;
@@ -91,6 +92,7 @@ function limitLinesPerMinute(log: NodeLogger, now: () => number): NodeLogger {
       omitted += 1;
       return;
     }
+
     written.set(level, ofLevel + 1).set(key, ofMessage + 1);
     log(level, message, omitted === 0 ? detail : { ...detail, omitted });
     omitted = 0;

@@ -48,10 +48,12 @@ export class AddressKeeper {
     for (const [id, { recorded }] of this.#moved) {
       if (members.recordedUrl(id) !== recorded) this.#moved.delete(id);
     }
+
     const done = (): void => {
       this.#cancel = null;
       this.#schedule();
     };
+
     const [next] = this.#moved;
     if (next === undefined) {
       done();

@@ -87,24 +87,29 @@ export class EventLoopDelayMonitor {
     const times = this.#readTimes();
     const lateMs = times.nowMs - this.#sampled.nowMs - this.#intervalMs;
     const activeMs = times.activeMs - this.#sampled.activeMs;
+
     // A long turn may begin and end within an idle interval. Only the active time shows its length
     // then.
     const gapMs = Math.max(RESOLUTION_MS + lateMs, activeMs);
     this.#record(gapMs);
     this.#recent.add(gapMs, times.nowMs);
+
     // An idle interval stands for several punctual samples, so that the percentile keeps its
     // meaning.
     for (let ms = RESOLUTION_MS; ms < this.#intervalMs; ms += RESOLUTION_MS) {
       this.#record(RESOLUTION_MS);
     }
+
     this.#sampled = times;
     if (lateMs > PUNCTUAL_MS || activeMs > IDLE_ACTIVE_SHARE * this.#intervalMs) {
       this.#disturbedAt = times.nowMs;
     }
+
     this.#intervalMs =
       times.nowMs - this.#disturbedAt > IDLE_AFTER_MS ? IDLE_INTERVAL_MS : RESOLUTION_MS;
     this.#timer = this.#startTimer();
     if (times.nowMs - this.#windowStartedAt < this.#windowMs) return;
+
     this.#windowStartedAt = times.nowMs;
     this.#last = this.#read();
     this.#histogram.reset();

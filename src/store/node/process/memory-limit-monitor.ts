@@ -61,6 +61,7 @@ export class MemoryLimitMonitor {
         ? []
         : [{ limit, counter, limitBytes, baseBytes: counterIn(status, counter) }];
     });
+
     this.fileBytes = limitIn(limits, 'Max file size');
     // The young generation grows only in a collection, and that can happen while nothing asks for
     // `uses`.
@@ -69,6 +70,7 @@ export class MemoryLimitMonitor {
       this.#processLimits.length === 0
         ? null
         : new PerformanceObserver(() => this.#checkYoungGeneration());
+
     collections?.observe({ type: 'gc' });
   }
 
@@ -88,11 +90,13 @@ export class MemoryLimitMonitor {
       usedBytes: privateBytes(status) * sharedBy,
       limitBytes: bytes,
     };
+
     const processUses = this.#processLimits.map(({ limit, counter, limitBytes, baseBytes }) => ({
       limit,
       usedBytes: counterIn(status, counter) - baseBytes,
       limitBytes: limitBytes - baseBytes,
     }));
+
     const uses = [
       this.#adjust(memory, arrayBuffers, sharedBy),
       { limit: "V8's heap", usedBytes: heap.used_heap_size, limitBytes: heap.heap_size_limit },
@@ -108,6 +112,7 @@ export class MemoryLimitMonitor {
           ]),
       ...processUses.map((use) => this.#adjust(use, arrayBuffers, 1)),
     ];
+
     this.#collectDeletedData(dataBytes, uses);
     return uses;
   }

@@ -16,6 +16,7 @@ export function createReadyNotifier(
   if (descriptor === undefined || !/^[1-9]\d{0,2}$/.test(descriptor) || Number(descriptor) < 3) {
     return null;
   }
+
   let isNotified = false;
   return (term) => {
     if (isNotified) return;

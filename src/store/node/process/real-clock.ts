@@ -21,6 +21,7 @@ function runDue(): void {
   const now = performance.now();
   const gapMs = now - lastRunAt;
   lastRunAt = now;
+
   // Messages that came during a long turn may be unread. The replica must see them before it checks
   // its timeouts. The extra read may be a long turn too. Only a much longer one causes another, so
   // a steady overload cannot starve the replica.
@@ -29,6 +30,7 @@ function runDue(): void {
     setImmediate(runDue);
     return;
   }
+
   deferredForMs = 0;
   const callbacks = due;
   const until = now + LIMITS.turnMs;

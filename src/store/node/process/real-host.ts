@@ -65,10 +65,12 @@ async function claimFolder(
       dataDir,
     });
   }
+
   const release = (): Promise<void> => lock.release();
   if (operationLog === null) {
     return { disk: nodeFsDisk, stopRecording: async () => nodeFsDisk, release };
   }
+
   return {
     disk: new RecordedDisk(nodeFsDisk, OperationLog.open(operationLog, dataDir), dataDir),
     stopRecording: () => rm(operationLog, { force: true }).then(() => nodeFsDisk),

@@ -17,6 +17,7 @@ export function describeLog(replica: Replica): Omit<RecoveryState, Elsewhere> {
     termAt: log.termAt.bind(log),
     entries: () => [],
   };
+
   return {
     id,
     disk: conditionOf(replica),

@@ -102,14 +102,17 @@ export class NodeRecovery {
     const { configuredId, successor } = decodeHeader(recordSchema(), header) ?? {};
     const own = this.#record;
     if (successor === undefined || configuredId !== own.configuredId) return false;
+
     const isLater =
       successor.origin > Math.max(own.successor?.origin ?? 0, own.departure?.after ?? 0);
     const { disk, log } = this.#options.replica();
     const isFree = own.departure !== undefined || disk.state === 'empty' || log.lastIndex === 0;
     if (!isLater || !isFree) return isLater;
+
     this.#exclusively(() => this.#switchTo(successor, ['set-aside'])).catch((error: unknown) =>
       this.#options.log('warn', 'cannot join the new cluster', { error: errorMessageOf(error) }),
     );
+
     return false;
   }
 
@@ -150,10 +153,12 @@ export class NodeRecovery {
         if (this.#upload?.attempt === attempt) this.#upload = null;
       });
     }
+
     const upload = this.#upload;
     if (upload?.attempt !== attempt || upload.sizeBytes !== offset) {
       throw refusal(`${this.#id} is receiving another backup.`);
     }
+
     const shortage = this.#options.growth.shortage(0);
     try {
       if (shortage?.refusesWrites === true) throw new Error(shortage.detail);
@@ -184,8 +189,10 @@ export class NodeRecovery {
     const { attempt, highest, learners, members, now, removed } = params;
     const { disk, host, loaded } = this.#options;
     if (this.#record.departure?.attempt !== attempt) throw this.#overtaken();
+
     const founder = members.find(({ id }) => id === this.#id);
     if (founder === undefined) throw refusal(`${this.#id} is not among the new members.`);
+
     const { backupHash, ...source } = await this.#sourceOf(params);
     const index = Math.max(source.index, highest.index);
     const seed = createSeed({ ...source, index, term: Math.max(highest.term, RESTORE_TERM) }, now);
@@ -199,6 +206,7 @@ export class NodeRecovery {
       removed,
     });
     if (configuration === null) throw refusal('The new members are not a valid configuration.');
+
     const dir = await clearDraft(host.files, disk, loaded.dataDir);
     const origin = seed.last.index;
     try {
@@ -211,10 +219,12 @@ export class NodeRecovery {
       await clearDraft(host.files, disk, loaded.dataDir);
       throw error;
     }
+
     await this.#switchTo(
       { clusterId: attempt, origin, founder, keys: seed.machine.size, backupHash },
       ['set-aside', 'install'],
     );
+
     return {};
   }
 
@@ -237,10 +247,12 @@ export class NodeRecovery {
         backupHash: description.keysHash,
       };
     }
+
     const own = this.#state();
     if (own.last.index !== last.index || own.last.term !== last.term) {
       throw refusal(`The log of ${this.#id} has changed.`);
     }
+
     return { machine: await this.#applyWholeLog(), index: last.index, time: own.lastTime ?? now };
   }
 
@@ -255,6 +267,7 @@ export class NodeRecovery {
       await sleep(this.#options.host.clock, POLL_MS);
       stalledMs = replica.appliedIndex === appliedIndex ? stalledMs + POLL_MS : 0;
     }
+
     throw refusal(
       `${this.#id} cannot apply its log. Save its data with backup --from ${this.#id}, and restart it.`,
     );
@@ -294,6 +307,7 @@ export class NodeRecovery {
   async #exclusively<T>(run: () => Promise<T>): Promise<T> {
     this.#assertAvailable();
     if (this.#step !== null) throw this.#overtaken();
+
     const step = run();
     this.#step = step;
     try {

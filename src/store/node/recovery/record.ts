@@ -43,6 +43,7 @@ type Place = Pick<LoadedNodeConfig, 'config' | 'dataDir'>;
 export function readRecoveryRecord(files: FileReader, { config, dataDir }: Place): RecoveryRecord {
   const path = join(dataDir, RECOVERY_FILE);
   if (!files.exists(path)) return { configuredId: config.clusterId };
+
   try {
     const bytes = files.read(path);
     const damage = findJsonDamage(bytes.toString());
@@ -74,6 +75,7 @@ export async function writeRecoveryRecord(
     FORMAT_FILE,
     encodeFormatMark(RECOVERY_FORMAT),
   );
+
   await promisify(writeFileAtomically)(
     disk,
     dataDir,

@@ -70,6 +70,7 @@ export async function writeSeed(
   const { store, snapshots, recovered } = await toPromise<OpenedRaftLogStore>((done) =>
     openRaftLogStore(target, done),
   );
+
   try {
     const isNew =
       recovered.hardState.term === 0 &&

@@ -29,6 +29,7 @@ export async function clearDraft(files: FileReader, disk: Disk, dataDir: string)
     }
     await promisify(disk.syncDir).call(disk, dir);
   }
+
   return draft;
 }
 

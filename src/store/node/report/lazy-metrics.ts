@@ -72,6 +72,7 @@ export class LazyMetrics {
         error instanceof Error ? (error.cause ?? error) : error,
       );
     };
+
     try {
       const result = call();
       if (result instanceof Promise) result.then(ended, failed);

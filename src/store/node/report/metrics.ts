@@ -307,18 +307,22 @@ export class NodeMetrics {
       if (value === undefined) gauge.remove();
       else gauge.set(value);
     }
+
     this.#peerUp.reset();
     for (const link of status.links) {
       this.#peerUp.set({ To: link.peer }, Number(link.connected && !isPeerSilent(link)));
     }
+
     this.#roundTrips.reset();
     for (const { peer, rttMs } of status.links) {
       if (rttMs !== null) this.#roundTrips.set({ To: peer }, rttMs / 1_000);
     }
+
     this.#followerLag.reset();
     for (const { id, matchIndex } of status.peers) {
       this.#followerLag.set({ To: id }, Math.max(0, status.lastIndex - matchIndex));
     }
+
     this.#countRefusals(status);
     return this.#registry.metrics();
   }

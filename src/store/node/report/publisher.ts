@@ -64,6 +64,7 @@ export class NodePublisher {
     this.#watchers.set(listener, new Set(topics));
     for (const event of this.#past) if (topics.includes(event.topic)) listener(event);
     if (topics.includes('status')) listener(this.#statusEvent(this.#status()));
+
     // Changes from the time without a watcher are not sent.
     if (this.#cancelStatuses === null) this.#lastPrint = fingerprintOf(this.#status());
     this.#cancelStatuses ??= this.#clock.every(STATUS_EVERY_MS, () => this.#publishStatus());
@@ -82,6 +83,7 @@ export class NodePublisher {
     if (event.type === 'role' && event.leader !== null) {
       for (const listener of this.#leaderListeners) listener(event.leader, event.term);
     }
+
     this.#seq += 1;
     this.#publish({
       topic: 'raft',
@@ -147,10 +149,12 @@ export class NodePublisher {
     // Skips a status that is sent too early. Half an interval is tolerated, since a timer may fire
     // early.
     if (print.standing === standing && now - this.#lastSent + STATUS_EVERY_MS / 2 < pause) return;
+
     const period = Math.floor(this.#clock.wallTime() / BUSY_EVERY_MS);
     const applied = status.appliedIndex - this.#sent.appliedIndex;
     const isBusy = !isActive && applied >= BUSY_ENTRIES.least && applied < BUSY_ENTRIES.most;
     if (isBusy && period === this.#sent.period) return;
+
     this.#sent = { appliedIndex: status.appliedIndex, period };
     this.#lastPrint = print;
     this.#lastSent = now;
@@ -186,6 +190,7 @@ function fingerprintOf(status: MemberStatus): Fingerprint {
     peers,
     queues,
   } = status;
+
   const { lastIndex, commitIndex, appliedIndex, durableIndex, keys, revision } = status;
   const waited = status.election?.elapsedMs ?? 0;
   return {

@@ -50,6 +50,7 @@ export class ReplicaReporter {
     ) {
       return;
     }
+
     const causes =
       'the leader has none, which is normal after a restore, or a member runs an older release or has not started yet';
     this.#options.log(
@@ -84,9 +85,11 @@ export class ReplicaReporter {
       log('info', 'the data agrees with the other nodes again');
       return;
     }
+
     const text = describeStateDivergence(id, divergence);
     log(divergence.stopped ? 'error' : 'warn', text, { ...divergence });
     if (!divergence.stopped) return;
+
     writeDivergenceFile(opened.faults.disk, dataDir, divergence, (error) => {
       if (error !== null) {
         log('warn', 'cannot save the divergence for the next start', { error: error.message });

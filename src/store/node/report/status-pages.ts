@@ -46,6 +46,7 @@ export function createNodeHttpStatusPages({
       return { status: 200, contentType: collected.contentType, body: await collected.text() };
     },
   };
+
   return async (path, role) => {
     const page = Object.hasOwn(pages, path) ? pages[path] : undefined;
     if (page === undefined) return null;

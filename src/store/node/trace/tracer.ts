@@ -65,6 +65,7 @@ export class Tracer implements MessageObserver {
   ): ((verdict: MessageVerdict) => void) | null {
     const isElection = this.#isElection(received, received.from);
     if (!isElection && !this.#sink.wants(received.from, false)) return null;
+
     const { role, term, votedFor, lastIndex, lastTerm, commitIndex } = status();
     const receiver = { role, term, votedFor, lastIndex, lastTerm, commitIndex };
     const message = traceMessage(received, this.#sink.idOf?.(received));
@@ -121,6 +122,7 @@ export function traceMessage(message: RaftMessage, id?: number): TracedMessage {
       fields[name] = value;
     }
   }
+
   const { from, to } = message;
   return { kind: messageKindOf(message), from, to, fields, ...(id === undefined ? {} : { id }) };
 }

@@ -109,11 +109,13 @@ export class InvariantChecker {
       status.role === 'leader' &&
       before?.status.role === 'leader' &&
       before.status.term === status.term;
+
     const completeUpTo = status.role === 'leader' ? log.last : 0;
     const committedUpTo = Math.max(
       before?.committedUpTo ?? 0,
       Math.min(status.commitIndex, log.last),
     );
+
     this.#seen.set(status.id, { status, log, committedUpTo, completeUpTo });
     for (
       let index = Math.max(before?.committedUpTo ?? 0, log.base) + 1;
@@ -123,6 +125,7 @@ export class InvariantChecker {
       const at = log.at(index);
       if (at !== undefined) this.#commit(index, at, status.term, status.id);
     }
+
     if (status.role === 'leader') {
       this.#checkLeader(status, log, stillLeads ? before.completeUpTo : null);
     }
@@ -275,8 +278,10 @@ export class InvariantChecker {
       before === null || before.log.last < first - 1
         ? new TermLog(asLogIndex(first - 1))
         : before.log;
+
     const had = log.last;
     const kept = commonLength(log, first, last, entries);
+
     // The known part of the log has no entry in common with the one seen before, so an installed
     // snapshot may have replaced earlier entries.
     const isLast = kept === status.lastIndex && log.at(kept) === status.lastTerm;
@@ -285,6 +290,7 @@ export class InvariantChecker {
       before?.status.role === 'leader' &&
       before.status.term === status.term &&
       known?.exact !== false;
+
     if (wasLeader) {
       this.#check(
         'leader-append-only',
@@ -297,6 +303,7 @@ export class InvariantChecker {
         }),
       );
     }
+
     log.cutTo(kept);
     for (let from = logIndexAfter(log.last); from <= last; from = logIndexAfter(log.last)) {
       const page = entries(from, Math.min(PAGE_ENTRIES, last - from + 1));
@@ -306,12 +313,14 @@ export class InvariantChecker {
       }
       if (page.length === 0) break;
     }
+
     if (log.last < last) {
       this.#check('log-matching', false, 'a log has all entries up to its last', () => ({
         id: status.id,
         has: log.last,
       }));
     }
+
     return log;
   }
 
@@ -323,6 +332,7 @@ export class InvariantChecker {
       this.#entries.set(index, { term, previous, kind, data, next: head });
       return;
     }
+
     const same =
       isSame(known.previous, previous) && isSame(known.kind, kind) && isSame(known.data, data);
     if (same) {
@@ -340,6 +350,7 @@ export class InvariantChecker {
         () => detail,
       );
     }
+
     known.previous ??= previous;
     known.kind ??= kind;
     known.data ??= data;
@@ -359,6 +370,7 @@ export class InvariantChecker {
       else this.#check('state-machine-safety', false, 'all commit the same entry', () => detail);
       if (known.seenIn <= seenIn) return;
     }
+
     this.#committed.set(index, { term: known?.term ?? at, seenIn });
     if (index > this.#highest) this.#highest = asLogIndex(index);
     this.#checkNewerLeaders(index, known?.term ?? at, seenIn);
@@ -406,6 +418,7 @@ export class InvariantChecker {
     // The entry is not in the known part of the leader's log, but not beyond the log's end either,
     // so the leader may have it.
     if (here === undefined && index <= status.lastIndex) return;
+
     const promise = this.#acknowledged.has(index) ? 'acknowledged-writes' : 'leader-completeness';
     this.#check(promise, here === at, what, () => ({
       leader: status.id,
@@ -424,6 +437,7 @@ export class InvariantChecker {
       const detail = { id, compactedIndex, snapshotIndex, commitIndex };
       this.#check('monotonic', false, 'only what is in a snapshot leaves the log', () => detail);
     }
+
     const inLog = (what: string, index: LogIndex): void => {
       if (index > lastIndex) {
         this.#check('monotonic', false, `only what is in the log is ${what}`, () => ({
@@ -433,6 +447,7 @@ export class InvariantChecker {
         }));
       }
     };
+
     inLog('committed', commitIndex);
     inLog('durable', durableIndex);
     for (const { id: peer, matchIndex, nextIndex } of peers) {
@@ -450,6 +465,7 @@ export class InvariantChecker {
       before: before.term,
       now: now.term,
     }));
+
     this.#check(
       'monotonic',
       now.commitIndex >= before.commitIndex,
@@ -460,9 +476,11 @@ export class InvariantChecker {
         now: now.commitIndex,
       }),
     );
+
     if (before.role === 'leader' && now.role === 'leader' && before.term === now.term) {
       this.#checkReign(before, now);
     }
+
     if (now.term !== before.term || before.votedFor === null) return;
     const detail = { id, term: now.term, before: before.votedFor, now: now.votedFor };
     this.#check('one-vote', before.votedFor === now.votedFor, 'one vote per term', () => detail);

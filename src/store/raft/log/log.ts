@@ -259,6 +259,7 @@ export class RaftLog {
       if (at !== null && at <= maxTerm) low = middle;
       else high = middle - 1;
     }
+
     if (index < this.#offset.index) return { index, term: maxTerm };
     const found = this.termAt(asLogIndex(low)) ?? this.#offset.term;
     return found <= maxTerm

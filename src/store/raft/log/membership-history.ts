@@ -184,6 +184,7 @@ export function validateConfiguration(value: unknown): MembershipConfiguration |
   const learners = namesIn(value, 'learners');
   if (voters === null || outgoing === null || learners === null || voters.length === 0) return null;
   if (learners.some((id) => voters.includes(id) || outgoing.includes(id))) return null;
+
   const joining = namesIn(value, 'joining') ?? [];
   const removed = namesIn(value, 'removed', Number.POSITIVE_INFINITY) ?? [];
   const addresses = addressesIn(value);

@@ -57,6 +57,7 @@ export class PackedRow implements LogEntrySequence {
       offset,
       this.before,
     ]);
+
     let previous = offset.term;
     for (let position = 0; position < this.length; position += 1) {
       const at = this.packed.termAt(position);

@@ -43,6 +43,7 @@ export function judgePeer(
       hint: `${self} runs from an outdated folder, in which it is the only voter: see its log`,
     };
   }
+
   // A node that missed a change must accept a leader that it does not know (dissertation §4.1).
   const mayHaveJoined = isNewer && hasAddress && !decidesAlone;
   if (!members.includes(peer) && !mayHaveJoined) {
@@ -52,6 +53,7 @@ export function judgePeer(
     };
   }
   if (list === null || own.list === null || !hasVoterListConflict(list, own.list)) return null;
+
   const lists = `${peer} counts ${namesOf(list.voters)} as voters, ${self} counts ${namesOf(own.list.voters)}`;
   // A node with `joins` leaves itself out of its first list.
   if (list.since === 0 && !hasVoterListConflict(including(list, peer), including(own.list, self))) {
@@ -60,6 +62,7 @@ export function judgePeer(
       hint: `${lists}: at least one of them waits to join, and needs a member that has the cluster's data`,
     };
   }
+
   return {
     kind: 'members',
     hint: `${lists}: correct \`members\` in the node.json that is wrong, and restart that node`,

@@ -109,6 +109,7 @@ function withLearner(
       `${id} was a member before, and its old node may still hold votes: choose a new name.`,
     );
   }
+
   const members = listMemberIds(current);
   if (members.length >= LIMITS.maxNodes) {
     return refuse(
@@ -116,6 +117,7 @@ function withLearner(
       `A cluster has at most ${LIMITS.maxNodes} members: remove one first.`,
     );
   }
+
   const { joining = [] } = current;
   return {
     ...current,

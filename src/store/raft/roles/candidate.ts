@@ -53,12 +53,14 @@ export class RaftCandidate extends RaftRoleHandler {
       'no node votes while a lease depends on its vote',
       () => state.boundMs,
     );
+
     if (this.#stage === 'vote') state.timer.restartForVote(state.now);
     else state.timer.nextAttempt(state.now);
     if (this.role === 'candidate') {
       state.adoptTerm(nextTerm(state.term));
       state.castVote(state.id);
     }
+
     const preVote = this.role === 'pre-candidate';
     const voteTerm = preVote ? nextTerm(state.term) : state.term;
     state.outbox.emit({
@@ -67,6 +69,7 @@ export class RaftCandidate extends RaftRoleHandler {
       preVote,
       reason: stringifyElectionReason(reason),
     });
+
     state.emitRole(this.role, reason);
     for (const to of state.membership.members) {
       if (to === state.id || !state.membership.isVoter(to)) continue;
@@ -85,6 +88,7 @@ export class RaftCandidate extends RaftRoleHandler {
       if (preVote) state.outbox.send(request);
       else state.outbox.sendAfterPersist(request);
     }
+
     // The candidate's own vote counts like any other: in an election only once it is on disk (see
     // `onPersisted`), in a pre-vote immediately.
     if (preVote) this.#count(state.id, true);
@@ -93,6 +97,7 @@ export class RaftCandidate extends RaftRoleHandler {
   tick(): void {
     const state = this.#state;
     if (state.now < state.electionDeadline && !state.hasRival) return;
+
     // The election was not won in time. The candidate may not start another one while a lease
     // relies on its vote: a leader that transfers its leadership releases the vote for a single
     // election.
@@ -101,6 +106,7 @@ export class RaftCandidate extends RaftRoleHandler {
       state.become.follow(state.term, explainGivingUp(state));
       return;
     }
+
     state.become.campaign('pre-vote', {
       kind: this.role === 'candidate' ? 'vote-timeout' : 'pre-vote-timeout',
     });
@@ -112,10 +118,12 @@ export class RaftCandidate extends RaftRoleHandler {
     const isForThisStage =
       reply.preVote === (this.role === 'pre-candidate') && membership.isVoter(reply.from);
     if (!isForThisStage || this.#granted.has(reply.from) || this.#refused.has(reply.from)) return;
+
     // A granted vote counts only for the term that it names. A granted pre-vote names the term of
     // the election that would follow.
     const electionTerm = reply.preVote ? nextTerm(term) : term;
     if (reply.granted && reply.term !== electionTerm) return;
+
     const { from, preVote, granted, refusal } = reply;
     outbox.emit({ type: 'vote-received', from, term: electionTerm, preVote, granted, refusal });
     this.#count(from, granted);

@@ -68,12 +68,14 @@ export class CatchUpThrottle {
       totalMs: 0,
       usedFactor: 1,
     };
+
     // What a wide window has queued still delays the writes of the next period.
     const isUsual = usedFactor === 1 && !this.#wasWidened;
     this.#wasWidened = usedFactor > 1;
     if (isUsual) {
       this.#usualMs = USUAL_WEIGHT * meanMs + (1 - USUAL_WEIGHT) * (this.#usualMs ?? meanMs);
     }
+
     if (this.#usualMs === null) return;
     const step = ((TOLERANCE * this.#usualMs) / meanMs) ** GAIN;
     this.#maxFactor = clamp(

@@ -47,11 +47,13 @@ export class FollowerReads {
       this.#leader = to;
       this.#term = term;
     }
+
     if (this.#waiting.length === 0) return;
     if (to === null) {
       this.leave();
       return;
     }
+
     const read = this.#state.nextRead();
     this.#sent.set(read, { sentAt: now, tickets: this.#waiting });
     this.#waiting = [];

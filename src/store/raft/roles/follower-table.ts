@@ -47,6 +47,7 @@ export class FollowerTable {
     const { electionMs, id, log, membership, now } = this.#state;
     const { current, members } = membership;
     if (current === this.#followed && this.#leaving.size === 0) return;
+
     if (current !== this.#followed) {
       this.#onConfigurationChanged();
       for (const former of this.#progress.keys()) {
@@ -55,11 +56,13 @@ export class FollowerTable {
         }
       }
     }
+
     this.#followed = current;
     for (const [former, until] of this.#leaving) {
       const hasHeard = this.#progress.get(former)?.lacksCommitOf(membership.since) === false;
       if (hasHeard || now >= until || members.includes(former)) this.#leaving.delete(former);
     }
+
     const known = this.#progress;
     const followed = [...members.filter((member) => member !== id), ...this.#leaving.keys()];
     this.#progress = new Map(
@@ -90,6 +93,7 @@ export class FollowerTable {
         last = has;
       }
     }
+
     return last;
   }
 

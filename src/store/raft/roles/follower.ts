@@ -130,6 +130,7 @@ export class RaftFollower extends RaftRoleHandler {
     const state = this.#state;
     const request = this.#withoutCompactedEntries(received);
     state.verdict = 'other-leader';
+
     // A term has only one leader, so an append request from a second one is invalid.
     if (state.leader !== null && state.leader !== request.from) return;
     if (this.#contradictsCommitted(request)) {
@@ -137,14 +138,17 @@ export class RaftFollower extends RaftRoleHandler {
       state.verdict = 'contradicts-committed';
       return;
     }
+
     this.#onLeaderHeard(request.from);
     if (!state.log.agreesWith(request.previous)) {
       state.verdict = 'log-mismatch';
       this.#refuse(request);
       return;
     }
+
     this.#store(request);
     const covered = logIndexAfter(request.previous.index, request.entries.length);
+
     // A follower commits only up to the entries that this message covers: later entries in its log
     // may be from another leader (Raft figure 2).
     state.commitTo(asLogIndex(Math.min(request.commit, covered)));
@@ -172,8 +176,10 @@ export class RaftFollower extends RaftRoleHandler {
     const state = this.#state;
     state.verdict = 'other-leader';
     if (state.leader !== null && state.leader !== piece.from) return;
+
     this.#onLeaderHeard(piece.from);
     const { last } = piece.snapshot;
+
     // If this node already has all entries that the offered snapshot covers, it says so, and the
     // leader continues with entries.
     if (last.index > state.commitIndex && state.log.holds(last)) state.commitTo(last.index);
@@ -187,9 +193,11 @@ export class RaftFollower extends RaftRoleHandler {
   confirmInstalled(): void {
     const { commitIndex, durability, id: from, leader, log, outbox, term } = this.#state;
     if (leader === null) return;
+
     const matched = durability.lacksRoom
       ? asLogIndex(Math.min(commitIndex, durability.durableIndex))
       : commitIndex;
+
     const { index, term: lastTerm } = log.last;
     outbox.sendAfterPersist({
       type: 'append-reply',
@@ -229,12 +237,14 @@ export class RaftFollower extends RaftRoleHandler {
     const conflict = entries[firstNew]?.index;
     state.verdict = conflict === undefined ? 'log-matches' : 'appended';
     if (conflict === undefined) return;
+
     const { lastIndex } = state.log;
     if (conflict <= lastIndex) {
       state.verdict = 'replaced';
       state.truncate(conflict);
       state.outbox.emit({ type: 'truncated', from: conflict, to: lastIndex, leader: from });
     }
+
     for (let place = firstNew; place < entries.length; place += 1) {
       const entry = entries[place];
       if (entry !== undefined) state.append(entry);
@@ -277,6 +287,7 @@ export class RaftFollower extends RaftRoleHandler {
       hint: { index: hint.index, term: hint.term },
       readRound,
     } as const;
+
     if (waitsForDisk) outbox.sendAfterPersist(reply);
     else outbox.send(reply);
     this.#sendLeasePromise(request);
@@ -301,8 +312,10 @@ export class RaftFollower extends RaftRoleHandler {
       term,
     } = this.#state;
     if (leaseMs === 0 || !isVoter || hellos.lastAnswerFrom(to) === null) return;
+
     const last = this.#lastLeasePromise;
     if (last.term === term && (readRound <= last.round || now - last.at < heartbeatMs / 2)) return;
+
     this.#lastLeasePromise = { term, round: readRound, at: now };
     const promise = {
       type: 'lease-promise',
@@ -312,6 +325,7 @@ export class RaftFollower extends RaftRoleHandler {
       readRound,
       boundMs: asMillis(electionMs),
     } as const;
+
     const { boundMs, term: durableTerm } = durability.hardState;
     // The promise leaves only when its duration is on disk, so that a later process of this member
     // also keeps it.

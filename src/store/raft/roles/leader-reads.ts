@@ -85,6 +85,7 @@ export class LeaderReads {
   startRound(isHeartbeat: boolean): void {
     const { commitIndex, hellos, leaseMs, log, membership, now, term } = this.#state;
     const { outgoing, voters } = membership.current;
+
     // With leases, each heartbeat starts a read round that renews the lease, so that reads need no
     // round of their own.
     const needsRoundWithoutReads =
@@ -97,12 +98,14 @@ export class LeaderReads {
       return;
     }
     if (!this.#reads.startRound(commitIndex, now, needsRoundWithoutReads)) return;
+
     this.#isRoundRequested = false;
     this.isInDoubt = false;
     this.#poll.begun(now);
     if (needsRoundWithoutReads && hellos.haveAllAnswered([...voters, ...outgoing])) {
       this.#lease.onRoundSent(this.#reads.round, now);
     }
+
     // With a single voter, the read round may be confirmed already. Otherwise the leader waits for
     // answers.
     if (voters.length === 1) this.#grantConfirmed();
@@ -173,6 +176,7 @@ export class LeaderReads {
         hellos.confirmFirstStart(reader.learner, reader.incarnation);
       }
     }
+
     if (index === null) outbox.failReads(tickets);
     else outbox.grantReads(tickets, index);
   }

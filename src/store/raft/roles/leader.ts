@@ -142,6 +142,7 @@ export class RaftLeader extends RaftRoleHandler {
   propose(time: WallClockTime, data: string): ProposalAppendResult {
     const { commitIndex, id, limits, log } = this.#state;
     if (this.#transfer.target !== null) return { ok: false, reason: 'transferring', leader: id };
+
     const hasTooManyEntries = log.lastIndex - commitIndex >= limits.uncommittedEntries;
     // A single entry is always accepted, however large it is.
     const hasTooManyBytes =
@@ -149,6 +150,7 @@ export class RaftLeader extends RaftRoleHandler {
     if (hasTooManyEntries || hasTooManyBytes) {
       return { ok: false, reason: 'backlog-full', leader: id };
     }
+
     this.#pacer.onProposed();
     this.#throttle.onProposed(this.#state.now, logIndexAfter(log.lastIndex));
     return { ok: true, at: this.#append({ kind: 'command', data, time }) };
@@ -228,9 +230,11 @@ export class RaftLeader extends RaftRoleHandler {
       become.follow(term, { kind: 'majority-silent', silenceMs: electionMs });
       return;
     }
+
     this.#transfer.tick();
     this.#reads.expire();
     if (now < this.#heartbeatAt) return;
+
     this.#heartbeatDue = true;
     this.#heartbeatAt = asMillis(now + state.heartbeatMs);
   }
@@ -268,6 +272,7 @@ export class RaftLeader extends RaftRoleHandler {
     const progress = this.#followers.get(reply.from);
     this.#state.verdict = progress === undefined ? 'not-a-member' : 'outdated';
     if (progress === undefined) return;
+
     const { log, now } = this.#state;
     progress.heardAt = now;
     this.#reads.confirm(progress, reply.readRound);
@@ -278,11 +283,13 @@ export class RaftLeader extends RaftRoleHandler {
       return;
     }
     if (reply.matched > log.lastIndex) return;
+
     // The follower's log ends before the leader's log begins, and before the end of the snapshot
     // that is being sent. It still needs the snapshot.
     if (reply.matched < log.offset.index && reply.matched < (progress.snapshot?.last.index ?? 0)) {
       return;
     }
+
     this.#state.verdict = 'matched';
     const held = log.holds(reply.hint) ? reply.hint.index : reply.matched;
     if (progress.onAccepted(reply.matched, held)) this.#advanceCommit();
@@ -328,6 +335,7 @@ export class RaftLeader extends RaftRoleHandler {
       readonly entries: readonly LogEntry[];
       readonly bytes: number;
     } | null = null;
+
     for (const progress of followers.values()) {
       const mustSendNow = this.#heartbeatDue || this.#reads.owesRound(progress);
       const hasEntries = canSendEntries(this.#state, progress, this.#throttle);
@@ -346,6 +354,7 @@ export class RaftLeader extends RaftRoleHandler {
         }
       }
     }
+
     this.#pacer.onSent(hasHeld);
   }
 
@@ -370,6 +379,7 @@ export class RaftLeader extends RaftRoleHandler {
       kind,
       data,
     });
+
     this.#uncommittedUnits += data.length;
     this.#unreceivedUnits += data.length;
     return { index, term };
@@ -388,18 +398,22 @@ export class RaftLeader extends RaftRoleHandler {
         ? durability.durableIndex
         : (this.#followers.get(id)?.matchIndex ?? asLogIndex(0)),
     );
+
     if (reached > commitIndex) state.verdict = 'older-entry';
     if (reached <= commitIndex || log.termAt(reached) !== state.term) return;
+
     state.verdict = 'committed';
     this.#pacer.onCommitted(reached);
     this.#throttle.onCommitted(state.now, reached);
     for (let at = logIndexAfter(commitIndex); at <= reached; at = logIndexAfter(at)) {
       this.#uncommittedUnits -= log.entry(at)?.data.length ?? 0;
     }
+
     assert(this.#uncommittedUnits >= 0, 'no more is committed than was appended', () => [
       commitIndex,
       reached,
     ]);
+
     state.commitTo(reached);
   }
 
@@ -438,6 +452,7 @@ export class RaftLeader extends RaftRoleHandler {
       progress.id,
       index,
     ]);
+
     const readRound = this.#reads.round;
     const previous = { index, term: previousTerm };
     outbox.send({
@@ -450,6 +465,7 @@ export class RaftLeader extends RaftRoleHandler {
       commit,
       readRound,
     });
+
     progress.sent(entries.length, bytes, commit, readRound);
     if (entries.length > 0 && isFollowerFarBehindCommit(this.#state, index)) {
       progress.link.onSent(this.#state.now, index + entries.length, progress.inflightBytes);

@@ -94,23 +94,29 @@ export class MembershipChanger {
         detail: 'Another membership change is in progress: try again in a moment.',
       };
     }
+
     const next = computeNextMembership(this.#withAddresses(membership.current), change);
     if ('reason' in next) return { ok: false, ...next };
+
     const strange = this.#findStrangers(next, change);
     // Members report their features within moments of their first contact, so a new leader waits
     // before it refuses the change.
     if (strange !== null && this.#state.now < this.#ledSince + this.#state.electionMs) {
       return { ok: false, reason: 'not-yet' };
     }
+
     const refusal = strange ?? (isForced ? null : this.#findRisk(next, change));
     if (refusal !== null) return { ok: false, ...refusal };
+
     if (!isForced && change.type === 'remove' && next.outgoing.length > 0) {
       const answer = this.#inquire(next);
       if (answer !== null) return { ok: false, ...answer };
     }
+
     if (change.type === 'update' && change.id === this.#state.id) {
       this.#isMoving = change.hasMoved !== true;
     }
+
     return { ok: true, at: this.#append(next) };
   }
 
@@ -143,13 +149,16 @@ export class MembershipChanger {
         expiresAt: now + 2 * electionMs,
       };
     }
+
     const inquiry = this.#inquiry;
     const isPresent = (id: NodeId): boolean =>
       id === this.#state.id ||
       (this.#hasConfirmed(id, inquiry) && this.#hasAllData(id, inquiry.lastIndex));
+
     const refusal = this.#findMissingQuorum(next, isPresent);
     inquiry.expiresAt = Math.max(now + electionMs, inquiry.expiresAt);
     if (refusal !== null && now < inquiry.waitUntil) return { reason: 'not-yet' };
+
     this.#inquiry = null;
     return refusal;
   }
@@ -185,12 +194,14 @@ export class MembershipChanger {
   advance(): boolean {
     const { id, membership } = this.#state;
     if (!this.#mayChange || membership.since > this.#state.commitIndex) return false;
+
     const { current } = membership;
     if (current.outgoing.length > 0) {
       if (current.voters.includes(id) || !this.#handsOver()) this.#append(leaveJoint(current));
       return false;
     }
     if (!current.voters.includes(id)) return !this.#handsOver();
+
     if (this.#isMoving) this.#handOver();
     else this.#promoteNext(current);
     this.#isMoving = false;
@@ -309,15 +320,19 @@ export class MembershipChanger {
         !this.#understands(member)
       );
     });
+
     const [first] = type === 'promote' && !this.#understands(id) ? [id] : strangers;
     if (first === undefined) return null;
+
     const release =
       this.#state.hellos.featuresOf(first) === null
         ? 'release 0.1.0, which does not understand changes of the members'
         : 'an older release, which does not understand all that this cluster uses';
+
     const detail = this.#answers(first)
       ? `${first} runs ${release}: update it first.`
       : `${first} does not answer, so it is not known whether it understands changes of the members: start it, or remove it first.`;
+
     return { reason: 'not-understood', detail };
   }
 
@@ -336,6 +351,7 @@ export class MembershipChanger {
         behind === commitIndex ? 'has confirmed no entry yet' : `is ${behind} entries behind`;
       return { reason: 'not-caught-up', detail: `${id} ${lag}: try again once it has caught up.` };
     }
+
     // Before a removal, the inquiry gives a lagging voter some time.
     const lags = (voter: NodeId): boolean =>
       type === 'promote' && this.#ports.progressOf(voter)?.state === 'snapshot';

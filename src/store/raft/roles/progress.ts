@@ -141,6 +141,7 @@ export class Progress {
     const { id, state, matchIndex, nextIndex } = this;
     const status = { id, state, matchIndex, nextIndex, inflight, heardAgoMs };
     if (this.#snapshotTransfer === null) return status;
+
     return {
       ...status,
       snapshot: {
@@ -208,6 +209,7 @@ export class Progress {
       if (this.#nextIndex <= lastHeld) this.#nextIndex = logIndexAfter(asLogIndex(lastHeld));
       this.#freeInflight();
     }
+
     return hasIncreased;
   }
 
@@ -229,9 +231,11 @@ export class Progress {
       if (this.#state !== 'snapshot') this.becomeProbe(logIndexAfter(agree));
       return false;
     }
+
     const isRedundant =
       this.#state === 'snapshot' ||
       (this.#state === 'probe' && agree >= logIndexBefore(this.#nextIndex));
+
     if (!isRedundant) this.becomeProbe(logIndexAfter(agree));
     return false;
   }
@@ -298,14 +302,17 @@ export class Progress {
   ): { readonly offset: number; readonly count: number } | null {
     const sending = this.#snapshotTransfer;
     if (sending === null) return null;
+
     if (isOverdue(sending, now) && this.readRound > sending.readRound) {
       // A late answer may have acknowledged pieces of the snapshot that the peer has lost since.
       sending.acknowledged = Math.min(sending.acknowledged, sending.wanted);
       sending.sent = sending.acknowledged;
       this.#link.onLost();
     }
+
     const { acknowledged, sent, snapshot } = sending;
     if (sent >= snapshot.sizeBytes || sent >= acknowledged + maxPieces * pieceBytes) return null;
+
     if (sent === acknowledged) sending.waitUntil = asMillis(now + timeoutMs);
     const count = Math.min(pieceBytes, snapshot.sizeBytes - sent);
     sending.sent += count;
@@ -337,6 +344,7 @@ export class Progress {
     ) {
       return;
     }
+
     sending.wanted = next;
     if (next > sending.acknowledged) {
       this.#link.onAcknowledged(now, next);

@@ -86,6 +86,7 @@ export class ReadPoll {
       if (id === peer) position = others;
       others += 1;
     }
+
     if (others < voters.length - 1) return true;
     return position >= 0 && position < voters.length >> 1;
   }

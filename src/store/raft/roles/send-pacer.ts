@@ -94,8 +94,10 @@ export class SendPacer {
     if (follower.state !== 'replicate' || outgoing.length > 0 || !voters.includes(this.#state.id)) {
       return false;
     }
+
     const isLearner = !voters.includes(follower.id);
     let votersAhead = 0;
+
     // Of two followers with the same match index, the one that is listed first counts as ahead.
     let otherWinsTie = true;
     for (const other of followers.values()) {
@@ -106,6 +108,7 @@ export class SendPacer {
         if (lead > 0 || (lead === 0 && otherWinsTie) || isLearner) votersAhead += 1;
       }
     }
+
     return votersAhead >= voters.length >> 1;
   }
 }

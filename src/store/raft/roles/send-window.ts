@@ -57,11 +57,13 @@ export function nextAppendBatch(
   const most = isFollowerFarBehindCommit(state, progress.nextIndex)
     ? limits.catchUpBytes
     : limits.appendBytes;
+
   const bytes = Math.min(
     most,
     windowBytes(state, progress, throttle),
     Math.max(FIRST_APPEND_BYTES, progress.acknowledgedBytes),
   );
+
   return {
     from: progress.nextIndex,
     ...log.batch(progress.nextIndex, limits.appendEntries, bytes),
@@ -99,6 +101,7 @@ export function sendSnapshotPieces(
 ): void {
   const { electionMs, limits, log, now, outbox, snapshot: newest, term } = state;
   if (now - progress.heardAt > electionMs) return;
+
   if (progress.state !== 'snapshot' && progress.nextIndex <= log.offset.index && newest !== null) {
     progress.becomeSnapshot(newest, now);
     outbox.emit({
@@ -108,14 +111,17 @@ export function sendSnapshotPieces(
       peer: progress.id,
     });
   }
+
   const { snapshot } = progress;
   if (snapshot === null) return;
+
   const fitting = Math.round(linkBytes(state, progress) / limits.snapshotPieceBytes);
   const maxPieces = throttle.limit(
     now,
     limits.inflightPieces,
     Math.min(limits.maxInflightPieces, fitting),
   );
+
   for (;;) {
     const piece = progress.nextPiece(now, limits.snapshotPieceBytes, maxPieces, electionMs);
     if (piece === null) return;

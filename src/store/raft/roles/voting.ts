@@ -14,10 +14,12 @@ import type { RaftState } from '../state.ts';
 export function answerVoteRequest(state: RaftState, request: VoteRequest): void {
   state.verdict = 'rival-members';
   if (state.hasRival) return;
+
   // A node with an empty disk relies on this: it does not ask a former member whose removal the
   // voters know.
   state.verdict = 'not-a-member';
   if (state.membership.current.removed?.includes(request.from) === true) return;
+
   const isBoundToLeader = (state.leaderIsAlive || state.boundMs > 0) && !request.transfer;
   // While its leader is alive, a follower does not even adopt the candidate's term: otherwise one
   // bad link could depose leader after leader.
@@ -28,6 +30,7 @@ export function answerVoteRequest(state: RaftState, request: VoteRequest): void 
       term: request.term,
     });
   }
+
   // A leader keeps the log entries for which the disk has no space: only its successor replaces
   // what it has proposed.
   if (!isBoundToLeader && state.leader !== state.id) state.dropUnstoredEntries();
@@ -38,10 +41,12 @@ export function answerVoteRequest(state: RaftState, request: VoteRequest): void 
     state.castVote(request.from);
     state.timer.restart(state.now);
   }
+
   if (refusal === 'log-behind') considerCampaign(state);
   if (request.preVote && !state.log.isCovered(request.last)) {
     state.timer.onOlderCandidate(state.now, request.from);
   }
+
   const { id, outbox } = state;
   const { from, preVote } = request;
   outbox.emit({ type: 'vote-cast', to: from, term: request.term, preVote, granted, refusal });
@@ -54,6 +59,7 @@ export function answerVoteRequest(state: RaftState, request: VoteRequest): void 
     granted,
     refusal,
   } as const;
+
   // Only a granted vote must be durable before the answer is sent; a refusal does not wait for the
   // disk.
   if (granted && !preVote) outbox.sendAfterPersist(reply);
@@ -92,15 +98,18 @@ function findRefusalReason(
   if (request.term < state.term) return 'older-term';
   if (isBoundToLeader) return state.leaderIsAlive ? 'leader-is-alive' : 'lease-may-hold';
   if (request.term === state.term && isVoteTaken(state, request)) return 'already-voted';
+
   // The lost disk may have voted in any term before the one in which the repair of this node began.
   if (state.lacksVoteFor(request.last) || request.term < (state.repairFrom ?? 0)) {
     return 'repairing';
   }
+
   // A node whose state differs from the majority's also needs a leader's data. Older releases know
   // no other reason for this.
   if (state.hasDiverged) return 'repairing';
   if (!state.log.isCovered(request.last)) return 'log-behind';
   if (state.storageStalled) return 'storage-stalled';
+
   return null;
 }
 

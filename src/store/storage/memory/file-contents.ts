@@ -80,6 +80,7 @@ export class FileContents {
         from = to;
       }
     }
+
     return bytes;
   }
 }

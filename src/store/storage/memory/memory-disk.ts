@@ -278,6 +278,7 @@ export class CrashableMemoryDisk implements Disk {
         }
         rename(this.#durableNames, change);
       }
+
       this.#nameChanges = open;
       done(null);
     });
@@ -312,14 +313,17 @@ export class CrashableMemoryDisk implements Disk {
           }
           done(error);
         };
+
         const carryOut = (): void => {
           contents.apply({ at, bytes: Buffer.from(bytes) });
           done(null);
         };
+
         const tear = (random: RandomSource): void => {
           const carried = bytesInFullSectors(at, random.integer(0, bytes.length + 1));
           contents.apply({ at, bytes: Buffer.from(bytes.subarray(0, carried)) });
         };
+
         this.#step('write', path, failed, carryOut, {
           tear,
           grows: () => at + bytes.length > contents.current.length,
@@ -353,6 +357,7 @@ export class CrashableMemoryDisk implements Disk {
         }),
       close: (done) => this.#step('close', path, done, () => done(null)),
     };
+
     return file;
   }
 

@@ -104,6 +104,7 @@ export class BackupEncoder {
       sessions: 0,
       hash: hashWithRevision(this.#sum, this.#revision),
     };
+
     const footer = {
       last: NO_PLACE,
       time: this.#time,
@@ -111,6 +112,7 @@ export class BackupEncoder {
       counts,
       hash: this.#hash.digest('hex'),
     };
+
     return {
       bytes: Buffer.concat([rest, encodeSnapshotFooter(footer, this.#chain).bytes]),
       keysHash,

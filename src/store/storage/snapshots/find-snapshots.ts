@@ -40,6 +40,7 @@ export function* loadNewestSnapshot(context: DirectoryContext): Procedure<Snapsh
   const { disk, snapDir, identity, onProgress, sessionLimits } = context;
   const all = yield* wait<readonly string[]>((done) => disk.list(snapDir, done));
   const names = [...filterSnapshotFileNames(all)];
+
   // After a crash the names may not be durable yet, and the log is about to be shortened because
   // these snapshots exist.
   if (names.length > 0) yield (done) => disk.syncDir(snapDir, done);
@@ -47,6 +48,7 @@ export function* loadNewestSnapshot(context: DirectoryContext): Procedure<Snapsh
     ...all.filter((name) => name.endsWith('.tmp')),
     ...findOrphanedHistories(all, names),
   ];
+
   const damaged: string[] = [];
   let damage: StorageError | null = null;
   for (const name of names.toReversed()) {
@@ -79,6 +81,7 @@ export function* loadNewestSnapshot(context: DirectoryContext): Procedure<Snapsh
     damaged.push(name);
     names.pop();
   }
+
   return { newest: null, names, damaged, damage, unfinished: listUnfinished() };
 }
 

@@ -55,6 +55,7 @@ export function loadHistory(
     checksHash: false,
     onChunk: (chunk: Buffer) => restorer.add(chunk),
   };
+
   readVerifiedSnapshotFile(reading, (error, loaded) => {
     if (error !== null) return done({ historyError: error });
     try {

@@ -26,6 +26,7 @@ export class IncomingFile {
         file.sync(done);
       });
     };
+
     if (bytes.length === 0) done(null);
     else if (this.#file === null) this.#disk.create(this.path, onResult(done, write));
     else write(this.#file);

@@ -70,6 +70,7 @@ export class SnapshotFileWriter {
         else done(error, null);
         return;
       }
+
       const chunk = this.#cut.next();
       if (chunk === null) {
         this.#finish(done);
@@ -86,6 +87,7 @@ export class SnapshotFileWriter {
         this.#write(this.#toFrame(chunk), next);
       }
     };
+
     this.#write(encodeSnapshotHeader(this.#head, clusterId), next);
   }
 
@@ -101,10 +103,12 @@ export class SnapshotFileWriter {
       { ...this.#head, counts: this.#cut.counts, hash },
       this.#chain,
     );
+
     const steps = [
       (next: ErrorFirstCallback) => this.#file.write(footer.bytes, this.#end, next),
       (next: ErrorFirstCallback) => this.#file.sync(next),
     ];
+
     runInSequence(steps, (error) => {
       if (error !== null) done(error, null);
       else done(null, { ...this.#head, sizeBytes: this.#end + footer.bytes.length, hash });
@@ -233,6 +237,7 @@ class SnapshotReading {
           else this.#ended = ended;
           return;
         }
+
         this.#options.onProgress?.(end);
         if (loaded !== null) done(null, loaded);
       }),

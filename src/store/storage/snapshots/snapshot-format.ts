@@ -124,6 +124,7 @@ export function encodeSnapshotFooter(
       hash,
     }),
   );
+
   return frame(body, (body.length | FOOTER_BIT) >>> 0, previous);
 }
 
@@ -209,9 +210,11 @@ export class SnapshotParser {
       at = end;
       if (this.#take(this.#rest.subarray(0, this.#restBytes)) > 0) this.#restBytes = 0;
     }
+
     for (let taken = -1; taken !== 0 && at < bytes.length; at += taken) {
       taken = this.#take(bytes.subarray(at));
     }
+
     this.#keep(bytes.subarray(at));
   }
 
@@ -273,10 +276,12 @@ export class SnapshotParser {
     if (this.#clusterId !== null && clusterId !== this.#clusterId) {
       this.#fail(`it belongs to cluster ${clusterId}`);
     }
+
     const last = {
       index: asLogIndex(readNeverAllZeroInteger(bytes, 16)),
       term: asTerm(readNeverAllZeroInteger(bytes, 24)),
     };
+
     this.quotaBytes = Number(bytes.readBigUInt64LE(56)) || null;
     this.mayBeStale = bytes.readUInt32LE(12) === 1;
     this.#head = { last, time: asWallClockTime(readNeverAllZeroInteger(bytes, 32)) };
@@ -292,6 +297,7 @@ export class SnapshotParser {
     const bodyBytes = this.#bodyBytes(bytes);
     const end = FRAME_HEADER_BYTES + bodyBytes;
     if (bytes.length < end) return false;
+
     const body = bytes.subarray(FRAME_HEADER_BYTES, end);
     const chain = seededCrc32(body, this.#chain ?? 0);
     if (chain !== bytes.readUInt32LE(4)) this.#fail('a frame is damaged');
@@ -302,6 +308,7 @@ export class SnapshotParser {
       if (this.#checksHash) this.#hash.update(bytes.subarray(0, end));
       this.#emit(body);
     }
+
     return true;
   }
 
@@ -320,6 +327,7 @@ export class SnapshotParser {
     } catch {
       this.#fail('the footer is not JSON');
     }
+
     const checked = footerShape().safeParse(value);
     if (!checked.success) this.#fail('the footer is invalid');
     const {
@@ -333,11 +341,13 @@ export class SnapshotParser {
       state,
       hash,
     } = checked.data;
+
     if (this.#checksHash) this.#checkHash(hash);
     const head = this.#head;
     if (head?.last.index !== index || head.last.term !== inTerm || head.time !== time) {
       this.#fail('header and footer differ');
     }
+
     const members = (of: readonly string[]) => of.map(asNodeId);
     const { voters, outgoing, learners, joining, addresses, removed } = configuration;
     this.#footer = {

@@ -77,6 +77,7 @@ export class GroupBuffer {
         at = end;
       }
     }
+
     return { bytes: this.#bytes.subarray(0, at), chain: previous };
   }
 

@@ -65,10 +65,12 @@ export function* chooseSegments(
     covered === 0 ||
     COPIES_AT_START * (numbers.length - Math.max(0, position)) * sizes.segmentBytes <=
       context.freeMemoryBytes();
+
   const heads: Head[] = [];
   if (covered > context.tailEntries || numbers.length > tailSegments + 1 || !fitsFrom(0)) {
     for (const segment of numbers) heads.push(yield* readHead(context, segment));
   }
+
   const firstFor = (tail: number): number =>
     Math.max(positionOf(heads, covered - tail), positionOf(heads, covered) - tailSegments);
   const tailEntries = fitsFrom(firstFor(context.tailEntries)) ? context.tailEntries : 0;

@@ -96,6 +96,7 @@ export function encodeLogRecord(
     index: entry.index,
     bodyBytes,
   }));
+
   const end = bodyAt + alignToEightBytes(bodyBytes);
   target.fill(0, bodyAt + bodyBytes, end);
   const inverted = data.includes('\0');
@@ -108,6 +109,7 @@ export function encodeLogRecord(
       (VERSION << 16),
     at + 12,
   );
+
   writeNeverAllZeroInteger(target, at + 16, entry.index);
   writeNeverAllZeroInteger(target, at + 24, entry.term);
   writeNeverAllZeroInteger(target, at + 32, metadata.batch);
@@ -136,6 +138,7 @@ export function readLogRecordHeader(
   if (seededCrc32(bytes.subarray(at + 8, at + LOG_RECORD_HEADER_BYTES), seed) !== headerChecksum) {
     return null;
   }
+
   const typeWord = bytes.readUInt32LE(at + 12);
   const kind = KINDS[(typeWord & 0xff) - 1];
   const bodyBytes = bytes.readUInt32LE(at + 8);
@@ -147,6 +150,7 @@ export function readLogRecordHeader(
   ) {
     return null;
   }
+
   const header = {
     kind,
     flags: (typeWord >>> 8) & 0xff,
@@ -160,6 +164,7 @@ export function readLogRecordHeader(
     durableBatch: readNeverAllZeroInteger(bytes, at + 48),
     commitHint: readNeverAllZeroInteger(bytes, at + 56),
   };
+
   const positions = [
     header.index,
     header.term,
@@ -167,6 +172,7 @@ export function readLogRecordHeader(
     header.durableBatch,
     header.commitHint,
   ];
+
   return positions.every((position) => position >= 0) ? header : null;
 }
 
@@ -262,6 +268,7 @@ export function findSeedOfEntry(
       return seed;
     }
   }
+
   return null;
 }
 

@@ -179,12 +179,15 @@ function findLostSeed(
   const ownHeader = withLogSegmentOwner(header, owner);
   const recomputed = seededCrc32(ownHeader.subarray(8), 0);
   if (fitsRecords(recomputed)) return recomputed;
+
   const stored = logSegmentChecksumSeed(header);
   if (ownHeader.equals(header) && fitsRecords(stored)) return stored;
+
   const ofFirstSegment = logSegmentChecksumSeed(
     encodeLogSegmentHeader(FIRST_LOG_SEGMENT_HEADER, owner),
   );
   if (fitsRecords(ofFirstSegment)) return ofFirstSegment;
+
   return snapshot === null
     ? null
     : findSeedOfEntry(bytes, { ...snapshot.last, time: snapshot.time });

@@ -74,6 +74,7 @@ export function scanLogSegments(
     if (failure?.kind === 'foreign' || failure?.kind === 'version') return failure;
     if (failure !== null) return scan.damaged(failure);
   }
+
   return scan.result();
 }
 
@@ -91,6 +92,7 @@ export function highestTermInLogSegments(segments: readonly LoadedLogSegment[]):
       highest = Math.max(highest, found.header.term);
     }
   }
+
   return highest;
 }
 
@@ -148,14 +150,17 @@ class Scan {
         `the segment before it, ${logSegmentFileName(expected)}, is missing`,
       );
     }
+
     const header = decodeLogSegmentHeader(current.bytes, current.file, identity);
     if (header instanceof StorageError) return header;
+
     this.#dropOld();
     if (this.#extents.length === 0) {
       this.#entries.offset = header.last;
       this.#chain = header.previous;
       this.#lastBatch = header.batchesBefore;
     }
+
     const end = this.#entries.last;
     const follows =
       header.isReset || (header.last.index === end.index && header.last.term === end.term);
@@ -163,8 +168,10 @@ class Scan {
       const detail = `the log stops here after batch ${this.#lastBatch}, but ${logSegmentFileName(expected)} continues batch ${header.batchesBefore}`;
       return this.#failure('corrupt', this.#file, this.#end, detail);
     }
+
     if (header.isReset) this.#entries.beginAfter(header.last);
     this.#extents.push({ segment: header.segment, highest: header.last.index });
+
     // All batches before a log segment are durable, because a segment is begun only after
     // everything before it is.
     this.#durableBatch = Math.max(this.#durableBatch, header.batchesBefore);
@@ -209,12 +216,14 @@ class Scan {
     }
     if (header.commitHint < this.#commitHint) return 'its commit hint runs backwards';
     if (header.commitHint >= index) return 'its commit hint is impossible';
+
     const end = this.#entries.offset.index + this.#entries.length;
     if (index < 1 || index > end + 1) return `index ${index} does not follow index ${end}`;
     if (index <= this.#commitHint) return `it would replace the committed index ${index}`;
     if (inTerm < this.#entries.termBefore(index)) {
       return `term ${inTerm} is older than the term before it`;
     }
+
     return null;
   }
 
@@ -227,11 +236,13 @@ class Scan {
       offset: this.#entries.offset,
       undo: [{ length: this.#entries.length, removed: [] }],
     };
+
     const validCount = Math.max(0, position);
     if (validCount < this.#entries.length) {
       this.#open.undo.push({ length: validCount, removed: this.#entries.from(validCount) });
       this.#entries.cut(validCount);
     }
+
     const index = asLogIndex(header.index);
     // If the previous log entry was in a removed segment, its term is unknown. This entry then only
     // marks the start of the kept log.
@@ -247,6 +258,7 @@ class Scan {
         index >= this.#keepFrom,
       );
     }
+
     const extent = this.#extents.at(-1);
     if (extent !== undefined && extent.highest < index) extent.highest = index;
     this.#chain = header.headerChecksum;
@@ -255,6 +267,7 @@ class Scan {
     this.#durableBatch = Math.max(this.#durableBatch, header.durableBatch);
     this.#end = logRecordEnd(this.#end, header);
     if ((header.flags & LAST_IN_BATCH) === 0) return;
+
     this.#lastBatch = header.batch;
     this.#lastBatchAt = this.#open.at;
     this.#open = null;
@@ -304,6 +317,7 @@ class Scan {
         `${reached}, but batch ${this.#durableBatch} was durable${this.#last()}`,
       );
     }
+
     return null;
   }
 
@@ -316,6 +330,7 @@ class Scan {
     const why =
       objection ??
       (header === null ? 'there is no undamaged header' : 'the body of the record is damaged');
+
     const batch = this.#lastBatch + 1;
     const durable = Math.max(this.#durableBatch, this.#laterEvidence(header));
     const lost =
@@ -338,6 +353,7 @@ class Scan {
         `${why}, and the durable mark is damaged too${lost}`,
       );
     }
+
     const recordEnd =
       header === null ? this.#end + LOG_RECORD_HEADER_BYTES : logRecordEnd(this.#end, header);
     const explained =
@@ -356,6 +372,7 @@ class Scan {
         `${why}, and no missing sector explains it${lost}`,
       );
     }
+
     return this.#cut(findEndOfNonZeroBytes(bytes));
   }
 
@@ -381,6 +398,7 @@ class Scan {
       this.#entries.cut(length);
       for (const entry of removed) this.#entries.packed.push(entry);
     }
+
     this.#entries.offset = this.#open?.offset ?? this.#entries.offset;
     this.#chain = this.#open?.chain ?? this.#chain;
     this.#commitHint = this.#open?.commitHint ?? this.#commitHint;

@@ -172,6 +172,7 @@ export class SegmentWriter {
       this.#cutRemnant((error) => (error === null ? this.makeRoom(bytes, end, done) : done(error)));
       return;
     }
+
     const { segmentBytes } = this.#options.sizes;
     const isFull =
       this.#isSealed || (this.#end > LOG_SEGMENT_HEADER_BYTES && this.#end + bytes > segmentBytes);
@@ -231,6 +232,7 @@ export class SegmentWriter {
       done(this.#lack);
       return;
     }
+
     this.#grow((error) => {
       if (error === null) this.#growFor(bytes, done);
       else done(error);
@@ -319,6 +321,7 @@ export class SegmentWriter {
     const gone = this.#extents.filter(
       ({ segment, highest }) => highest <= upTo && segment !== this.#segment,
     );
+
     // Position of the first log segment that is still needed. Only the segments before it are
     // removed, since each one is needed to verify the next.
     const until = this.#extents.findIndex((extent) => !gone.includes(extent));
@@ -327,6 +330,7 @@ export class SegmentWriter {
       done(null);
       return;
     }
+
     this.#extents = this.#extents.slice(until);
     const { disk, walDir } = this.#options;
     const unlink = removed.map(
@@ -334,6 +338,7 @@ export class SegmentWriter {
         (next: ErrorFirstCallback) =>
           disk.unlink(`${walDir}/${logSegmentFileName(segment)}`, next),
     );
+
     runInSequence([...unlink, (next) => disk.syncDir(walDir, next)], done);
   }
 
@@ -348,11 +353,13 @@ export class SegmentWriter {
         ? { segment: extent.segment, highest }
         : extent,
     );
+
     assert(this.#end >= LOG_SEGMENT_HEADER_BYTES, 'records follow the header of their segment');
     const { reserve, room, syncTimes } = this.#options;
     const write = withSyncDurationRecording(this.#options.disk, syncTimes, (written) =>
       file.writeDurably(bytes, this.#end, written),
     );
+
     const attempt = (next: ErrorFirstCallback): void =>
       this.#isSmall(bytes.length) ? reserve.attempt(write, next) : write(next);
     const finish: ErrorFirstCallback = (error) => {
@@ -364,6 +371,7 @@ export class SegmentWriter {
       this.#fillAhead();
       done(null);
     };
+
     if (this.#end + bytes.length > this.#allocated) this.#resize(attempt, finish);
     else attempt(finish);
   }
@@ -405,6 +413,7 @@ export class SegmentWriter {
       done(this.#lack);
       return;
     }
+
     const { disk, walDir } = this.#options;
     const header = {
       segment: this.#segment + 1,
@@ -413,11 +422,13 @@ export class SegmentWriter {
       last,
       isReset,
     };
+
     const failed = (error: Error): void => {
       this.#noteRoom(error);
       // Removes the unfinished new log segment, so that it takes no space on the full disk.
       disk.unlink(`${walDir}/${logSegmentFileName(header.segment)}.tmp`, () => done(error));
     };
+
     run(
       createSegment(this.#options, header, () => {
         this.#isSealed = true;
@@ -432,6 +443,7 @@ export class SegmentWriter {
         if (isReset) {
           this.#extents = this.#extents.map(({ segment }) => ({ segment, highest: asLogIndex(0) }));
         }
+
         this.#extents = [...this.#extents, { segment: header.segment, highest: last.index }];
         this.#seed = created.seed;
         this.#end = LOG_SEGMENT_HEADER_BYTES;
@@ -479,6 +491,7 @@ export class SegmentWriter {
       this.#deferredFill = () => this.#fillAhead(isEarly);
       return;
     }
+
     this.#filling = true;
     this.#grow((error) => {
       this.#filling = false;

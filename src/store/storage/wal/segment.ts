@@ -155,14 +155,17 @@ export function decodeLogSegmentHeader(
   if (seededCrc32(bytes.subarray(8, LOG_SEGMENT_HEADER_BYTES), 0) !== bytes.readUInt32LE(4)) {
     return damaged(0, 'the header is damaged');
   }
+
   const version = bytes.readUInt32LE(8);
   if (version !== VERSION) return unknownFormatError(version, file);
+
   const foreign = findStorageOwnerMismatch(
     decodeStorageOwner(bytes, CLUSTER_AT - 8),
     expected,
     file,
   );
   if (foreign !== null) return foreign;
+
   const header = {
     segment: readNeverAllZeroInteger(bytes, 16),
     previous: bytes.readUInt32LE(12),
@@ -173,6 +176,7 @@ export function decodeLogSegmentHeader(
     },
     isReset: bytes.readUInt32LE(LAST_TERM_AT + 8) === RESET_FLAG,
   };
+
   const name = logSegmentFileName(header.segment);
   return file.endsWith(name) ? header : damaged(16, `this file is ${name} under another name`);
 }

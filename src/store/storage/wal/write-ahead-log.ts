@@ -151,6 +151,7 @@ export class WriteAheadLog implements RaftLogStore {
       this.#lastIndex = reset.last.index;
       this.#commitHint = reset.last.index;
     }
+
     let previous: LogEntry | null = null;
     for (const entry of entries) {
       const expected =
@@ -166,6 +167,7 @@ export class WriteAheadLog implements RaftLogStore {
       assert(entry.term >= (previous?.term ?? 0), 'terms never decrease along a log', () => entry);
       previous = entry;
     }
+
     if (previous !== null) this.#lastIndex = previous.index;
     this.#commitHint = Math.min(this.#lastIndex, Math.max(this.#commitHint, commit));
   }
@@ -177,6 +179,7 @@ export class WriteAheadLog implements RaftLogStore {
       if (this.#onClosed !== null) this.#closeFiles(this.#onClosed);
       return;
     }
+
     this.#isWriting = true;
     this.#writeHardState(group, (error) => {
       if (error !== null) this.fail(error);
@@ -234,6 +237,7 @@ export class WriteAheadLog implements RaftLogStore {
       done(null);
       return;
     }
+
     const { index, term } = reset.last;
     this.#options.segment.reset({ batch: this.#lastBatch, last: { index, term } }, (error) => {
       if (error === null) {
@@ -269,6 +273,7 @@ export class WriteAheadLog implements RaftLogStore {
       done(null);
       return;
     }
+
     const batch = this.#lastBatch + 1;
     // Room is made before the records are encoded, because it may be in a new segment, and their
     // checksums are seeded with that of their segment.
@@ -281,10 +286,12 @@ export class WriteAheadLog implements RaftLogStore {
         chain: segment.chain,
         seed: segment.seed,
       });
+
       const last = batches.at(-1)?.entries.at(-1) ?? this.#last;
       const highest = asLogIndex(
         Math.max(...batches.map(({ entries }) => entries.at(-1)?.index ?? 0)),
       );
+
       segment.append({ bytes, chain, highest }, (failed) => {
         if (failed === null) {
           this.#lastBatch = batch;

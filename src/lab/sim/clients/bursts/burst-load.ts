@@ -66,10 +66,12 @@ export class BurstLoad {
       endsCallsBySignal: endsCallsBySignal(options, 'b1'),
       plants: {},
     });
+
     this.#repeat(BURST_GAP, async () => this.#startBurst());
     this.#repeat(READ_GAP, () =>
       (random.next() < 0.5 ? this.#readStale() : this.#backUp()).catch(toCallError),
     );
+
     this.#repeat(RELAY_GAP, () => this.#avoidLeader());
   }
 
@@ -146,11 +148,13 @@ export class BurstLoad {
         if (kind === 'STORAGE_FULL' && this.#random.next() < 0.7) this.#client.giveUp(givenUp);
       },
     };
+
     const options = this.#client.limit(this.#pick(DEADLINES_MS), givenUp.signal);
     this.#pending += 1;
     let ended = await callAction(this.#client.kv, write.action, options, {
       [OBSERVER]: observer,
     }).catch(toCallError);
+
     if (ended instanceof RpcError && ended.retry !== undefined && this.#random.next() < 0.5) {
       // A later write may cancel or supersede this one meanwhile.
       await this.#pause(this.#pick([0, 300]));
@@ -158,6 +162,7 @@ export class BurstLoad {
         ended.retry(this.#client.limit(this.#pick(DEADLINES_MS))) as Promise<SimSuccess>
       ).catch(toCallError);
     }
+
     this.#pending -= 1;
     if (!(ended instanceof RpcError)) write.result = ended;
     else if (ended.outcome !== 'unknown') write.result = { outcome: 'failed' };
@@ -206,10 +211,12 @@ export class BurstLoad {
     const { machine } = this.#client;
     const leader = this.#cluster.leader()?.id;
     if (leader === undefined) return;
+
     const relay = this.#random.next() < 0.5 ? this.#pickNode() : null;
     this.#note(
       `cannot connect to ${leader}${relay === null ? '' : `, and asks ${relay} to relay`}`,
     );
+
     machine.relayThrough(relay);
     machine.blockedNode = leader;
     this.#cluster.network.reset(machine.name, leader);

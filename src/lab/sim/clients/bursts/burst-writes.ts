@@ -69,6 +69,7 @@ function drawTransaction(
       reads: [compared],
     };
   }
+
   const start = BURST_PREFIX + random.integer(0, 3);
   const end = BURST_PREFIX + random.integer(5, KEYS.length + 1);
   const changes = KEYS.filter((each) => each >= start && each < end);

@@ -48,6 +48,7 @@ function positionOf(
   const [effect = null, ...repeated] = new Set(
     requests.flatMap((request) => model.revisionOf(request) ?? []),
   );
+
   const facts = (): object => ({ action, result, effect, repeated });
   assert(repeated.length === 0, 'a write takes effect at most once', facts);
   assert(
@@ -55,12 +56,14 @@ function positionOf(
     'what was definitely refused never happens',
     facts,
   );
+
   if (result.outcome !== 'ok') return effect;
   assert(
     effect === (reportsChange(result) ? result.revision : null),
     'an acknowledged write took effect where it says',
     facts,
   );
+
   return effect ?? (result.revision ?? 0) + 0.5;
 }
 

@@ -36,6 +36,7 @@ export class CallJudge {
     const ended = await call().catch((error: unknown) =>
       isCallError(error) ? error : Promise.reject(error),
     );
+
     const now = this.#now();
     const facts = (): object => ({
       method,
@@ -43,14 +44,17 @@ export class CallJudge {
       dueAt,
       error: ended instanceof Error && ended.message,
     });
+
     const graceMs =
       DEADLINE_TOLERANCE_MS +
       (ended instanceof ClaimTimeoutError && method === 'lock' ? WITHDRAW_WAIT_MS : 0);
+
     assert(
       now <= Math.max(dueAt, this.pausedUntil) + graceMs,
       'a call ends by its deadline',
       facts,
     );
+
     if (!(ended instanceof Error)) return ended;
     const isTimeout =
       ended instanceof ClaimTimeoutError || (ended instanceof RpcError && isOutage(ended));
@@ -59,12 +63,14 @@ export class CallJudge {
       'a call waits out an outage until its deadline',
       facts,
     );
+
     const hadPathMs = this.pathSince === null ? 0 : now - Math.max(this.pathSince, calledAt);
     assert(
       hadPathMs < this.#longEnoughMs,
       'a call succeeds if it has a path to a majority for long enough',
       facts,
     );
+
     return ended;
   }
 }

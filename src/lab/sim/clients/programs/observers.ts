@@ -49,6 +49,7 @@ export function openCheckedMirror(
       fail(error);
     }
   };
+
   return kv
     .mirror(prefix, { ...FOR_EVER, onChange })
     .catch((error: unknown) => (error instanceof RpcError ? null : Promise.reject(error)));

@@ -77,10 +77,12 @@ export class ProgramLoad {
   async finish(fault: LastClientFault, crashLeader: () => void): Promise<boolean> {
     const cluster = this.#cluster;
     const { network, queue } = cluster;
+
     // A follower is a path only if the client has heard of it.
     if (fault === 'cut from the leader' && cluster.membersMayChange) {
       await cluster.pass(LEARN_MEMBERS_MS);
     }
+
     const nodes = [...cluster.nodes.keys()];
     const leader = cluster.leader()?.id;
     this.#options.note('sim', `last fault of the programs: ${fault}`);
@@ -97,11 +99,13 @@ export class ProgramLoad {
       program.judge.pathSince = queue.now + outageMs;
       program.finishWithAllTasks();
     }
+
     if (fault === 'slow links and a new leader') crashLeader();
     const isDone = await cluster.until(
       () => this.#programs.every((program) => program.isDone),
       LAST_CALLS * LONG_ENOUGH_MS,
     );
+
     this.#healAll();
     return isDone;
   }
@@ -158,10 +162,12 @@ export class ProgramLoad {
       },
       'lost replies': () => this.#loseReplies(name),
     };
+
     const [kind, inject] = Object.entries(kinds)[random.integer(0, Object.keys(kinds).length)] ?? [
       'cut',
       kinds.cut,
     ];
+
     this.#options.note(name, `fault: ${kind}, ${nodes.join()}, ${Math.round(lengthMs)} ms`);
     return inject();
   }
@@ -189,6 +195,7 @@ export class ProgramLoad {
       count: null,
       until: null,
     } as const;
+
     this.#losesReplies = true;
     for (const node of nodes) node.setClientRules([rule]);
     return () => {

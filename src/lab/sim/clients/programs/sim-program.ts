@@ -115,6 +115,7 @@ export class SimProgram {
       }
       await sleep(this.machine.runtime.clock, random.integer(1, LONGEST_PAUSE_MS));
     }
+
     for (const name of this.#lastTasks) await this.#runLongTask(name);
     if (this.#options.writesLast) await this.#writeLast();
     await this.#awaitMirror();
@@ -123,6 +124,7 @@ export class SimProgram {
       'a call succeeds if it has a path to a majority for long enough',
       () => 'end',
     );
+
     this.isDone = true;
   }
 
@@ -148,6 +150,7 @@ export class SimProgram {
       );
       return ended;
     };
+
     return TASKS[name]({
       kv: this.#kv,
       model: cluster.referee.model,
@@ -192,9 +195,11 @@ export class SimProgram {
     const isCurrent = (): boolean =>
       mirror !== null &&
       (mirror.revision >= revision || showsState(mirror, model, MIRRORED_PREFIX, revision));
+
     while (!isCurrent() && queue.now < dueAt) {
       await sleep(this.machine.runtime.clock, LONGEST_PAUSE_MS);
     }
+
     assert(isCurrent(), 'a mirror catches up with the store', () => ({
       revision,
       mirrored: mirror?.revision,

@@ -102,6 +102,7 @@ const putInOrder: Task = async (context) => {
       ),
     );
   };
+
   await Promise.all(values.map(put));
 };
 
@@ -112,18 +113,22 @@ const putWithRetryUnknown: Task = async (context) => {
     const value = fresh();
     const ended = await call('put', (options) => kv.put(key, value, options));
     if (!isUnknown(ended)) return checkWrite(context, value, ended);
+
     const retried = await kv.retryUnknown().catch((error: unknown) => {
       if (error instanceof ClusterError || error instanceof RpcError) return error;
       throw error;
     });
+
     if (retried instanceof RpcError) checkWrite(context, value, retried);
     if (retried instanceof Error) return;
+
     assert(
       model.effectOf(value) !== null,
       'retryUnknown() resolves the write that its caller means',
       () => ({ value, retried }),
     );
   };
+
   await Promise.all(keys.data.slice(random.integer(0, keys.data.length)).map(put));
 };
 
@@ -135,15 +140,19 @@ const count: Task = async (context) => {
   const updated = await context.checkOutcome({ method: 'kv.txn' }, () =>
     write(context, 'update', (options) => kv.update(keys.counter, increment, options)),
   );
+
   const own = model
     .versionsOf(keys.counter)
     .filter(({ kv: stored }) => stored?.value.endsWith(` by ${name}`));
+
   const facts = (): object => ({ updated, own });
   assert(own.length <= 1, 'an update is applied at most once', facts);
   if (updated instanceof Error) return;
+
   const isCounted =
     own[0]?.since === updated.revision &&
     own[0].kv?.version === Number.parseInt(updated.value ?? '', 10);
+
   assert(isCounted, 'an update changes the value that it has read', facts);
 };
 
@@ -164,11 +173,13 @@ const register: Task = async (context) => {
     write(context, 'lease', (options) => kv.lease({ ttlMs, ...options })),
   );
   if (lease instanceof Error) return;
+
   assert(
     lease.validUntil > kv.runtime.clock.now(),
     'a lease or lock is not lost when it is granted',
     () => lease.id,
   );
+
   context.holds(lease.id);
   const value = fresh();
   checkWrite(
@@ -176,6 +187,7 @@ const register: Task = async (context) => {
     value,
     await write(context, 'put', (options) => kv.put(keys.leased, value, { ...options, lease })),
   );
+
   // In the other cases, `end()` must revoke it.
   if (context.random.next() < 0.8) await release(context, lease.id, () => lease.revoke());
 };
@@ -217,17 +229,22 @@ const lead: Task = async (context) => {
     await actAsOwner(context, keys.election, leadership);
     return true;
   };
+
   const options = { ttlMs, signal: stop.signal };
   const hasLed = await election.lead(REPEATABLE_VALUE, work, options).catch((error: unknown) => {
     if (!(error instanceof RpcError)) throw error;
   });
+
   cancelTimer();
   if (hasLed !== true) return;
+
   const leader = await call('leader', (reading) => election.leader(reading));
   if (leader === null || leader instanceof Error) return;
+
   const claims = context.model
     .allAt(leader.token)
     .filter(({ key }) => key.startsWith(`${keys.election}/`));
+
   assert(
     claims.some(({ createRevision }) => createRevision === leader.token),
     'the leader of an election has a claim',
@@ -247,15 +264,18 @@ async function actAsOwner(
     key,
     reason: String(signal.reason),
   }));
+
   const isOldestAt = (revision: number): boolean =>
     !model
       .allAt(revision)
       .some((claim) => claim.key.startsWith(`${name}/`) && claim.createRevision < token);
+
   assert(
     model.at(key, token)?.createRevision === token && isOldestAt(model.revision),
     'a lock has one holder',
     () => key,
   );
+
   await sleep(kv.runtime.clock, random.integer(0, 400));
   const value = fresh();
   const request = { compare: [fence], success: [{ put: keys.fenced, value }] };
@@ -272,18 +292,22 @@ const watchOwnPut: Task = async (context) => {
     { key: keys.watched },
     { deadlineMs: context.deadlineMs, signal: stop.signal, onStart: () => started.resolve() },
   );
+
   const value = fresh();
   const untilSeen = async (): Promise<void> => {
     for await (const event of events) if (event.kv?.value === value) return;
   };
+
   const seen = untilSeen();
   seen.catch(() => {});
   const hasStarted = !(
     (await call('watch', () => Promise.race([started.promise, seen]))) instanceof Error
   );
+
   const ended = hasStarted
     ? await write(context, 'put', (options) => kv.put(keys.watched, value, options))
     : null;
+
   if (ended !== null) checkWrite(context, value, ended);
   if (ended !== null && !(ended instanceof Error)) {
     await call('event of a watch', ({ deadlineMs = 0 }) => {
@@ -293,6 +317,7 @@ const watchOwnPut: Task = async (context) => {
       return Promise.race([seen, timeout]);
     });
   }
+
   stop.abort();
 };
 

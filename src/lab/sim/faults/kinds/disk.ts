@@ -76,11 +76,13 @@ function loseMostDisks(awayMs: readonly number[], context: SimFaultContext): voi
       status.configuration.voters.length === nodes.length
     );
   });
+
   memberChanges.heal();
   if (!isSettled || nodes.length < 3 || memberChanges.hasPendingRequest) {
     later(100, () => loseMostDisks(awayMs, context));
     return;
   }
+
   for (const [i, node] of nodes.slice(-majority(nodes.length)).entries()) {
     cluster.replaceDisk(node);
     later(awayMs[i] ?? 0, () => node.start());
@@ -155,6 +157,7 @@ export const SIM_DISK_FAULTS = {
       const { damageable, random } = draw;
       const node = damageable[random.integer(0, damageable.length)];
       if (node === undefined) return null;
+
       const file =
         (
           [
@@ -170,6 +173,7 @@ export const SIM_DISK_FAULTS = {
             'small',
           ] as const
         )[random.integer(0, 10)] ?? 'log';
+
       const place = random.next();
       const bit = random.integer(0, 8);
       const downMs = draw.ms(20, 1_000);
@@ -179,10 +183,12 @@ export const SIM_DISK_FAULTS = {
       // No leader repairs the log of a removed node.
       if (!cluster.canSpareDisks([node.id]) || !cluster.committedMembers.includes(node.id)) return;
       if (node.folder.kind !== 'own') return;
+
       // Without a majority of votes the cluster must halt.
       const { voters } = cluster;
       const withoutVote = voters.filter((other) => other !== node && !other.keepsVote).length;
       if (withoutVote > 0 && 2 * (withoutVote + 1) >= voters.length) return;
+
       // A simulated node whose first start was interrupted has only one copy of the vote, which
       // must not be damaged.
       if (file === 'vote' && node.disk.paths(/\/meta-a$/).length === 0) return;

@@ -71,6 +71,7 @@ export class EntryPool {
       terms.push({ index: known.lowest, term });
       ({ index, term } = predecessor);
     }
+
     return null;
   }
 

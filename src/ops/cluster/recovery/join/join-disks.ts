@@ -63,6 +63,7 @@ export async function joinDisks(
     reasons.push({ kind: 'contradiction' });
     return unjoined;
   }
+
   const committed = findMostCommitted(pool.base, logs);
   const ranked = rankLogs(logs, committed);
   const chosen = ranked.find((log) => best === null || keepsCommittedOf(log, best, committed));
@@ -75,11 +76,13 @@ export async function joinDisks(
   ) {
     reasons.push({ kind: 'unproved-replacement', id: mostRecent.disk.id });
   }
+
   if (chosen === undefined) return unjoined;
   // The same log is still better than the snapshot of a diverged disk.
   if (compareEnds(chosen.last, best?.last ?? pool.base) === 0 && best?.disk !== 'diverged') {
     return unjoined;
   }
+
   return {
     ...unjoined,
     joined: await describeAsDisk({ ...chosen, commitIndex: committed.commitIndex }, pool, newest),
@@ -106,6 +109,7 @@ function rebuildLogs(
     reasons.push(...files.unused);
     return read.map((ends) => ({ facts, ends }));
   });
+
   return versions.flatMap(({ facts, ends }) => rebuildLog(pool, facts, ends) ?? []);
 }
 
@@ -136,6 +140,7 @@ async function describeAsDisk(
     keys: log.snapshot?.machine.size ?? 0,
     hasUnappliedWrites: hasCommand(entries),
   };
+
   return { facts, log };
 }
 

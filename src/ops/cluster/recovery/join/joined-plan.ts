@@ -28,6 +28,7 @@ export async function improveByJoins(
   if (losesNothing(plain) || !folders.some(({ hasLostEntries }) => hasLostEntries)) {
     return { plan: plain, joinedLog: null, leftBehind: 0, reasons: [] };
   }
+
   const disks = folders.map(({ facts }) => facts);
   const reasons: SkipReason[] = [];
   const results: JoinResult[] = [];
@@ -47,6 +48,7 @@ export async function improveByJoins(
     plan = improved;
     joinedLog = result.joined.log;
   }
+
   const last = plan.best?.last ?? BEFORE_FIRST_LOG_ENTRY;
   const leftBehind = Math.max(0, ...results.map((result) => result.countNewerThan(last)));
   return { plan, joinedLog, leftBehind, reasons: [...listLeftOut(folders, plan.best), ...reasons] };

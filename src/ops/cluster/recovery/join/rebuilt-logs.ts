@@ -52,6 +52,7 @@ export function collectEntries(
       commitIndex: Math.min(commitHint, entry.index),
     });
   }
+
   return ends;
 }
 
@@ -73,6 +74,7 @@ export function rebuildLog(
       };
     }
   }
+
   return null;
 }
 

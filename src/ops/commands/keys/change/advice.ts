@@ -80,11 +80,13 @@ export async function checkRevert(
 ): Promise<RevertCheck> {
   const applied = outcome.applied.filter(({ keyCount }) => keyCount > 0);
   if (outcome.isInHistory === false) return { problem: NOT_IN_HISTORY };
+
   const problem = await findRevertProblem(
     context.driver,
     applied.flatMap(({ batch }) => batch),
   );
   if (problem !== null) return { problem };
+
   const to = (applied[0]?.revision ?? 0) - 1;
   const until = lastRevisionOf(outcome);
   const hasOnlyOwnWrites = async (): Promise<boolean> => {
@@ -94,17 +96,20 @@ export async function checkRevert(
       [to, until],
       inquiryOptions(options),
     );
+
     const own = new Map(
       applied.flatMap(({ keys, revision }) =>
         keys.map(({ key, exists }) => [key, exists ? revision : 0]),
       ),
     );
+
     const count = own.size || sumOf(applied, ({ keyCount }) => keyCount);
     return (
       changed.size === count &&
       [...changed].every(([key, revision]) => revision === (own.size === 0 ? 0 : own.get(key)))
     );
   };
+
   return {
     to,
     until,

@@ -67,6 +67,7 @@ export async function applyBatch(
     compare,
     success: range ? [{ delete: range }] : batch.flatMap(({ steps }) => steps),
   };
+
   const outcomeOf = ({ succeeded, revision, results }: TransactionResult): AppliedBatch | null =>
     succeeded ? appliedAt(batch, revision, range && (results[0]?.deleted ?? 0)) : null;
   try {
@@ -116,10 +117,12 @@ export async function findApplied(
 ): Promise<AppliedBatch | null> {
   const [first] = batch;
   if (first === undefined || after === 0) return null;
+
   const { revision: newest } = await kv.range(
     { ...(first.range ?? singleKeyRange(first.key)), countOnly: true },
     options,
   );
+
   const at = (revision: number) => ({ ...options, revision });
   if (first.range !== undefined) {
     const countAt = async (revision: number) =>
@@ -140,15 +143,18 @@ export async function findApplied(
     const count = await countAt(emptied - 1);
     return count > 0 && (await countAt(emptied)) === 0 ? appliedAt(batch, emptied, count) : null;
   }
+
   const hasChanged = async (revision: number) =>
     (await findConflicts(kv, batch, at(revision))).length > 0;
   const changed = await findFirst(after, newest, hasChanged);
   if (changed === null || (await hasChanged(changed - 1))) return null;
+
   const steps = batch.flatMap((change) => change.steps);
   const left = await readKeys(kv, steps.map(keyOfStep), at(changed), createPlanBudget());
   const isOwn =
     steps.every((step) => isResultOf(step, left.get(keyOfStep(step)))) &&
     [...left.values()].every(({ modRevision }) => modRevision === changed);
+
   return isOwn ? appliedAt(batch, changed) : null;
 }
 
@@ -175,5 +181,6 @@ async function findFirst(
       low = middle;
     }
   }
+
   return high;
 }

@@ -170,6 +170,7 @@ export async function conclude(kv: KvClient, run: Run, options: CallOptions): Pr
   if (first === undefined || stop?.type === 'unknown') {
     return { ...run, isInHistory: null, newKeys };
   }
+
   const hasOtherWrites = lastRevisionOf(run) - plan.revision > applied.length;
   if (stop === null && hasOtherWrites) {
     const own = new Set(plan.changes.map(({ target }) => target));
@@ -177,6 +178,7 @@ export async function conclude(kv: KvClient, run: Run, options: CallOptions): Pr
       if (createRevision > plan.revision && !own.has(key)) newKeys.push(key);
     }).catch(() => null);
   }
+
   return { ...run, isInHistory: await hasRevision(kv, plan, first.revision - 1, options), newKeys };
 }
 
@@ -220,9 +222,11 @@ export function journalUpdateOf(run: Run, entry?: JournalEntry): JournalUpdate {
   }
   if (isRefused(run)) return { refused: entry.id };
   if (applied.length === 0 && stop?.type === 'failed') return {};
+
   const done = applied.flatMap(({ batch, revision }) =>
     revertsOf(batch).map((write) => ({ ...write, expected: revision })),
   );
+
   return {
     reverted: {
       id: entry.id,

@@ -45,5 +45,6 @@ export async function findRevertProblem(
   if (Math.max(replaced, written) + count * KEY_OVERHEAD_BYTES > MAX_PLAN_BYTES) {
     return `This cannot be undone in one step: it makes ${size}, which is more than a revert holds in memory.`;
   }
+
   return null;
 }

@@ -35,13 +35,16 @@ export async function adviseOverwrite(
   const keys = kept
     .filter(({ reason }) => reason === 'written' || reason === 'deleted')
     .map(({ key }) => key);
+
   const [first] = keys;
   if (first === undefined || stop !== null) return null;
+
   const to = targetRevisionOf(revert);
   const subject =
     keys.length === 1
       ? 'the key that was changed since'
       : `the ${formatWithCommas(keys.length)} keys that were changed since`;
+
   let until: number;
   try {
     until = await readPresentRevision(context.driver.kv, first, to, inquiryOptions(options));
@@ -50,6 +53,7 @@ export async function adviseOverwrite(
       ? { text: `Revision ${to} is compacted, so ${subject} cannot be restored.` }
       : null;
   }
+
   const flags = { to, until, 'no-lease': plan.dropsLeases };
   if (canName(context, keys)) {
     const line = formatRevert(
@@ -59,6 +63,7 @@ export async function adviseOverwrite(
     );
     return { line, text: `To restore ${subject}, which overwrites those later writes: ${line}` };
   }
+
   const scope =
     'scope' in revert ? revert.scope : [{ name: typablePrefixOf(keys), isPrefix: true }];
   const line = formatRevert(context, scope, { ...flags, 'dry-run': true });

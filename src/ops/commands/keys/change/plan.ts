@@ -187,6 +187,7 @@ export async function planRangeDelete(
     keyCount: 0,
     replacedBytes: 0,
   });
+
   let part = partFrom(toKeyBounds(range).start);
   let revision = 0;
   const parts = [part];
@@ -206,11 +207,13 @@ export async function planRangeDelete(
       if (each.lease !== undefined) part.leases.push(each.lease);
     }
   }
+
   const changes = parts.map((each, i): PlannedChange => {
     const end = parts[i + 1]?.key;
     const bounds = { ...(i > 0 && { start: each.key }), ...(end !== undefined && { end }) };
     return { ...each, expected: [], steps: [], range: { ...range, ...bounds } };
   });
+
   return { verb: 'delete', changes, revision };
 }
 
@@ -239,6 +242,7 @@ export async function planCopy(
     readonly from: KeySelection;
     readonly target: string;
   }[] = [];
+
   const spend = createPlanBudget();
   const newNames = selections.map(newName);
   const revision = await visitSelection(kv, selections, options, (source, from) => {
@@ -253,6 +257,7 @@ export async function planCopy(
     spend(source);
     moves.push({ source, from, target: newName(from) + source.key.slice(from.name.length) });
   });
+
   const sources = new Set(moves.map(({ source }) => source.key));
   const targets = new Set<string>();
   for (const { target } of moves) {
@@ -271,12 +276,14 @@ export async function planCopy(
     }
     targets.add(target);
   }
+
   const existing = await readKeys(kv, [...targets], { ...options, revision }, createPlanBudget());
   const changes = moves.flatMap(({ source, from, target }): Batch => {
     const put = putStep(target, source, dropsLeases);
     const deletion = deletionOf(source, from);
     const old = existing.get(target);
     if (resumes !== null && verb === 'copy' && isResultOf(put, old)) return [];
+
     const change = {
       ...deletion,
       target,
@@ -285,8 +292,10 @@ export async function planCopy(
       steps: verb === 'rename' ? [put, ...deletion.steps] : [put],
       replacedBytes: sizeOf(old) + (verb === 'rename' ? deletion.replacedBytes : 0),
     };
+
     return [change];
   });
+
   return { verb, changes, revision, selections, dropsLeases };
 }
 
@@ -311,5 +320,6 @@ export function splitIntoBatches(changes: Batch): readonly Batch[] {
     }
     batches.at(-1)?.push(change);
   }
+
   return batches;
 }

@@ -32,6 +32,7 @@ export function planPrune(
     const spend = createPlanBudget(
       'import the file without --prune first, or prune smaller prefixes',
     );
+
     const puts = [] as PlannedChange[];
     const deletions = [] as PlannedChange[];
     const leased = [] as PrunePlan['leased'][number][];
@@ -51,15 +52,18 @@ export function planPrune(
       else if (value === undefined) deletions.push(deletionOf(stored, selection));
       else puts.push(putOf(key, value, stored));
     };
+
     for await (const page of readRangePages(kv, { prefix }, options)) {
       revision ||= page.revision;
       page.kvs.forEach(compare);
     }
+
     for (const key of missing) {
       const value = records.get(key) ?? '';
       spend({ key, value });
       puts.push(putOf(key, value));
     }
+
     return {
       verb: 'prune',
       changes: [...puts, ...deletions],

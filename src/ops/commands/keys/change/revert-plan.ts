@@ -65,6 +65,7 @@ async function planEntry(
     hasLostKeys = true;
     return null;
   };
+
   const settled =
     entry.unsettled && (await findApplied(kv, entry.unsettled, options).catch(noteLoss));
   const late = listWrites(settled ? [settled] : []);
@@ -87,6 +88,7 @@ async function planEntry(
       noteLoss(error);
     }
   }
+
   const withOldVersions = await readOldVersions(kv, [...writes.values()], options);
   return { ...(await planWrites(kv, withOldVersions, dropsLeases, options)), hasLostKeys };
 }
@@ -111,6 +113,7 @@ export async function planKeyRevert(
 ): Promise<RevertToRevision | null> {
   const [newest] = (await kv.history(key, { limit: 1 }, options)).versions;
   if (newest === undefined) return null;
+
   const { revision, type } = newest;
   const before =
     revision === 1 ? null : (await kv.get(key, { ...options, revision: revision - 1 })).kv;
@@ -120,6 +123,7 @@ export async function planKeyRevert(
     dropsLeases,
     options,
   );
+
   return { plan, scope: [{ name: key, isPrefix: false }], to: revision - 1, until: null };
 }
 
@@ -134,6 +138,7 @@ export async function planAgain(
   if (to > 0 || until !== null) {
     return planRevertTo(kv, { selections, to, until, dropsLeases }, options);
   }
+
   // Without `until`, only the revert of a key that revision 1 has created goes back to revision 0.
   const writes = selections.map(({ name }) => ({
     key: name,
@@ -141,6 +146,7 @@ export async function planAgain(
     expected: 1,
     before: null,
   }));
+
   return planWrites(kv, writes, dropsLeases, options);
 }
 
@@ -167,12 +173,14 @@ export async function planRevertTo(
     { ...(source && rangeOf(source)), countOnly: true },
     options,
   );
+
   const until = request.until ?? newest;
   if (Math.max(to, until) > newest) {
     throw new UsageError(`revision ${Math.max(to, until)} does not exist yet`, {
       next: `the newest is ${newest}`,
     });
   }
+
   const changed = await listChangedKeys(kv, selections, [to, until], options);
   const writes = [...changed].map(([key, expected]): PastWrite => {
     // A key that left the first selection and appeared in the second one was renamed.
@@ -187,6 +195,7 @@ export async function planRevertTo(
       ...(expected === 0 && changed.get(movedTo) ? { movedTo } : {}),
     };
   });
+
   return {
     ...(await planWrites(kv, await readOldVersions(kv, writes, options), dropsLeases, options)),
     revision: until,
@@ -214,6 +223,7 @@ async function readOldVersions(
       if (!isCompacted(error)) throw error;
     }
   }
+
   return writes.map((write) =>
     versions.has(write.key) ? { ...write, before: versions.get(write.key) ?? null } : write,
   );
@@ -253,6 +263,7 @@ export async function planWrites(
       open.set(key, write);
     }
   }
+
   // Both names of a renamed key change in one transaction, so that its value always has one of
   // them.
   const newNames = new Map<string, PastWrite>();
@@ -263,6 +274,7 @@ export async function planWrites(
     if (kept.has(key)) kept.set(movedTo, 'only-copy');
     else newNames.set(key, moved);
   }
+
   const changes = [...open.values()].map((write): PlannedChange => {
     const reverts = [write, newNames.get(write.key)].filter((each) => each !== undefined);
     const steps = reverts.map(stepOf);
@@ -277,6 +289,7 @@ export async function planWrites(
       replacedBytes: sumOf(reverts, ({ key }) => sizeOf(current.get(key))),
     };
   });
+
   return {
     verb: 'revert',
     changes,
@@ -300,9 +313,11 @@ async function findExpiredLeases(
       .catch((error: unknown) =>
         isExpiredLease(error) ? expired.add(lease) : Promise.reject(error),
       );
+
   for (let at = 0; at < leases.length; at += PARALLEL_LEASES) {
     await Promise.all(leases.slice(at, at + PARALLEL_LEASES).map(check));
   }
+
   return expired;
 }
 

@@ -55,6 +55,7 @@ export async function visitSelection(
       }
     }
   }
+
   return reading.revision ?? 0;
 }
 
@@ -71,17 +72,20 @@ export async function readKeys(
   const found = new Map<string, KeyValue>();
   // A store is empty at revision 0, but etcd would answer with its newest keys.
   if (options.revision === 0) return found;
+
   const wanted = new Set(keys);
   const read = async (names: readonly string[]): Promise<void> => {
     const start = names[0];
     const last = names.at(-1);
     if (start === undefined || last === undefined) return;
+
     const query = {
       start,
       end: smallestKeyAfter(last),
       limit: names.length,
       keysOnly: keep === 'keys',
     };
+
     const page = await kv.range(query, options).catch((error: unknown) => {
       // A user of etcd may be allowed to read two keys, but not those between them.
       if (names.length > 1 && error instanceof RpcError && error.kind === 'FORBIDDEN') return null;
@@ -92,17 +96,21 @@ export async function readKeys(
         read(names.slice(names.length >> 1)),
       );
     }
+
     for (const each of page.kvs.filter(({ key }) => wanted.has(key))) {
       if (keep !== 'keys') keep(each);
       found.set(each.key, each);
     }
+
     const reached = page.kvs.at(-1)?.key ?? last;
     return page.more ? read(names.filter((name) => compareKeys(name, reached) > 0)) : undefined;
   };
+
   const sorted = [...wanted].sort(compareKeys);
   for (let at = 0; at < sorted.length; at += LIMITS.rangeRows) {
     await read(sorted.slice(at, at + LIMITS.rangeRows));
   }
+
   return found;
 }
 
@@ -142,5 +150,6 @@ export async function listChangedKeys(
       start = end;
     }
   }
+
   return changed;
 }

@@ -128,13 +128,16 @@ export function describeProgress(run: Run): string {
   if (stop === null) {
     return `${verb} ${done === 1 && hasNames ? nameOf(last) : formatCountWithNoun(done, 'key')}.`;
   }
+
   const [next = []] = pending;
   const all = formatCountWithNoun(done + countKeys(pending.flat()), 'key');
   const doubtful = hasNames
     ? [...new Set([next[0], next.at(-1)])].map(nameOf).join(' to ')
     : `the next ${formatWithCommas(countKeys(next))}`;
+
   const doubt = stop.type === 'unknown' ? ` The outcome is unknown for ${doubtful}.` : '';
   if (done === 0) return (doubt + reason).trim();
+
   return `${verb} ${formatWithCommas(done)} of ${all}${hasNames ? `, up to ${nameOf(last)}` : ''}.${doubt}${reason}`;
 }
 
