@@ -26,8 +26,8 @@ export const ANY_KEYS_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/replica/call-queue.ts',
-        find: 'hasBinaryKeys(data))) return true;',
-        replace: 'hasBinaryKeys(data))) return false;',
+        find: 'hasBinaryKeys(data))\n    ) {\n      return true;',
+        replace: 'hasBinaryKeys(data))\n    ) {\n      return false;',
       },
     ],
     caught: {

@@ -27,8 +27,8 @@ export const CHECKER_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'check/suggested-order.ts',
-        find: "=== 'linearizable';",
-        replace: "!== 'not-linearizable';",
+        find: ") === 'linearizable'\n",
+        replace: ") !== 'not-linearizable'\n",
       },
     ],
     caught: {

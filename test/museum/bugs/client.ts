@@ -11,8 +11,8 @@ export const CLIENT_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'client/write/exactly-once-writer.ts',
-        find: '{ takesNewest = false,',
-        replace: '{ takesNewest = true,',
+        find: 'takesNewest = false,',
+        replace: 'takesNewest = true,',
       },
     ],
     caught: { by: 'simulation', breaks: /retryUnknown\(\) resolves the write/, programs: 'none' },
@@ -76,8 +76,8 @@ export const CLIENT_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/net/access/limited-calls.ts',
-        find: 'if (isCancellation(method, params) &&',
-        replace: 'if (false &&',
+        find: 'isCancellation(method, params) &&',
+        replace: 'false &&',
       },
     ],
     caught: {
@@ -93,8 +93,8 @@ export const CLIENT_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'client/caller.ts',
-        find: '? this.#silences.isSilent(endpoint) :',
-        replace: '? false :',
+        find: '? this.#silences.isSilent(endpoint)\n',
+        replace: '? false\n',
       },
     ],
     caught: {

@@ -49,8 +49,8 @@ export const EDGE_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/wire/raft-frames.ts',
-        find: 'return fits ?',
-        replace: 'return fits || roomBytes > 0 ?',
+        find: 'return fits\n',
+        replace: 'return fits || roomBytes > 0\n',
       },
     ],
     caught: {

@@ -64,7 +64,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/storage/wal/write-ahead-log.ts',
-        find: 'const write = (next: ErrorFirstCallback): void => this.#options.hardState.write(hardState, this.#lastBatch, next);',
+        find: 'const write = (next: ErrorFirstCallback): void =>\n      this.#options.hardState.write(hardState, this.#lastBatch, next);',
         replace: `const files = this.#options.hardState;
     const write = (next: ErrorFirstCallback): void =>
       files.write({ ...hardState, votedFor: null }, this.#lastBatch, (error) => {
@@ -82,7 +82,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/raft/durability.ts',
-        find: 'a.term === b.term && a.votedFor === b.votedFor',
+        find: 'a.term === b.term &&\n    a.votedFor === b.votedFor',
         replace: 'a.votedFor === b.votedFor',
       },
     ],
@@ -221,7 +221,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/raft/core.ts',
-        find: "if (message.type === 'append-request' || message.type === 'install-snapshot') state.sendTerm(message.from);",
+        find: "if (message.type === 'append-request' || message.type === 'install-snapshot') {\n        state.sendTerm(message.from);\n      }",
         replace: '',
       },
     ],
@@ -252,8 +252,8 @@ export const ELECTION_BUGS: readonly Bug[] = [
       },
       {
         file: 'store/raft/roles/candidate.ts',
-        find: "state.become.campaign('pre-vote', { kind: this.role",
-        replace: "state.become.campaign('vote', { kind: this.role",
+        find: "state.become.campaign('pre-vote', {\n      kind: this.role",
+        replace: "state.become.campaign('vote', {\n      kind: this.role",
       },
     ],
     caught: {

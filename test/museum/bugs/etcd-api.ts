@@ -10,8 +10,8 @@ export const ETCD_API_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/net/etcd-api/lock-service.ts',
-        find: 'ended, NO_RECEIVER, isDeleted);',
-        replace: 'ended, NO_RECEIVER, isDeleted);\n        return header;',
+        find: 'isDeleted,\n        );',
+        replace: 'isDeleted,\n        );\n        return header;',
       },
     ],
     caught: {

@@ -95,8 +95,8 @@ export const FALSE_MESSAGE_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/node/guard/disk-guard.ts',
-        find: 'return { ...durable, state,',
-        replace: 'return { ...durable, index: this.#replica.log.commitIndex, state,',
+        find: '...durable,\n      state,',
+        replace: '...durable,\n      index: this.#replica.log.commitIndex,\n      state,',
       },
     ],
     caught: { by: 'simulation', breaks: /^a disk report names only/ },
@@ -134,8 +134,8 @@ export const FALSE_MESSAGE_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/raft/roles/leader-reads.ts',
-        find: 'read: reader.read, index }',
-        replace: 'read: reader.read, index: index && index - 1 }',
+        find: 'read: reader.read,\n          index,',
+        replace: 'read: reader.read,\n          index: index && index - 1,',
       },
     ],
     caught: { by: 'simulation', breaks: /^a read index is an entry/ },
@@ -147,8 +147,8 @@ export const FALSE_MESSAGE_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/node/guard/disk-guard.ts',
-        find: 'halt, outdated: this.#outdated }',
-        replace: 'halt }',
+        find: 'halt,\n      outdated: this.#outdated,',
+        replace: 'halt,',
       },
     ],
     caught: {

@@ -95,8 +95,8 @@ export const LEASE_BUGS: readonly Bug[] = [
       },
       {
         file: 'store/raft/roles/candidate.ts',
-        find: "assert(this.#stage !== 'vote' || state.boundMs === 0,",
-        replace: "assert(this.#stage !== 'vote' || state.boundMs >= 0,",
+        find: "this.#stage !== 'vote' || state.boundMs === 0,",
+        replace: "this.#stage !== 'vote' || state.boundMs >= 0,",
       },
       {
         file: 'store/raft/roles/follower.ts',

@@ -70,8 +70,8 @@ export const LOST_DISK_BUGS: readonly Bug[] = [
       },
       {
         file: 'store/raft/state.ts',
-        find: 'this.isAlone && this.membership.since <= this.#commitIndex ?',
-        replace: 'this.isAlone ?',
+        find: 'this.isAlone && this.membership.since <= this.#commitIndex\n      ?',
+        replace: 'this.isAlone\n      ?',
       },
     ],
     caught: { by: 'walks', breaks: /^no read is stale/ },

@@ -129,8 +129,8 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/raft/state.ts',
-        find: 'this.isVoter || this.membership.wasVoterSince(this.#commitIndex, this.id);',
-        replace: 'this.isVoter;',
+        find: 'this.isVoter ||\n      this.membership.wasVoterSince(this.#commitIndex, this.id)\n',
+        replace: 'this.isVoter\n',
       },
     ],
     caught: {

@@ -22,7 +22,7 @@ export const PRESSURE_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/replica/write-admission.ts',
-        find: 'this.#backlogUnits + (this.#msPerUnit === 0 ? 0 : entryUnits) < IDLE_UNITS + this.#received.perSecond',
+        find: 'this.#backlogUnits + (this.#msPerUnit === 0 ? 0 : entryUnits) <\n      IDLE_UNITS + this.#received.perSecond',
         replace: 'true',
       },
     ],

@@ -28,7 +28,7 @@ export const REPAIR_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/raft/roles/voting.ts',
-        find: "if (state.lacksVoteFor(request.last) || request.term < (state.repairFrom ?? 0)) return 'repairing';",
+        find: "if (state.lacksVoteFor(request.last) || request.term < (state.repairFrom ?? 0)) {\n    return 'repairing';\n  }",
         replace: '',
       },
     ],

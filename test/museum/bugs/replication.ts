@@ -180,8 +180,8 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/raft/roles/leader.ts',
-        find: 'id === state.id ? durability.durableIndex :',
-        replace: 'id === state.id ? log.lastIndex :',
+        find: '? durability.durableIndex\n',
+        replace: '? log.lastIndex\n',
       },
     ],
     caught: {
@@ -197,8 +197,8 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/raft/roles/leader.ts',
-        find: 'id === state.id ? durability.durableIndex :',
-        replace: 'id === state.id ? (state.isAlone ? log.lastIndex : durability.durableIndex) :',
+        find: '? durability.durableIndex\n',
+        replace: '? (state.isAlone ? log.lastIndex : durability.durableIndex)\n',
       },
       {
         file: 'store/raft/roles/leader.ts',
@@ -246,9 +246,9 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/raft/roles/leader.ts',
-        find: '(this.#followers.get(id)?.matchIndex ?? asLogIndex(0)),\n    );\n    if (reached',
+        find: '(this.#followers.get(id)?.matchIndex ?? asLogIndex(0)),\n',
         replace:
-          '(this.#followers.get(id)?.heardAt === state.now ? (this.#followers.get(id)?.matchIndex ?? asLogIndex(0)) : asLogIndex(0)),\n    );\n    if (reached',
+          '(this.#followers.get(id)?.heardAt === state.now ? (this.#followers.get(id)?.matchIndex ?? asLogIndex(0)) : asLogIndex(0)),\n',
       },
     ],
     caught: { by: 'simulation', breaks: /^a healed cluster|^healed nodes|^a cluster with one/ },
@@ -473,8 +473,8 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/raft/roles/leader.ts',
-        find: 'id === state.id ? durability.durableIndex :',
-        replace: 'id === state.id ? (state.isAlone ? log.lastIndex : durability.durableIndex) :',
+        find: '? durability.durableIndex\n',
+        replace: '? (state.isAlone ? log.lastIndex : durability.durableIndex)\n',
       },
     ],
     caught: {

@@ -64,8 +64,8 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/storage/recovery.ts',
-        find: 'entries.packed.termAt(position) === last.term;',
-        replace: 'entries.packed.termAt(position) > 0;',
+        find: 'entries.packed.termAt(position) === last.term\n',
+        replace: 'entries.packed.termAt(position) > 0\n',
       },
     ],
     caught: {
@@ -134,8 +134,8 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/kv/versions.ts',
-        find: 'if (slot !== null && this.#values.modRevision(slot) <= pin.revision) return',
-        replace: 'if (slot !== null) return',
+        find: 'if (slot !== null && this.#values.modRevision(slot) <= pin.revision) {',
+        replace: 'if (slot !== null) {',
       },
     ],
     caught: {

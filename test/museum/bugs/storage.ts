@@ -62,9 +62,9 @@ export const STORAGE_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/storage/wal/scan.ts',
-        find: 'if (!isLast || batch <= durable)\n      return this.#failure',
+        find: 'if (!isLast || batch <= durable) {',
         replace:
-          'if (isLast) return this.#cut(findEndOfNonZeroBytes(bytes));\n    if (batch <= durable)\n      return this.#failure',
+          'if (isLast) return this.#cut(findEndOfNonZeroBytes(bytes));\n    if (batch <= durable) {',
       },
     ],
     caught: { by: 'simulation', breaks: /^what the disk acknowledged|^entries are/ },

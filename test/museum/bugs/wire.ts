@@ -22,8 +22,8 @@ export const WIRE_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/kv/key-order.ts',
-        find: 'if (!text.isWellFormed()) return',
-        replace: 'if (text.length < 0) return',
+        find: 'if (!text.isWellFormed()) {\n    return { kind',
+        replace: 'if (text.length < 0) {\n    return { kind',
       },
     ],
     caught: {
