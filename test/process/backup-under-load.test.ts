@@ -52,7 +52,8 @@ describe('a backup of a cluster under load', () => {
     const rate = changes.length / ((performance.now() - started) / 1_000);
     expect(rate, 'writes a second').toBeGreaterThan(500);
 
-    const [file = '', made = {}] = [files.at(-1), backups.at(-1)];
+    const file = files.at(-1) ?? '';
+    const made = backups.at(-1) ?? {};
     expect(await cli('backup', '--verify', file)).toMatchObject({
       valid: true,
       hash: made['hash'],

@@ -64,7 +64,8 @@ export function* checkAdvice({ session: { state } }: LocalConsole): Generator<st
 export function* checkOverview(cluster: LocalConsole, isAllInjected = true): Generator<string> {
   const { state } = cluster.session;
   const lines = readView(state, 'overview').split('\n');
-  const [header = '', statusLine = ''] = [lines[0], lines.at(-2)];
+  const header = lines[0] ?? '';
+  const statusLine = lines.at(-2) ?? '';
   const roles = lines[lines.findIndex((line) => /[│┃] term +[\d-]/.test(line)) - 1];
   if (roles === undefined) throw new Error(`There are no cards:\n${lines.join('\n')}`);
   const withRole =

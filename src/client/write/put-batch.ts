@@ -55,7 +55,8 @@ export async function putBatch(
   leave();
   let pause: Promise<void> | undefined;
   const finish = async (put: object, at: number): Promise<Written> => {
-    const [ticket = null, response] = [tickets[at], responses[at]];
+    const ticket = tickets[at] ?? null;
+    const response = responses[at];
     if (response?.result !== undefined) {
       ticket?.settle();
       return parseRpcResult('kv.put', response.result);

@@ -55,10 +55,8 @@ export class EtcdLoad {
     queue.after(drawMs(random, FAULT_GAP), () => {
       if (this.#isCalm) return;
       const nodes = [...cluster.nodes.keys()];
-      const [name = '', node = ''] = [
-        ETCD_PROGRAMS[random.integer(0, ETCD_PROGRAMS.length)],
-        nodes[random.integer(0, nodes.length)],
-      ];
+      const name = ETCD_PROGRAMS[random.integer(0, ETCD_PROGRAMS.length)] ?? '';
+      const node = nodes[random.integer(0, nodes.length)] ?? '';
       const kind = random.next();
       note(name, `fault: ${kind < 0.3 ? 'reset' : 'cut'}, ${node}`);
       if (kind < 0.3) network.reset(name, node);

@@ -39,7 +39,9 @@ export async function inspectOsProcess(pid: number): Promise<OsProcessInfo | nul
 
 function inspectByProc(pid: number): OsProcessInfo | null {
   const fields = statFields(procText(`${pid}/stat`));
-  const [state = '', threads = '', ticks = ''] = [fields[0], fields[17], fields[19]];
+  const state = fields[0] ?? '';
+  const threads = fields[17] ?? '';
+  const ticks = fields[19] ?? '';
   if (state === '') return null;
   // When a process ends, its first thread may be a zombie while other threads still run. Its ports
   // and locks are not released yet, so it counts as running.

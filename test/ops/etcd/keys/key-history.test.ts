@@ -12,7 +12,8 @@ function keyWith(changes: ReadonlyMap<number, string | null>, newest: number, co
   const at = (revision: number): KeyValue | null => {
     const past = [...changes].filter(([when]) => when <= revision);
     const since = past.slice(past.findLastIndex(([, value]) => value === null) + 1);
-    const [[created] = [0], [changed, value] = [0, null]] = [since[0], since.at(-1)];
+    const [created] = since[0] ?? [0];
+    const [changed, value] = since.at(-1) ?? [0, null];
     if (value === null) return null;
     return {
       key: 'k',

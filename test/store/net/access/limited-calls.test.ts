@@ -91,7 +91,8 @@ it('counts the leases of a limited token for the client that was granted them or
       };
       return Object.fromEntries(clients.map(({ name, leases }) => [name, leases]));
     };
-    const [{ id }] = [await kv.grantLease(60_000), await kv.grantLease(60_000)];
+    const { id } = await kv.grantLease(60_000);
+    await kv.grantLease(60_000);
     expect(await leasesByClient()).toMatchObject({ client: 2 });
     await new ClientMachine(cluster, 'heir', createSeededRandom(1)).connect().keepLeasesAlive([id]);
     expect(await leasesByClient()).toMatchObject({ client: 1, heir: 1 });
