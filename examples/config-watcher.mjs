@@ -1,5 +1,6 @@
-// Prints a configuration and each later version of it. Change it with: npx raftkv-tui put config
-// VALUE npx raftkv-tui start 3 --detach && node config-watcher.mjs
+// Prints a configuration and each later version of it.
+// Change it with: npx raftkv-tui put config VALUE
+// npx raftkv-tui start 3 --detach && node config-watcher.mjs
 import { RaftKvClient } from 'raftkv-tui/client';
 
 const client = await RaftKvClient.local();

@@ -1,5 +1,6 @@
 // A counter that many programs increment. No increment is lost or applied twice, also when the
-// leader dies. npx raftkv-tui start 3 --detach && node counter.mjs
+// leader dies.
+// npx raftkv-tui start 3 --detach && node counter.mjs
 import { RaftKvClient } from 'raftkv-tui/client';
 
 const client = await RaftKvClient.local();

@@ -10,19 +10,15 @@ async function follow(kv, cache, continuesList) {
       const { kvs, revision } = await kv.range({ prefix: 'config/' });
       cache.clear();
       for (const { key, value } of kvs) cache.set(key, value);
-      // A watch without fromRevision begins later than the list ends. client.mirror() does all of
-      // this for you.
-      for await (const event of kv.watch({
-        prefix: 'config/',
-        ...(continuesList && { fromRevision: revision + 1 }),
-      })) {
+      // A watch without fromRevision begins after the list ends. client.mirror() handles all this.
+      const start = continuesList ? { fromRevision: revision + 1 } : {};
+      for await (const event of kv.watch({ prefix: 'config/', ...start })) {
         if (event.type === 'put') cache.set(event.key, event.kv.value);
         else cache.delete(event.key);
       }
     } catch (error) {
       if (error.data?.reason === 'client-closed') return;
-      // After COMPACTED or an outage, the keys are listed again.
-      if (error.outcome === undefined) throw error;
+      if (error.outcome === undefined) throw error; // After COMPACTED or an outage, it lists again.
     }
   }
 }
@@ -38,6 +34,5 @@ const seesChange = (continuesList) =>
     assert.equal(cache.get('config/mode'), 'new');
   });
 
-test('a watch that starts after the list misses a change', () =>
-  assert.rejects(seesChange(false), /is paused/));
+test('a late watch misses a change', () => assert.rejects(seesChange(false), /is paused/));
 test('a watch from the revision of the list misses none', () => seesChange(true));

@@ -1,5 +1,6 @@
 // A job that one program runs at a time. The store refuses the write of a holder that has lost the
-// lock. npx raftkv-tui start 3 --detach && node fenced-job.mjs
+// lock.
+// npx raftkv-tui start 3 --detach && node fenced-job.mjs
 import { RaftKvClient } from 'raftkv-tui/client';
 
 const client = await RaftKvClient.local();

@@ -1,5 +1,6 @@
 // Of all programs that run this, one counts the seconds. Stop or pause it, and another one takes
-// over. npx raftkv-tui start 3 --detach && node leader-job.mjs
+// over.
+// npx raftkv-tui start 3 --detach && node leader-job.mjs
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftKvClient } from 'raftkv-tui/client';
 
@@ -10,10 +11,12 @@ process.once('SIGINT', () => stop.abort()).once('SIGTERM', () => stop.abort());
 async function countSeconds({ signal, fence }) {
   console.log('leading');
   while (!signal.aborted) {
-    const options = { signal, deadlineMs: Number.POSITIVE_INFINITY }; // The signal ends the wait in an outage.
+    // The signal ends the wait in an outage.
+    const options = { signal, deadlineMs: Number.POSITIVE_INFINITY };
     const { kv } = await client.get('seconds', options);
     const step = { put: 'seconds', value: String(Number(kv?.value ?? 0) + 1) };
-    await client.transaction({ compare: [fence], success: [step] }, options); // The store refuses a former leader.
+    // The store refuses a former leader.
+    await client.transaction({ compare: [fence], success: [step] }, options);
     await sleep(1_000, null, { signal });
   }
 }

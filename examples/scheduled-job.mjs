@@ -1,5 +1,6 @@
 // Of all programs that run this, one runs a job every few seconds. Stop or pause it, and another
-// one continues the schedule. npx raftkv-tui start 3 --detach && node scheduled-job.mjs 5
+// one continues the schedule.
+// npx raftkv-tui start 3 --detach && node scheduled-job.mjs 5
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftKvClient } from 'raftkv-tui/client';
 
@@ -13,7 +14,8 @@ const job = async (due) => console.log(new Date(due).toISOString());
 
 // The leadership ends when this function returns, so it keeps running between two jobs.
 async function schedule({ signal, fence }) {
-  const options = { signal, deadlineMs: Number.POSITIVE_INFINITY }; // The signal ends the wait in an outage.
+  // The signal ends the wait in an outage.
+  const options = { signal, deadlineMs: Number.POSITIVE_INFINITY };
   while (!signal.aborted) {
     const { kv } = await client.get('last-run', options);
     const due = Math.floor(Date.now() / periodMs) * periodMs;
