@@ -1,6 +1,8 @@
 /**
  * What one committed put of 256 bytes costs the state machine, and how much of it is the state
- * hash. Run with: npm run bench -- apply
+ * hash. Run with:
+ *
+ *     npm run bench -- apply
  */
 import { asLogIndex, asRevision } from '../src/base/brand.ts';
 import { encodeKvCommand } from '../src/store/kv/command-text.ts';

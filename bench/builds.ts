@@ -2,9 +2,10 @@
  * Compares the cost of a call in two builds: the processor time of three nodes, and calls per
  * second. Both clusters run at once and take short turns, so that other load on the machine hits
  * both alike. Each set starts new processes. Compare a build with itself to see the noise. Run
- * with: npm run bench -- builds OTHER_CLONE [--load put|put-2k|get] [--etcd-api] [--clients 64]
- * [--connections 1]
- *   [--calls 3000] [--turns 10] [--sets 20]
+ * with:
+ *
+ *     npm run bench -- builds OTHER_CLONE [--load put|put-2k|get] [--etcd-api] [--clients 64]
+ *       [--connections 1] [--calls 3000] [--turns 10] [--sets 20]
  */
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';

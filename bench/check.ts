@@ -1,7 +1,10 @@
 /**
  * How long it takes to parse and check histories of a correct store with concurrent clients. Run
- * with: npm run bench -- check The clients of one key overlap all the time, which is what makes an
- * order hard to find.
+ * with:
+ *
+ *     npm run bench -- check
+ *
+ * The clients of one key overlap all the time, which is what makes an order hard to find.
  */
 
 import { createSeededRandom, type RandomSource } from '../src/base/random.ts';

@@ -1,8 +1,11 @@
 /**
  * How long a one-shot command takes as a whole process, beside a Node that runs nothing, and beside
- * etcdctl if it is installed. Run with: npm run bench -- commands [--rounds 30] The commands take
- * turns in each round, on three nodes. The first round fills the cache of compiled code and does
- * not count.
+ * etcdctl if it is installed. Run with:
+ *
+ *     npm run bench -- commands [--rounds 30]
+ *
+ * The commands take turns in each round, on three nodes. The first round fills the cache of
+ * compiled code and does not count.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { join } from 'node:path';

@@ -1,9 +1,13 @@
 /**
  * What the console costs and how quick it is, on a pseudo-terminal of 120x40 and five nodes of its
- * own. Run with: npm run bench -- console [--seconds N] [--warm N] [--trials N] [--only
- * attach,idle,load,full] [--program FILE] Needs `npm run build`. `full`: keys while 64 clients
- * write as fast as they can. `--warm`: seconds before a figure of processor time, while V8 compiles
- * what turns out to be run often. `--program`: another build, to be measured in turn.
+ * own. Run with:
+ *
+ *     npm run bench -- console [--seconds N] [--warm N] [--trials N] [--only attach,idle,load,full]
+ *       [--program FILE]
+ *
+ * Needs `npm run build`. `full`: keys while 64 clients write as fast as they can. `--warm`: seconds
+ * before a figure of processor time, while V8 compiles what turns out to be run often. `--program`:
+ * another build, to be measured in turn.
  */
 import { type ChildProcess, execFileSync, spawn as spawnProcess } from 'node:child_process';
 import { readFileSync } from 'node:fs';

@@ -1,7 +1,9 @@
 /**
  * What one put and one get create in the client, the leader and a follower: promises, timers, work
  * for threads, and system calls that read or write. Other load on the machine changes these counts
- * little. Three nodes. Linux. Run with: npm run bench -- counts [--operations 2000] [--clients 1]
+ * little. Three nodes. Linux. Run with:
+ *
+ *     npm run bench -- counts [--operations 2000] [--clients 1]
  */
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,7 +1,9 @@
 /**
  * How often a test of 20 calls runs per second in `explore` and with `startCluster`, and how long
  * the search takes for the programs of test/lab/explore/programs.ts, in their naive and careful
- * forms. Run with: npm run bench -- explore [--only rate|naive|careful]
+ * forms. Run with:
+ *
+ *     npm run bench -- explore [--only rate|naive|careful]
  */
 import type { RaftKvClient } from '../src/cli/client-library.ts';
 import type * as Testing from '../src/cli/testing/testing-library.ts';

@@ -1,6 +1,8 @@
 /**
- * The figures of a cluster that no throughput test shows.
- * Run with: npm run bench -- figures [startup|failover|pause|cut|idle|all] [--nodes N] [--trials N]
+ * The figures of a cluster that no throughput test shows. Run with:
+ *
+ *     npm run bench -- figures [startup|failover|pause|cut|idle|all] [--nodes N] [--trials N]
+ *
  * Uses a home of its own in the system's folder for temporary files and stops what it started.
  */
 import { execFileSync } from 'node:child_process';

@@ -1,9 +1,12 @@
 /**
  * How long `start 5` takes to show a leader in the console, on a new cluster and a pseudo-terminal
  * of 120x40. It is measured with the compiled code of earlier runs, and with an empty cache, as in
- * the first run after an installation. Needs Linux and `npm run build`. Run with: npm run bench --
- * first-screen [OTHER_CLONE] [--rounds 10] With another built clone, the two take turns, and each
- * figure also gets its ratio to that of the other.
+ * the first run after an installation. Needs Linux and `npm run build`. Run with:
+ *
+ *     npm run bench -- first-screen [OTHER_CLONE] [--rounds 10]
+ *
+ * With another built clone, the two take turns, and each figure also gets its ratio to that of the
+ * other.
  */
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';

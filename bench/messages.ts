@@ -1,9 +1,12 @@
 /**
- * The cost of the message trace, and of a step back in the debugger. Run with: npm run bench --
- * messages [back|tracer|cost] [--nodes N] [--steps N] [--rounds N] [--seconds N] [--clients N]
- * [--before FOLDER] `tracer` times the trace alone, as on a leader with 20,000 messages a second:
- * its CPU time holds on a busy machine too. `cost` alternates the cases on fresh clusters.
- * `--before` is a built checkout without the trace, as the base of the comparison.
+ * The cost of the message trace, and of a step back in the debugger. Run with:
+ *
+ *     npm run bench -- messages [back|tracer|cost] [--nodes N] [--steps N] [--rounds N]
+ *       [--seconds N] [--clients N] [--before FOLDER]
+ *
+ * `tracer` times the trace alone, as on a leader with 20,000 messages a second: its CPU time holds
+ * on a busy machine too. `cost` alternates the cases on fresh clusters. `--before` is a built
+ * checkout without the trace, as the base of the comparison.
  */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';

@@ -1,6 +1,8 @@
 /**
- * What a read costs, by the node that answers it and by its consistency. Three nodes. Linux.
- * Run with: npm run bench -- reads [--rounds 5] [--seconds 3]
+ * What a read costs, by the node that answers it and by its consistency. Three nodes. Linux. Run
+ * with:
+ *
+ *     npm run bench -- reads [--rounds 5] [--seconds 3]
  */
 import { argumentsOf } from './arguments.ts';
 import { Cleanup } from './cleanup.ts';

@@ -1,10 +1,13 @@
 /**
  * Measures the tables of bench/results.md and writes each into the page as soon as it is complete.
- * Needs Linux, etcd, a build and an idle machine. Run with: npm run bench -- report [--only
- * SECTION,...] [--rounds 5] [--seconds 3] [--keys 1000000] [--page FILE] [--plan] `--plan` lists
- * the sections with their estimated durations, and measures nothing. If a benchmark fails or hangs,
- * its section keeps its earlier figures and the report continues. Figures that break a benchmark's
- * own bound are written. In both cases the exit code is 1.
+ * Needs Linux, etcd, a build and an idle machine. Run with:
+ *
+ *     npm run bench -- report [--only SECTION,...] [--rounds 5] [--seconds 3] [--keys 1000000]
+ *       [--page FILE] [--plan]
+ *
+ * `--plan` lists the sections with their estimated durations, and measures nothing. If a benchmark
+ * fails or hangs, its section keeps its earlier figures and the report continues. Figures that
+ * break a benchmark's own bound are written. In both cases the exit code is 1.
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,8 +1,10 @@
 /**
  * How long the console takes to search all values of 256 bytes, how quickly it answers keys
- * meanwhile, and its peak memory. Run with: npm run bench -- search [--keys 100000,1000000]
- * [--trials 3] [--nodes 1] Needs Linux and `npm run build`. Each trial opens a new console on a
- * pseudo-terminal of 120x40.
+ * meanwhile, and its peak memory. Run with:
+ *
+ *     npm run bench -- search [--keys 100000,1000000] [--trials 3] [--nodes 1]
+ *
+ * Needs Linux and `npm run build`. Each trial opens a new console on a pseudo-terminal of 120x40.
  */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';

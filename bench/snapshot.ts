@@ -1,6 +1,8 @@
 /**
  * A snapshot of a large store under writes: how long it takes, how long the event loop stands still
- * for it, and the way back. Run with: npm run bench -- snapshot [KEYS]
+ * for it, and the way back. Run with:
+ *
+ *     npm run bench -- snapshot [KEYS]
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,8 +1,11 @@
 /**
  * What a node's start costs: a directory with a snapshot and a log, read until everything is
- * applied, in a process of its own. Run with: npm run bench -- start [--keys N] [--after N]
- * [--history N] [--rounds N] [--dir DIR] `--dir` keeps the directory there for later runs;
- * `--after` entries are to be applied, as many lie before the snapshot.
+ * applied, in a process of its own. Run with:
+ *
+ *     npm run bench -- start [--keys N] [--after N] [--history N] [--rounds N] [--dir DIR]
+ *
+ * `--dir` keeps the directory there for later runs; `--after` entries are to be applied, as many
+ * lie before the snapshot.
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';

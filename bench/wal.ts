@@ -1,7 +1,9 @@
 /**
  * Records a second that the log makes durable, with 1, 64 and 1,024 appends in flight, on this
- * machine's disk. Run with: npm run bench -- wal [seconds per case] [directory, default: a new one
- * under the working directory]
+ * machine's disk. Run with:
+ *
+ *     npm run bench -- wal [seconds per case]
+ *       [directory, default: a new one under the working directory]
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -1,8 +1,10 @@
 /**
  * Measures how long a follower that was cut off needs to catch up over long links, in this store
- * and in etcd. Run with: npm run bench -- catch-up [OTHER_CLONE] [--from snapshot|log] [--megabytes
- * 24] [--round-trip-ms 80] [--mbits 100]
- *   [--writers 0] [--value-bytes 256]
+ * and in etcd. Run with:
+ *
+ *     npm run bench -- catch-up [OTHER_CLONE] [--from snapshot|log] [--megabytes 24]
+ *       [--round-trip-ms 80] [--mbits 100] [--writers 0] [--value-bytes 256]
+ *
  * A built OTHER_CLONE takes the place of etcd. With --mbits, all peer traffic shares one link; use
  * it with OTHER_CLONE, since etcd's traffic crosses the link twice because of its proxy. Writers
  * put values at the leader during the catch-up. Needs a build, Linux, etcd, `unshare`, `ip`, `tc`,

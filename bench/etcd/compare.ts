@@ -1,9 +1,12 @@
 /**
  * This store and etcd on the same machine, in the same run, with the same generator, in many short
  * rounds that alternate. A ratio is the median over the pairs of rounds, so a drift of the machine
- * cancels out. Linux. Run with: npm run bench -- etcd [--nodes 3,5] [--rounds 20] [--seconds 0.4]
- * [--only put,get] [--clients 1,64,256,256/16]
- *   [--value-size 256] [--large-puts 50000] [--etcd-api] [--json FILE]
+ * cancels out. Linux. Run with:
+ *
+ *     npm run bench -- etcd [--nodes 3,5] [--rounds 20] [--seconds 0.4] [--only put,get]
+ *       [--clients 1,64,256,256/16] [--value-size 256] [--large-puts 50000] [--etcd-api]
+ *       [--json FILE]
+ *
  * `--etcd-api`: this store gets the same gRPC client as etcd, apart from watches. `--clients`:
  * CLIENTS with a connection each, or CLIENTS/CONNECTIONS. `--only put:64` gives one load its own.
  * Loads: the mixes of `raftkv-tui bench`, and

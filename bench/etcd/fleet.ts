@@ -1,11 +1,14 @@
 /**
  * Thousands of clients on the leader of three nodes: on this store's port, on its port for etcd's
- * API, and on etcd. Linux. Run with: npm run bench -- fleet [--levels 1000,2500,5000,10000]
- * [--watches 100000] [--seconds 10] [--only own,etcd-api,etcd] At each level it measures the time
- * to connect, the largest node's memory, the leader's processor time while the clients are idle for
- * `--seconds`, and a get from all clients at once. Then the clients share the watches, and at last
- * the leader is killed. It exits with 3 if a client of this store fails, or if this store holds any
- * election but the one after the kill.
+ * API, and on etcd. Linux. Run with:
+ *
+ *     npm run bench -- fleet [--levels 1000,2500,5000,10000] [--watches 100000] [--seconds 10]
+ *       [--only own,etcd-api,etcd]
+ *
+ * At each level it measures the time to connect, the largest node's memory, the leader's processor
+ * time while the clients are idle for `--seconds`, and a get from all clients at once. Then the
+ * clients share the watches, and at last the leader is killed. It exits with 3 if a client of this
+ * store fails, or if this store holds any election but the one after the kill.
  */
 
 import { type ChildProcess, fork } from 'node:child_process';

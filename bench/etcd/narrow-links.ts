@@ -1,10 +1,13 @@
 /**
  * Compares three nodes of this store and of etcd while all their peer traffic shares one narrow
  * link. Both have heartbeats of 50 ms, an election timeout of 500 ms and pre-votes, and get the
- * same gRPC client, whose own link is not limited. Run with: npm run bench -- narrow-links [--mbits
- * 1,8,100] [--seconds 13] [--only small,large] Needs Linux, etcd, `unshare`, `ip` and `tc`. It runs
- * in a network namespace of its own, and changes no interface of the machine. Exit code 3 if this
- * store holds an election or completes fewer writes.
+ * same gRPC client, whose own link is not limited. Run with:
+ *
+ *     npm run bench -- narrow-links [--mbits 1,8,100] [--seconds 13] [--only small,large]
+ *
+ * Needs Linux, etcd, `unshare`, `ip` and `tc`. It runs in a network namespace of its own, and
+ * changes no interface of the machine. Exit code 3 if this store holds an election or completes
+ * fewer writes.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LIMITS } from '../../src/base/limits.ts';

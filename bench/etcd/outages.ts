@@ -1,12 +1,15 @@
 /**
  * How long this store and etcd answer nothing, in the same run on the same machine, in turn:
  * launched anew, robbed of their leader, started again with all their keys; and the memory that
- * they take then. Run with: npm run bench -- etcd-outages [--only launch,kill,pause,restart]
- * [--nodes 3] [--trials 5] [--keys 1000000] `launch`, `restart`: from the command (etcd: from its
- * processes) to the first acknowledged put; `kill`, `pause`: from SIGKILL or SIGSTOP of the leader
- * to the next acknowledged put. `restart` fills both with `--keys` first, writes a while, and tells
- * of memory. It restarts them straight after that load, and again after half a minute without
- * writes.
+ * they take then. Run with:
+ *
+ *     npm run bench -- etcd-outages [--only launch,kill,pause,restart] [--nodes 3] [--trials 5]
+ *       [--keys 1000000]
+ *
+ * `launch`, `restart`: from the command (etcd: from its processes) to the first acknowledged put;
+ * `kill`, `pause`: from SIGKILL or SIGSTOP of the leader to the next acknowledged put. `restart`
+ * fills both with `--keys` first, writes a while, and tells of memory. It restarts them straight
+ * after that load, and again after half a minute without writes.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { argumentsOf } from '../arguments.ts';

@@ -1,8 +1,11 @@
 /**
  * The loads in which users wait, on three nodes: this build beside etcd and, if given, another
  * build, as ratios of paired rounds. It takes about a quarter of an hour, and needs Linux and etcd.
- * Run with: npm run bench -- goals [OTHER_CLONE] [--only PART,PART] [--rounds 5] [--records N]
- * [--keys N] [--dir DIR]
+ * Run with:
+ *
+ *     npm run bench -- goals [OTHER_CLONE] [--only PART,PART] [--rounds 5] [--records N] [--keys N]
+ *       [--dir DIR]
+ *
  * - import: each round starts new clusters, and imports 200,000 records of 256 bytes with each
  *   build's own command. etcd gets them as transactions of the size of a batch, as many at a time.
  * - transactions: the same, but this build imports with --transactions.

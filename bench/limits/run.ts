@@ -1,7 +1,8 @@
 /**
  * The costliest legal requests on three nodes: the longest turn of any node's event loop, and the
- * elections. Exits with 1 after an election or a turn of over 100 ms. Run with: npm run bench --
- * limits [--busy] [--row TEXT] [GROUP...]
+ * elections. Exits with 1 after an election or a turn of over 100 ms. Run with:
+ *
+ *     npm run bench -- limits [--busy] [--row TEXT] [GROUP...]
  *
  *   GROUP    values, reads, deletes, history, snapshot or latency; default: all. `latency` prints the latency of puts
  *            during snapshots, with its load

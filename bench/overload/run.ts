@@ -1,10 +1,13 @@
 /**
  * What becomes of a cluster that is asked for ten times what it can do, of a leader whose follower
- * stands still, and of a node whose watchers never read. Run with: npm run bench -- overload
- * [--seconds 8] [--connections 16] [--times 10] [--only window,overload,follower,deaf] `window`:
- * the senders keep the protocol's window of calls, as the client library does. `overload`: only TCP
- * holds them back. A fresh local cluster of three nodes in a folder of its own for temporary files.
- * Linux. Exit code 3 when a bound does not hold.
+ * stands still, and of a node whose watchers never read. Run with:
+ *
+ *     npm run bench -- overload [--seconds 8] [--connections 16] [--times 10]
+ *       [--only window,overload,follower,deaf]
+ *
+ * `window`: the senders keep the protocol's window of calls, as the client library does.
+ * `overload`: only TCP holds them back. A fresh local cluster of three nodes in a folder of its own
+ * for temporary files. Linux. Exit code 3 when a bound does not hold.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { asNodeId } from '../../src/base/brand.ts';

@@ -1,8 +1,11 @@
 /**
- * The skip list beside the structures that textbooks compare it with. Run with: npm run bench --
- * structures [--most 1000000] [--json FILE] Each figure is from one operation repeated for a tenth
- * of a second of processor time on a structure of that size, so a list that takes a millisecond a
- * step can be measured at a million keys too.
+ * The skip list beside the structures that textbooks compare it with. Run with:
+ *
+ *     npm run bench -- structures [--most 1000000] [--json FILE]
+ *
+ * Each figure is from one operation repeated for a tenth of a second of processor time on a
+ * structure of that size, so a list that takes a millisecond a step can be measured at a million
+ * keys too.
  */
 import { writeFileSync } from 'node:fs';
 import { formatNanoseconds } from '../../src/base/text/measured-time.ts';
