@@ -5,6 +5,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { joinWrappedLines, withoutComments } from './support/source-text.ts';
 
 const ROOT = resolve(import.meta.dirname, '..');
 const FOLDERS = ['bench', 'bin', 'build', 'src', 'test'];
@@ -96,12 +97,11 @@ function filesToCheck(): readonly string[] {
   return [join(ROOT, 'package.json'), ...code];
 }
 
-function withoutComments(text: string): string {
-  return text.replace(/\/\*[\s\S]*?\*\//g, '').replace(/(^|\s)\/\/.*$/gm, '');
-}
-
 const texts = new Map(
-  filesToCheck().map((path) => [relative(ROOT, path), withoutComments(readFileSync(path, 'utf8'))]),
+  filesToCheck().map((path) => [
+    relative(ROOT, path),
+    joinWrappedLines(withoutComments(readFileSync(path, 'utf8'))),
+  ]),
 );
 
 describe.each(PRIVATE_USES)('$what', ({ pattern, examples, allowed }) => {

@@ -59,14 +59,16 @@ function parse(file: string): Source {
   return { file, text, statements: program.body, comments };
 }
 
+/** The text of a node on one line, without what the formatter adds when it wraps a line. */
 function textOf({ text }: Source, node: ESTree.Span | null | undefined): string {
   if (node == null) return '';
   return text
     .slice(node.start, node.end)
     .replace(/\/\*.*?\*\/|\breadonly (?=\w+\??:)/gs, '')
     .replace(/\s+/g, ' ')
+    .replace(/(?<=[([<]) |,? (?=[)\]>])/g, '')
     .replace(/; }/g, ' }')
-    .replace(/^\| /, '');
+    .replace(/(?<=^|[([<]|[:,] |=> )\| /g, '');
 }
 
 function commentOf({ text, comments }: Source, node: ESTree.Span): string {

@@ -16,7 +16,9 @@ const FILES = [...new Set([...TEN_FILES, ...findAll(PAGE, /`((?:src|test)\/[\w/.
 
 /** A call or a comment does not count, since it may stay behind when a function moves. */
 function isDeclared(name: string, file: string): boolean {
-  const member = `  (?:override |get |readonly )*${name}(?:\\(.*\\).* \\{$|: )`;
+  // Parameters that are wrapped end on a line with the indentation of the member.
+  const signature = String.raw`\((?:.*|\n(?: {4}.*\n)+ {2})\).* \{$`;
+  const member = `  (?:override |get |readonly )*${name}(?:${signature}|: )`;
   return new RegExp(`^(?:${member}|(?:export )?(?:function|class|interface) ${name}\\b)`, 'm').test(
     readPage(file),
   );
