@@ -21,6 +21,7 @@ import type { ValueEditor } from './keys/value-edit.ts';
 
 /** `argv` is the command line. The console and scenarios also accept all commands of the shell. */
 export type CommandSurface = 'argv' | 'shell' | 'console';
+
 export type CommandGroup =
   | 'keys and values'
   | 'faults'
@@ -69,6 +70,7 @@ export interface CommandContext {
   /** The node under the cursor in the full-screen console; null if there is none. */
   readonly cursor: NodeId | null;
   readonly signal: AbortSignal;
+
   /**
    * Prints a partial result, and resolves when more can be written. It is absent where partial
    * results are not shown.
@@ -84,6 +86,7 @@ export interface CommandContext {
    * --yes.
    */
   readonly confirmUnsaved?: (question: ActionConsequence) => Promise<boolean>;
+
   /**
    * Where the command was typed. The default is `shell`, since scripts and scenarios use the
    * shell's lines too.
@@ -98,6 +101,7 @@ export interface CommandContext {
    * scripts rely on.
    */
   readonly isInteractive?: boolean;
+
   /**
    * The changes that a bare `revert` takes back. The shell or console updates it from each result.
    */
@@ -105,6 +109,7 @@ export interface CommandContext {
   /** The editor for values. Only an interactive shell has one. */
   readonly editor?: ValueEditor;
   readonly lastFailure?: LastFailure | null;
+
   /**
    * Time of the past cluster state that the console displays, in milliseconds since 1970; `driver`
    * then returns that state. A simulated cluster uses its virtual time here. The field is absent
@@ -113,6 +118,7 @@ export interface CommandContext {
   readonly wall?: number;
   /** Why commands must not change the cluster; absent if they may. */
   readonly readOnlyReason?: string;
+
   /** Functions of the full-screen console that the command can call; absent elsewhere. */
   readonly console?: ConsoleControls;
   /** The output format of command results, chosen for the session. The default is `simple`. */
@@ -199,6 +205,7 @@ export interface CommandResult extends JournalUpdate {
   readonly lines: readonly string[];
   readonly json: unknown;
   readonly exit: 0 | 1 | 2 | 3 | 4 | 5;
+
   /**
    * Exit code of a program that the command has run. On the command line, raftkv-tui exits with it
    * instead of `exit`.
@@ -213,6 +220,7 @@ export interface CommandResult extends JournalUpdate {
   /** Whether `lines` of the command's result are sentences, which may be wrapped between words. */
   readonly prose?: boolean;
   readonly table?: CommandResultTable;
+
   /** Asks the console to open its editor. `kv` is null for a new key. */
   readonly toEdit?: {
     readonly key: string;
@@ -259,6 +267,7 @@ export interface CommandSpec<F extends Flags = Flags> {
   readonly group: CommandGroup;
   /** One line that starts with a verb. */
   readonly summary: string;
+
   readonly params: readonly CommandParamSpec[];
   readonly flags: F;
   /**
@@ -266,11 +275,13 @@ export interface CommandSpec<F extends Flags = Flags> {
    * them.
    */
   readonly overrides?: Readonly<Record<string, readonly string[]>>;
+
   /** Each example is a complete command line, without the name of the program. */
   readonly examples: readonly string[];
   /** These replace `examples` in `--help`, if a line must name its cluster on the command line. */
   readonly argvExamples?: readonly string[];
   readonly isHidden?: boolean;
+
   readonly surfaces: readonly CommandSurface[];
   /**
    * `local`: a cluster on this machine. `folder`: a cluster created by `init`. `any`: also one
@@ -292,6 +303,7 @@ export interface CommandSpec<F extends Flags = Flags> {
   readonly diagnoses?: boolean;
   /** Whether the command's flag `--deadline` also covers the time in which no node runs. */
   readonly waitsForNodes?: boolean;
+
   readonly effect: Effect | ((args: CommandArgs<F>) => Effect);
   /**
    * Says what the call would affect, for the question before it. Resolves with null if it affects
@@ -306,6 +318,7 @@ export interface CommandSpec<F extends Flags = Flags> {
     context: CommandContext,
     args: CommandArgs<F>,
   ) => Promise<CommandReview | null>;
+
   /**
    * The call as a cluster action, whose consequence can be predicted. If it is null, `run` handles
    * the call.

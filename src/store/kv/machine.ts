@@ -50,6 +50,7 @@ export interface AppliedCommandResult {
 }
 
 const NO_WRITES: ReadonlyMap<string, TransactionWrite> = new Map();
+
 /**
  * The result of an invalid command. It changes nothing, and its client takes an expired session for
  * an unknown outcome. Only a bug could write such a command to the log. An assertion would stop all
@@ -108,16 +109,21 @@ export class KvMachine extends KvReader {
     return result;
   }
 
-  /** The result's `changes` are complete once the revision is finished. */
+  /**
+   * Begins to apply one command. The result's `changes` are complete once the revision is finished.
+   */
   #begin(index: LogIndex, data: string, time: WallClockTime): AppliedCommandResult {
     this.finishRevision();
+
     const command = decodeKvCommand(data);
     if (command === null) return UNREADABLE;
+
     if (command.type === 'open-session') {
       return { reply: this.#state.sessions.open(index), changes: NO_CHANGES };
     }
 
     this.#state.marks.noteFeatures(command, data);
+
     const { request } = command;
     const origin = { index, time, session: request?.session ?? null };
     return request === null
@@ -125,7 +131,10 @@ export class KvMachine extends KvReader {
       : this.#writeOnce(request, command, origin);
   }
 
-  /** A retry of a request that was applied gets the same reply, and changes nothing. */
+  /**
+   * Applies a write of a session. A retry gets the same reply as the first attempt, and changes
+   * nothing.
+   */
   #writeOnce(
     request: SessionRequestId,
     command: Write,
@@ -180,6 +189,7 @@ export class KvMachine extends KvReader {
       kv === null
         ? expect === null
         : unitsOf(kv.value) === expect?.length && kv.value.toString() === expect;
+
     if (isExpected) {
       const changes = this.#state.put(key, value, origin);
       return {
@@ -187,7 +197,6 @@ export class KvMachine extends KvReader {
         changes,
       };
     }
-
     return {
       reply: { type: 'cas', swapped: false, current: kv?.value ?? null, revision: this.revision },
       changes: NO_CHANGES,
@@ -197,6 +206,7 @@ export class KvMachine extends KvReader {
   #transact(command: AnyTransaction, origin: KeyChangeOrigin): AppliedCommandResult {
     const evaluated = this.#state.evaluate(command);
     if (typeof evaluated === 'string') return this.#refuse(evaluated);
+
     const { changed, writes, deletes, results, succeeded, nested } = evaluated;
     const branches = nested.length > 0 && { nested };
     const { revision, changes } = this.#state.beginRevision(changed, writes, origin, deletes);
@@ -211,6 +221,7 @@ export class KvMachine extends KvReader {
       return this.#refuse('lease-exists');
     }
     if (this.leases.size >= LIMITS.leases) return this.#refuse('too-many-leases');
+
     const lease = this.#state.leases.grant(origin.index, ttlMs, alias);
     return { reply: { type: 'lease', lease, ttlMs }, changes: NO_CHANGES };
   }
@@ -219,6 +230,7 @@ export class KvMachine extends KvReader {
     const lease = this.leases.get(id);
     // Each replica may hold a lease's keys in another order, but all must make the same changes.
     const keys = lease === undefined ? [] : this.#state.versions.inOrder(lease.keys);
+
     this.#state.leases.compact(this.#state.history.heldAfter);
     this.#state.leases.remove(id, this.#state.nextRevision);
     const { revision, changes } = this.#state.beginRevision(keys, NO_WRITES, origin);
@@ -232,6 +244,7 @@ export class KvMachine extends KvReader {
     if (revision > this.revision) return this.#refuse('future-revision');
     if (revision <= (this.#state.marks.userCompactedBelow ?? 0)) return this.#refuse('compacted');
     this.#state.marks.setCompactedBelow(revision);
+
     // Compaction keeps the key changes of `revision` itself, so that a watch may begin with them.
     this.#state.history.compact(asRevision(revision - 1));
     return {
@@ -257,8 +270,8 @@ export class KvMachine extends KvReader {
   }
 
   /**
-   * The live parts, for a snapshot. Writes can continue, because the snapshot pins the current
-   * revision.
+   * Returns the live parts of the state, for a snapshot. Writes can continue, because the snapshot
+   * pins the current revision.
    */
   parts(): KvMachineParts {
     return this.#state.parts();

@@ -43,14 +43,14 @@ export class SkipList<T extends object> {
   #edits = 0;
   #touched: SkipListPosition = NONE;
   /**
-   * The last search's last position before the key, at each level. `#ranks` has the number of keys
-   * up to it.
+   * The path of the last search: at each level, the last position before the key. `#ranks` has the
+   * number of keys up to that position.
    */
   readonly #path = new Int32Array(MAX_SKIP_LIST_HEIGHT);
   readonly #ranks = new Int32Array(MAX_SKIP_LIST_HEIGHT);
   /**
-   * At each level, the code of the key relative to the one at `#path`, and the code of the next key
-   * relative to it.
+   * `#codes` has, at each level, the code of the key relative to the one at `#path`. `#nextCodes`
+   * has the code of the next key relative to it.
    */
   readonly #codes = new Int32Array(MAX_SKIP_LIST_HEIGHT);
   readonly #nextCodes = new Int32Array(MAX_SKIP_LIST_HEIGHT);
@@ -113,6 +113,7 @@ export class SkipList<T extends object> {
       this.#payloads.set(this.#insert(key), payload);
       return null;
     }
+
     this.#touched = found;
     const before = this.payloadAt(found);
     this.#payloads.set(this.slotAt(found), make(before));
@@ -134,12 +135,14 @@ export class SkipList<T extends object> {
     if (this.#pathIsEnd) this.#extendPath(key);
     else this.#locate(key);
     assert(this.#path[0] === this.#last, 'appended keys ascend');
+
     const slot = this.#insert(key);
     for (let level = this.heightAt(this.#last) - 1; level >= 0; level -= 1) {
       this.#path[level] = this.#last;
       this.#ranks[level] = this.#size;
       this.#codes[level] = 0;
     }
+
     this.#pathIsEnd = true;
     return slot;
   }
@@ -150,6 +153,7 @@ export class SkipList<T extends object> {
     const next = this.next(this.#path[0] ?? SKIP_LIST_HEAD);
     const position = next !== NONE && this.keyAt(next) === key ? next : this.#locate(key);
     if (position === NONE) return null;
+
     const payload = this.payloadAt(position);
     this.#unlink(position);
     return payload;
@@ -225,6 +229,7 @@ export class SkipList<T extends object> {
    */
   placeOf(rank: number): SkipListPosition {
     if (rank < 0 || rank >= this.#size) return NONE;
+
     let at = SKIP_LIST_HEAD;
     let left = rank + 1;
     for (let level = this.#height - 1; level >= 0; level -= 1) {
@@ -254,8 +259,8 @@ export class SkipList<T extends object> {
     let rank = 0;
     let code = keyCodeAt(key, 0);
 
-    // The nearest position whose key is known not to be before `key`. It is not compared again on
-    // the level below.
+    // `bound` is the nearest position whose key is known not to be before `key`. It is not compared
+    // again on the level below.
     let bound = NONE;
     let boundCode = 0;
     let found = NONE;
@@ -272,6 +277,7 @@ export class SkipList<T extends object> {
           else if (offset === other.length) found = next;
           else nextCode = keyCodeAt(other, offset);
         }
+
         if (!isBefore) {
           bound = next;
           boundCode = nextCode;
@@ -280,6 +286,7 @@ export class SkipList<T extends object> {
         rank += records.width(at, level);
         at = next;
       }
+
       this.#path[level] = at;
       this.#ranks[level] = rank;
       this.#codes[level] = code;
@@ -297,6 +304,7 @@ export class SkipList<T extends object> {
     const last = this.keyAt(this.#last);
     const offset = firstDifference(last, key, 0);
     assert(isBeforeAt(last, key, offset), 'appended keys ascend');
+
     const code = keyCodeAt(key, offset);
     for (let level = 0; level < this.#height && (this.#codes[level] ?? 0) < code; level += 1) {
       this.#codes[level] = code;
@@ -312,6 +320,7 @@ export class SkipList<T extends object> {
     const height = this.#drawHeight(key);
     const position = records.allocate(height);
     const rank = this.#ranks[0] ?? 0;
+
     for (let level = 0; level < height; level += 1) {
       const before = this.#path[level] ?? SKIP_LIST_HEAD;
       const stepped = rank - (this.#ranks[level] ?? 0) + 1;
@@ -325,10 +334,11 @@ export class SkipList<T extends object> {
       );
       records.setLink(before, level, position, stepped, this.#codes[level] ?? 0);
     }
-
     this.#changeWidthsAbove(height, 1);
+
     records.setPrevious(position, this.#path[0] ?? SKIP_LIST_HEAD);
     this.#setPrevious(this.next(position), position);
+
     this.#size += 1;
     this.#edits += 1;
     this.#touched = position;
@@ -346,13 +356,14 @@ export class SkipList<T extends object> {
       const code = Math.max(records.code(before, level), records.code(position, level));
       records.setLink(before, level, records.next(position, level), width, code);
     }
-
     this.#changeWidthsAbove(height, -1);
     this.#setPrevious(this.next(position), this.previous(position));
+
     const slot = records.slot(position);
     this.#keys[slot] = '';
     this.#payloads.clear(slot);
     records.release(position);
+
     this.#size -= 1;
     this.#edits += 1;
     while (this.#height > 1 && records.next(SKIP_LIST_HEAD, this.#height - 1) === NONE) {
@@ -376,8 +387,8 @@ export class SkipList<T extends object> {
   }
 
   /**
-   * One key in four reaches the next level: that takes fewer links than one in two, and hardly more
-   * comparisons.
+   * Draws the height of a new tower. One key in four reaches the next level: that takes fewer links
+   * than one in two, and hardly more comparisons.
    */
   #drawHeight(key: string): number {
     // Two leading zero bits of a random number have a probability of one in four. Each pair of them

@@ -85,6 +85,7 @@ export class RaftCore {
     });
     this.#role = new RaftFollower(this.#state);
     this.#ready = new ReadyAssembler(this.#state);
+
     // A node that is the only voter has no leader to wait for, so it campaigns at the first tick.
     if (!this.#state.isAlone) this.#state.timer.restart(options.now);
   }
@@ -158,6 +159,7 @@ export class RaftCore {
     const state = this.#state;
     state.verdict = 'malformed';
     if (message.type === 'state-hash' || !isWellFormedRaftMessage(message, state.id)) return;
+
     if (message.type === 'hello') {
       state.hellos.onHello(message);
       state.emptyDisk.onHello(message);
@@ -168,6 +170,7 @@ export class RaftCore {
 
     state.verdict = 'empty-disk';
     if (state.emptyDisk.isHeldBack) return;
+
     if (message.type === 'vote-request') {
       answerVoteRequest(state, message);
       return;
@@ -211,6 +214,7 @@ export class RaftCore {
       this.#role.leave();
       this.#role = new RaftFollower(state);
     }
+
     if (term > state.term) state.adoptTerm(term);
     if (changesRole) state.emitRole('follower', reason);
   }
@@ -218,7 +222,6 @@ export class RaftCore {
   #campaign(stage: ElectionStage, reason: CoreReason): void {
     const state = this.#state;
     state.dropUnstoredEntries();
-
     // The dropped entries may have been the ones that made this node a voter, or that repaired its
     // log.
     if (!state.mayBeNeededAsLeader || state.lacksVote) {
@@ -240,6 +243,7 @@ export class RaftCore {
       state.term,
       state.votedFor,
     ]);
+
     const leader = new RaftLeader(state);
     this.#role.leave();
     this.#role = leader;
@@ -354,6 +358,7 @@ export class RaftCore {
     }
 
     const { hardState } = durability;
+
     const handedAt = durability.oldestHandedAt ?? now;
     if (input.type === 'no-room') {
       durability.refuse(input.seq, now);
@@ -490,7 +495,6 @@ export class RaftCore {
     } else {
       role.readIndex(this.#lastTicket);
     }
-
     return { ok: true, ticket: this.#lastTicket };
   }
 
@@ -587,6 +591,7 @@ export class RaftCore {
     const state = this.#state;
     const { last } = snapshot;
     if (!(this.#role instanceof RaftFollower) || last.index <= state.commitIndex) return;
+
     if (state.log.holds(last)) {
       state.commitTo(last.index);
       return;
@@ -599,7 +604,6 @@ export class RaftCore {
       state: 'installed',
       peer: state.leaderHint,
     });
-
     this.#role.confirmInstalled();
   }
 
@@ -631,6 +635,7 @@ export class RaftCore {
     if (!(this.#role instanceof RaftLeader)) return;
     const { durability, electionMs, now, term, timer } = this.#state;
     this.#follow(term, { kind: 'majority-full' });
+
     // A node that has stored the blocked write would win with its longer log, so it lets the others
     // campaign first.
     if (!durability.lacksRoom) timer.restart(asMillis(now + 2 * electionMs));

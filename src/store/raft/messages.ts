@@ -38,9 +38,10 @@ interface Routed {
   readonly to: NodeId;
   readonly term: Term;
 }
+
 /**
- * A pre-vote asks about `term` = the sender's term + 1, which no member adopts for it (dissertation
- * §9.6).
+ * A candidate's request for a vote. A pre-vote asks about `term` = the sender's term + 1, which no
+ * member adopts for it (dissertation §9.6).
  */
 export interface VoteRequest extends Routed {
   readonly type: 'vote-request';
@@ -52,15 +53,17 @@ export interface VoteRequest extends Routed {
    */
   readonly transfer: boolean;
 }
+
 export interface VoteReply extends Routed {
   readonly type: 'vote-reply';
   readonly preVote: boolean;
   readonly granted: boolean;
   readonly refusal: VoteRefusalReason | null;
 }
+
 /**
- * With no `entries` it is a heartbeat. `readRound` numbers the leader's ReadIndex rounds
- * (dissertation §6.4).
+ * A leader's request to append entries. With no `entries` it is a heartbeat. `readRound` numbers
+ * the leader's ReadIndex rounds (dissertation §6.4).
  */
 export interface AppendRequest extends Routed {
   readonly type: 'append-request';
@@ -69,6 +72,7 @@ export interface AppendRequest extends Routed {
   readonly commit: LogIndex;
   readonly readRound: number;
 }
+
 /**
  * A follower's answer to an append request. `matched` is the last index known to be equal to the
  * leader's log, or null if `previous` did not match. Then `hint` is the best position for the
@@ -80,6 +84,7 @@ export interface AppendReply extends Routed {
   readonly hint: LogEntryId;
   readonly readRound: number;
 }
+
 /**
  * Promise of a voter that has heard the leader of `term` in read round `readRound`. It withholds
  * its vote for `boundMs` from then on, so that the leader's lease may rely on it. The voter sends
@@ -91,6 +96,7 @@ export interface LeaderLeaseAck extends Routed {
   readonly readRound: number;
   readonly boundMs: Millis;
 }
+
 /**
  * Asks the leader for an index at which a follower may answer a linearizable read (dissertation
  * §6.4). A node never uses the number `read` twice.
@@ -99,6 +105,7 @@ export interface ReadIndexRequest extends Routed {
   readonly type: 'read-index-request';
   readonly read: number;
 }
+
 /**
  * The leader's answer to a read-index request. A node that has applied everything up to `index` may
  * answer the reads that it got before it asked. `index` is null if no quorum confirmed the leader.
@@ -108,6 +115,7 @@ export interface ReadIndexReply extends Routed {
   readonly read: number;
   readonly index: LogIndex | null;
 }
+
 /**
  * The hash of the sender's state after the log entry at `index`, whose term is `term`. Replicas
  * compare these hashes (store/replica/state-comparison.ts); the Raft core ignores them. If `asks`
@@ -119,6 +127,7 @@ export interface StateHashMessage extends Routed {
   readonly hash: number;
   readonly asks: boolean;
 }
+
 /**
  * The leader transfers its leadership: the receiver campaigns immediately, without a pre-vote
  * (dissertation §3.10).
@@ -126,6 +135,7 @@ export interface StateHashMessage extends Routed {
 export interface TimeoutNow extends Routed {
   readonly type: 'timeout-now';
 }
+
 /**
  * A piece of the leader's snapshot, for a follower that needs entries which the leader has
  * compacted (Raft §7). `data` is base64 of the snapshot's bytes from `offset` on.
@@ -136,6 +146,7 @@ export interface InstallSnapshot extends Routed {
   readonly offset: number;
   readonly data: string;
 }
+
 /**
  * Asks for the next piece of a snapshot, from byte `next` on. An append reply confirms the
  * installation.
@@ -145,6 +156,7 @@ export interface InstallSnapshotReply extends Routed {
   readonly last: LogEntryId;
   readonly next: number;
 }
+
 /** Identifies a round of hellos that a process sent to all other members. */
 export interface RaftHelloRoundId {
   /**
@@ -155,6 +167,7 @@ export interface RaftHelloRoundId {
   /** Number of the hello round, counted from 1 in each process. */
   readonly round: number;
 }
+
 /**
  * Facts about a member that no other message contains, sent to each member once per process.
  * Release 0.1.0 ignores this message and sends none. `term` is the sender's own and is never
@@ -191,6 +204,7 @@ export interface MemberHello extends Routed, RaftHelloRoundId {
    */
   readonly isFirstStart: boolean;
 }
+
 export type RaftMessage =
   | MemberHello
   | VoteRequest
@@ -278,8 +292,8 @@ export interface SnapshotPieceToSend {
 }
 
 /**
- * If `entries[0].index` is at or below the last index on disk, the entries replace the log from
- * there on.
+ * The data that one Ready writes to the disk. If `entries[0].index` is at or below the last index
+ * on disk, the entries replace the log from there on.
  */
 export interface RaftPersistBatch {
   readonly hardState: HardState | null;

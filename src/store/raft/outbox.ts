@@ -56,8 +56,8 @@ export class Outbox {
   }
 
   /**
-   * The next Ready does not write the entries that a full disk holds back, so their
-   * acknowledgements would leave at once.
+   * Drops the queued acknowledgements of entries after `index`. The next Ready does not write the
+   * entries that a full disk holds back, so their acknowledgements would leave at once.
    */
   dropAcknowledgementsAfter(index: LogIndex): void {
     this.#contents.messagesAfterPersist = this.#contents.messagesAfterPersist.filter(

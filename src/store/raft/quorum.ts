@@ -21,7 +21,7 @@ export function quorumMatchIndex(
 /**
  * The highest value that a quorum of voters has reached, for any number that only increases: log
  * indexes, read rounds, times. In a joint configuration, it is the lower one of the two majorities.
- * 0 without voters.
+ * It is 0 without voters.
  */
 export function highestQuorumValue(
   configuration: MembershipConfiguration,
@@ -44,6 +44,7 @@ export function tallyVotes(
 ): ElectionTallyResult {
   const incoming = majorityVote(configuration.voters, granted, refused);
   if (configuration.outgoing.length === 0) return incoming;
+
   const outgoing = majorityVote(configuration.outgoing, granted, refused);
   if (incoming === 'lost' || outgoing === 'lost') return 'lost';
   return incoming === 'won' && outgoing === 'won' ? 'won' : 'pending';
@@ -80,8 +81,10 @@ export function listMemberIds(configuration: MembershipConfiguration): readonly 
  */
 function majorityValue(voters: readonly NodeId[], value: (id: NodeId) => number): number {
   if (voters.length === 0) return 0;
+
   const values: number[] = [];
   for (const voter of voters) values.push(value(voter));
+
   const needed = (voters.length >> 1) + 1;
   let highest = Number.NEGATIVE_INFINITY;
   for (const candidate of values) {
@@ -90,7 +93,6 @@ function majorityValue(voters: readonly NodeId[], value: (id: NodeId) => number)
     for (const each of values) if (each >= candidate) reached += 1;
     if (reached >= needed) highest = candidate;
   }
-
   return highest;
 }
 
@@ -106,6 +108,7 @@ function majorityVote(
     if (granted.has(id)) yes += 1;
     else if (!refused.has(id)) open += 1;
   }
+
   if (voters.length > 0 && yes >= majority) return 'won';
   return yes + open < majority ? 'lost' : 'pending';
 }

@@ -55,6 +55,7 @@ export class ReadyAssembler {
     // does not confirm it, which saves a turn.
     const waitsForDisk = this.#state.durability.hasPendingWrites;
     if (restore !== null) this.#deliveredIndex = restore.last.index;
+
     const out = this.#state.outbox.take();
     return {
       seq: waitsForDisk ? this.#seq : null,
@@ -81,13 +82,13 @@ export class ReadyAssembler {
     const { commitIndex, durability, log, now } = this.#state;
     const hardState = this.#unwrittenHardState();
     const last = durability.holdsBack ? durability.handedIndex : log.lastIndex;
-
     // On a full disk, old entries that were replaced in memory may still be on disk beyond `last`,
     // so they must not be marked as committed.
     const commit = asLogIndex(Math.min(commitIndex, last));
     const count = last - durability.handedIndex;
     const entries =
       count === 0 ? NO_ENTRIES : log.slice(logIndexAfter(durability.handedIndex), count);
+
     const isEmpty = hardState === null && reset === null && entries.length === 0;
     const persist = isEmpty
       ? null
@@ -101,11 +102,13 @@ export class ReadyAssembler {
     const { commitIndex, limits, log } = this.#state;
     const count = Math.min(limits.committedPerReady, commitIndex - this.#deliveredIndex);
     if (count === 0) return NO_ENTRIES;
+
     const { entries } = log.batch(
       logIndexAfter(this.#deliveredIndex, 1),
       count,
       LIMITS.logStepBytes,
     );
+
     this.#deliveredIndex = logIndexAfter(this.#deliveredIndex, entries.length);
     log.pack(this.#deliveredIndex, limits.looseEntries);
     return entries;

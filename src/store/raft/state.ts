@@ -85,8 +85,8 @@ export class RaftState {
    */
   hasDiverged = false;
   /**
-   * What happened to the newest message. Each rule sets it before the check that may end the
-   * handling of the message.
+   * The outcome of the newest message. Each rule sets it before the check that may end the handling
+   * of the message.
    */
   verdict: MessageVerdict = 'accepted';
   /** Features that the replicated state needs. No member without them is given a vote. */
@@ -96,6 +96,7 @@ export class RaftState {
    * list that the node has.
    */
   hasKnownLeader = false;
+
   #term: Term;
   #votedFor: NodeId | null;
   #commitIndex: LogIndex;
@@ -116,6 +117,7 @@ export class RaftState {
 
   constructor(options: RaftCoreOptions, become: RaftRoleTransitionCallbacks) {
     const { hardState, entries, now, electionMs } = options;
+
     this.id = options.id;
     this.heartbeatMs = options.heartbeatMs;
     this.electionMs = electionMs;
@@ -131,11 +133,10 @@ export class RaftState {
     this.#replacedProposals = new ReplacedProposals(this.log, (id) =>
       this.outbox.proposalDropped(id),
     );
-
     this.origin = options.origin ?? BEFORE_FIRST_LOG_ENTRY;
     const last = this.#snapshot?.last ?? BEFORE_FIRST_LOG_ENTRY;
 
-    // The members in a snapshot of `restore` may be older than those of node.json.
+    // A snapshot from the `restore` command may have an older list of members than node.json.
     this.membership =
       this.#snapshot === null || !this.hasEntries
         ? new MembershipHistory(options.configuration, entries)
@@ -145,22 +146,25 @@ export class RaftState {
             last.index,
             this.#snapshot.configuredAt,
           );
-
     this.configuredAddresses = options.configuration.addresses;
+
     // The disk counts as stalled if a write takes two election timeouts: other members have elected
     // a new leader by then.
     this.durability = new Durability(hardState, this.log.lastIndex, 2 * electionMs);
     this.durability.onRefused = (durableIndex) =>
       this.outbox.dropAcknowledgementsAfter(durableIndex);
+
     this.timer = new ElectionTimer(options.random, now, electionMs, this.limits.leaderGoneMaxMs);
     this.become = become;
     this.now = now;
     this.hellos = new HelloExchange(this, options);
     this.peerLists = new PeerVoterLists(options.id);
+
     this.#term = hardState.term;
     this.#votedFor = hardState.votedFor;
     this.#commitIndex = asLogIndex(Math.max(options.commitHint, last.index));
     this.#leaderContact = new LeaderContact(now);
+
     const { isNewCluster = false } = options;
     const isConfirmed = isNewCluster || !this.isEmpty || this.isAlone;
     this.#voteRestriction = new LeaderLeaseVoteRestriction(
@@ -176,25 +180,22 @@ export class RaftState {
     if (this.#repairFrom !== null) {
       this.outbox.emit({ type: 'repair', since: this.#repairFrom, state: 'begun' });
     }
-
     this.emptyDisk = new EmptyDisk(this, isConfirmed);
+
     assert(this.log.last.term <= hardState.term, 'the recovered term covers the log', () => [
       hardState,
       this.log.last,
     ]);
-
     assert(
       this.log.offset.index <= last.index,
       'the log goes on where the snapshot ends, or before',
       () => [this.log.offset, last],
     );
-
     assert(
       last.index === this.log.offset.index || this.log.holds(last),
       'the log holds the end of the snapshot',
       () => last,
     );
-
     assert(options.commitHint <= this.log.lastIndex, 'what was committed was recovered', () => [
       options.commitHint,
       this.log.last,
@@ -274,8 +275,8 @@ export class RaftState {
   }
 
   /**
-   * When this node starts its next election. The timer does not expire while a term or vote is
-   * being written, unless the disk is stalled: another term would only need another write.
+   * The time at which this node starts its next election. The timer does not expire while a term or
+   * vote is being written, unless the disk is stalled: another term would only need another write.
    */
   get electionDeadline(): Millis {
     const { term, votedFor } = this.durability.hardState;
@@ -411,6 +412,7 @@ export class RaftState {
   /** Adopts a newer term, in which this node has not voted yet and the leader is unknown. */
   adoptTerm(newer: Term): void {
     assert(newer > this.#term, 'terms only rise', () => [this.#term, newer]);
+
     this.#term = newer;
     this.#votedFor = null;
     this.#leaderContact.forget();
@@ -486,6 +488,7 @@ export class RaftState {
       this.#commitIndex,
       from,
     ]);
+
     this.#replacedProposals.truncated(this.log.truncate(from));
     this.membership.truncate(from);
     this.hellos.followMembers();
@@ -500,6 +503,7 @@ export class RaftState {
       'only what is in a snapshot is forgotten',
       () => [snapshot.last, upTo, this.#commitIndex],
     );
+
     this.log.compact(upTo);
     this.membership.compact(upTo);
   }
@@ -516,6 +520,7 @@ export class RaftState {
     this.membership.restore(snapshot);
     this.hellos.followMembers();
     this.durability.restore(last.index);
+
     this.#snapshot = snapshot;
     this.#reset = snapshot;
     this.#replacedProposals.restored(last.index);
@@ -539,6 +544,7 @@ export class RaftState {
       index,
       this.log.last,
     ]);
+
     if (index <= this.#commitIndex) return;
     this.#commitIndex = index;
     this.#replacedProposals.settle(index);

@@ -54,10 +54,12 @@ export class ReplicaAppliedState {
   ) {
     const { applySlice = APPLY_SLICE, clock, historyLimits, recovered, sessionLimits } = options;
     const { commitHint, snapshot } = recovered;
+
     // The recovered log and state (`recovered`) are not kept in the options: they would stay in
     // memory.
     this.#options = { clock, ...(historyLimits === undefined ? {} : { historyLimits }) };
     this.#slice = applySlice;
+
     this.#machine = this.#withHistory(
       snapshot?.machine ?? new KvMachine(createEmptyParts(sessionLimits)),
     );
@@ -103,7 +105,10 @@ export class ReplicaAppliedState {
     return this.#backlog.length > 0 || this.hasUnfinishedEntry;
   }
 
-  /** Committed entries stay packed in the log until nearly all earlier ones are applied. */
+  /**
+   * Whether the replica takes more committed entries. They stay packed in the log until nearly all
+   * earlier ones are applied.
+   */
   get takesCommitted(): boolean {
     return this.#backlog.length < this.#slice && this.#backlog.units < LIMITS.logStepBytes;
   }
@@ -142,7 +147,6 @@ export class ReplicaAppliedState {
       entry.kind === 'command'
         ? this.#machine.beginEntry(entry.index, entry.data, entry.time, this.#slice)
         : [];
-
     if (this.#machine.hasUnfinishedRevision) {
       this.#unfinished = { entry, replies, hashBefore, countsBefore };
     } else {
@@ -170,6 +174,7 @@ export class ReplicaAppliedState {
    */
   install({ last }: StoredSnapshot, machine: KvMachine): void {
     assert(last.index > this.#index, 'a state never goes back in time', () => [this.#index, last]);
+
     this.#machine = this.#withHistory(machine);
     this.#index = last.index;
     this.#unfinished = null;

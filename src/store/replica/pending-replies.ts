@@ -22,6 +22,7 @@ export type ProposalOutcome =
       readonly isRetry?: true;
     }
   | CallFailure;
+
 export type LinearizableReadOutcome = { readonly ok: true } | CallFailure;
 
 type WaitingWrite = Pick<QueuedProposal, 'done' | 'request'>;
@@ -31,6 +32,7 @@ interface WaitingCall extends Pick<QueuedProposal, 'deadline' | 'done'> {
   /** The place of the write in the entry. */
   readonly position: number;
 }
+
 interface WaitingProposal {
   readonly at: LogEntryId;
   /**
@@ -42,10 +44,12 @@ interface WaitingProposal {
   readonly requests: readonly (SessionRequestId | null)[];
   calls: WaitingCall[];
 }
+
 interface WaitingRead {
   readonly deadline: Millis;
   done: (outcome: LinearizableReadOutcome) => void;
 }
+
 interface GrantedRead extends WaitingRead {
   readonly index: LogIndex;
 }
@@ -137,6 +141,7 @@ export class PendingReplies {
     // An earlier write that was proposed at this log index was replaced in this log. Another log
     // may still have it, so its outcome is unknown.
     this.#settle(at.index, { ok: false, error: 'UNKNOWN_OUTCOME' });
+
     this.#proposals.set(at.index, proposal);
     for (const request of requests) {
       if (request === null) continue;
@@ -165,6 +170,7 @@ export class PendingReplies {
   ): boolean {
     const waiting = this.#find(session, sequence, term);
     if (waiting === undefined) return false;
+
     // The writes of one entry belong to one session.
     const position = waiting.requests.findIndex((request) => request?.sequence === sequence);
     waiting.calls.push({
@@ -192,6 +198,7 @@ export class PendingReplies {
   applied(at: LogEntryId, replies: readonly KvCommandReply[]): void {
     const waiting = this.#take(at.index);
     if (waiting === undefined) return;
+
     for (const { done, position } of waiting.calls) {
       const reply = replies[position];
       const isOwnEntry = reply !== undefined && waiting.at.term === at.term;
@@ -231,6 +238,7 @@ export class PendingReplies {
   /** Answers every linearizable read whose read index is applied. */
   answerReads(appliedIndex: LogIndex): void {
     if (this.#granted.length === 0) return;
+
     const stillWaiting: GrantedRead[] = [];
     const granted = this.#granted;
     this.#granted = stillWaiting;
@@ -267,6 +275,7 @@ export class PendingReplies {
     for (const index of [...this.#proposals.keys()]) {
       this.#settle(index, { ok: false, error: error.proposals });
     }
+
     const reads = [...this.#reads.values(), ...this.#granted];
     this.#reads.clear();
     this.#granted = [];
@@ -280,9 +289,11 @@ export class PendingReplies {
   #take(index: LogIndex): WaitingProposal | undefined {
     const waiting = this.#proposals.get(index);
     if (waiting === undefined) return undefined;
+
     this.#proposals.delete(index);
     this.#writeCount -= waiting.calls.length;
     for (const request of waiting.requests) if (request !== null) this.#dropIndex(request, index);
+
     const taken = { ...waiting };
     waiting.calls = [];
     return taken;
@@ -298,6 +309,7 @@ export class PendingReplies {
     const indexes = this.#indexes.get(session);
     // The write may have been appended again in a later term.
     if (indexes?.get(sequence) !== index) return;
+
     indexes.delete(sequence);
     if (indexes.size === 0) this.#indexes.delete(session);
   }
@@ -305,6 +317,7 @@ export class PendingReplies {
   #takeRead(ticket: ReadIndexTicket): WaitingRead | undefined {
     const read = this.#reads.get(ticket);
     if (read === undefined) return undefined;
+
     this.#reads.delete(ticket);
     const taken = { ...read };
     read.done = ignoreOutcome;

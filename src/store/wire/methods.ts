@@ -75,6 +75,7 @@ const atRevision = {
     .optional()
     .describe('Reads the state at this revision; absent: the newest.'),
 };
+
 const read = {
   consistency: z
     .enum(['linearizable', 'lease', 'stale'])
@@ -88,6 +89,7 @@ const memberUrlSchema = z
   .url({ protocol: /^wss?$/ })
   .max(512)
   .describe('Where the other members and clients reach it.');
+
 const memberChange = {
   deadlineMs: commonRpcParamSchemas.deadlineMs,
   force: z
@@ -95,6 +97,7 @@ const memberChange = {
     .optional()
     .describe('Allows a change after which writes may stop for a while.'),
 };
+
 const memberChangeResult = lazyValue(() =>
   z.object({
     configuration: z.object({
@@ -115,6 +118,7 @@ const MEMBER_CHANGE_ERRORS = [
   'UNKNOWN_OUTCOME',
   'MEMBERSHIP_REFUSED',
 ] as const satisfies ErrorKind[];
+
 const READ_ERRORS = ['NOT_LEADER', 'NO_QUORUM', 'TOO_LARGE'] as const satisfies ErrorKind[];
 
 export const RPC_METHODS = {
@@ -273,6 +277,7 @@ export const RPC_METHODS = {
   ...LEASE_METHOD_SPECS,
   ...VIEW_METHOD_SPECS,
   ...ETCD_METHOD_SPECS,
+
   'session.open': method({
     params: () => z.strictObject(commonRpcParamSchemas),
     result: () => z.object({ session: positiveIntSchema }),
@@ -280,6 +285,7 @@ export const RPC_METHODS = {
     summary: 'Opens a session, within which a repeated sequence is answered and not applied again.',
     errors: ['NOT_LEADER', 'NO_QUORUM', 'UNKNOWN_OUTCOME'],
   }),
+
   'node.status': method({
     params: noParams,
     result: memberStatusSchema,
@@ -406,6 +412,7 @@ export const RPC_METHODS = {
     summary: 'Returns the OpenRPC document of this protocol.',
     errors: [],
   }),
+
   'fault.set': method({
     params: () => z.strictObject({ plan: activeFaultRulesSchema() }),
     result: () => z.object({ rules: nonNegativeIntSchema }),
@@ -430,6 +437,7 @@ export const RPC_METHODS = {
     errors: ['FORBIDDEN'],
   }),
   ...HOLD_METHOD_SPECS,
+
   'cluster.members': method({
     params: noParams,
     result: () =>
@@ -529,6 +537,7 @@ export const RPC_METHODS = {
       "Lifts the verdict that this node's disk is out of date, so that it votes again with the data that it has.",
     errors: ['STORAGE_FULL'],
   }),
+
   'node.event': method({
     params: nodeEventSchema,
     result: null,
@@ -559,6 +568,7 @@ export const RPC_METHODS = {
     summary: 'Changes of keys, in the order of their revisions: sent to watchers.',
     errors: [],
   }),
+
   ...RECOVERY_METHOD_SPECS,
   ...TRACE_METHOD_SPECS,
   ...RAFT_METHOD_SPECS,

@@ -45,7 +45,7 @@ import { drawPrograms, PROGRAMS_ROWS } from './programs.ts';
 
 type Rows = readonly Row[];
 
-/** From this width on, the keys have room beside the events. */
+/** The keys have room beside the events from this width on. */
 const SPLIT_FROM = 76;
 const SIDE_CELLS = 60;
 const MIN_PANEL_ROWS = 3;
@@ -56,11 +56,33 @@ const MIN_EVENTS_CELLS = 36;
  */
 const ELECTION = { cells: 68, leastRows: 12, playedRows: 7, keysCells: 48 };
 const LOG_TITLE_CELLS = 10;
-/** A frame around the ruler and one log. */
+/** The height of the folded logs: a frame around the ruler and one log. */
 const FOLDED_ROWS = 4;
 
+/** A frame takes one cell on each side of a panel. */
+const FRAME_CELLS = 2;
+/** A frame takes one row for the title and one for the bottom border. */
+const FRAME_ROWS = 2;
+const BOTTOM_BORDER_ROWS = 1;
+/** The logs need these rows in addition to one for each node: the frame and the ruler. */
+const LOG_EXTRA_ROWS = FRAME_ROWS + 1;
+/** The logs shrink to this height, at which equal logs share a row. */
+const MIN_LOG_ROWS = 4;
+/** The keys and events get this many rows before the timeline gets any. */
+const LIST_ROWS = 4;
+/** The findings take at most this share of the height. */
+const MAX_FINDINGS_SHARE = 0.3;
+/** A screen is tall if this many rows are left below the full cards, the findings and the logs. */
+const TALL_SPARE_ROWS = 12;
+/** With this many nodes, only a tall screen shows the ruler. With more, the lists shrink too. */
+const MANY_NODES = 5;
+const MIN_TIMELINE_ROWS = 2;
+/** A large screen adds this many rows to the timeline. */
+const LARGE_TIMELINE_EXTRA_ROWS = 3;
+
 /**
- * The height of each panel, and the rows of the findings. `rest` is for the plots and the lists.
+ * The height of each panel. `problems` has the rendered rows of the findings, and `rest` is the
+ * height that is left for the plots and the lists.
  */
 interface Heights {
   readonly cards: number;
@@ -75,20 +97,24 @@ export function renderClusterOverview(state: State, { width, height }: Area, gly
   if (state.lesson?.shown.showsKeys) {
     return drawLessonOverview(state, state.lesson.shown, { width, height }, glyphs);
   }
+
   const side = sizeClass(state.size) === 'L' ? SIDE_CELLS : 0;
   const area = { width: width - side, height };
   const fold = doesClusterReportLogEntries(state.status) ? findLogFold(state) : null;
+
   const hint = drawMinorityHint(state);
-  // Only a large screen has a row for the hint. On others it stands in the next line, which is the
-  // title of the logs.
+  // Only a large screen has a row for the hint. Other screens show it in the next line, which is
+  // the title of the logs.
   const hintRows =
     hint.length > 0 && side > 0 ? [[blanks(area.width - rowWidth(hint) - 1), ...hint]] : [];
+
   const { cards, findings, problems, logs, time, rest } = shareRows(
     state,
     { ...area, height: height - hintRows.length },
     fold,
     glyphs,
   );
+
   const upper = [
     ...drawCards(state, { ...area, height: cards }, glyphs),
     ...hintRows,
@@ -101,6 +127,7 @@ export function renderClusterOverview(state: State, { width, height }: Area, gly
     glyphs,
     hintRows.length === 0 ? hint : [],
   );
+
   const below = { width, height: logs + time + rest };
   if (side === 0 && canDrawPlayedElection(state, below)) {
     // The logs decide the votes, so they stay if there is room.
@@ -113,6 +140,7 @@ export function renderClusterOverview(state: State, { width, height }: Area, gly
   }
 
   const lower = drawLowerPanels(state, { width, height: rest }, glyphs);
+
   // A short timeline has no rows for its own frame, so it shares the lines of its neighbours.
   if (side === 0 && time > 0 && time <= SHORT_TIMELINE_ROWS && logs > 0 && rest > 0) {
     return [
@@ -123,8 +151,10 @@ export function renderClusterOverview(state: State, { width, height }: Area, gly
       ),
     ];
   }
+
   const main = [...upper, ...logPanel, ...drawTimePanel(state, { ...area, height: time }, glyphs)];
   if (side === 0) return [...main, ...lower];
+
   const node = state.status.nodes.find(({ id }) => id === state.nodeCursor);
   const details = node === undefined ? [] : renderNodeDetails(state, node, side - 2, glyphs);
   const left = main.map((row) => fitRow(row, area.width, glyphs.ellipsis));
@@ -148,7 +178,8 @@ function drawPlayedElection(state: State, { width, height }: Area, glyphs: Glyph
 }
 
 /**
- * The subject of the lesson comes first: the programs or the nodes, and right below them the keys.
+ * Draws the overview of a lesson about keys. Its subject comes first: the programs or the nodes,
+ * and right below them the keys.
  */
 function drawLessonOverview(
   state: State,
@@ -157,10 +188,12 @@ function drawLessonOverview(
   glyphs: Glyphs,
 ): Rows {
   const upper = drawLessonSubject(state, page, { width, height }, glyphs);
+
   const fold = findLogFold(state);
   const wanted = fold === null ? state.status.nodes.length + 3 : FOLDED_ROWS;
   const logs = height - upper.length >= wanted + MIN_PANEL_ROWS ? wanted : 0;
   const events = height - upper.length - logs;
+
   return [
     ...upper,
     ...drawLogPanel(state, fold, { width, height: logs }, glyphs),
@@ -179,6 +212,7 @@ function drawLessonSubject(
     ...top,
     ...drawLessonKeys(state, { width, height: height - top.length }, glyphs),
   ];
+
   if (programs !== undefined && programs.keepsNodes !== true) {
     return withKeys(
       drawPrograms(programs, language, { width, height: Math.min(height, PROGRAMS_ROWS) }, glyphs),
@@ -201,6 +235,7 @@ function drawLessonSubject(
   ];
 }
 
+/** Divides the height among the panels. A panel that is listed earlier gets its rows first. */
 function shareRows(
   state: State,
   { width, height }: Area,
@@ -210,34 +245,43 @@ function shareRows(
   const { status } = state;
   const count = status.nodes.length;
   const nodes = measureNodes(status, width);
+
+  const reservedRows = nodes.least + count + LOG_EXTRA_ROWS + MIN_PANEL_ROWS + BOTTOM_BORDER_ROWS;
   const problems = hasUnexplainedProblem(state)
     ? renderFindingsPanel(
         state,
-        width - 2,
-        Math.min(Math.floor(height * 0.3), height - nodes.least - count - 7),
+        width - FRAME_CELLS,
+        Math.min(Math.floor(height * MAX_FINDINGS_SHARE), height - reservedRows),
         glyphs,
       )
     : [];
 
-  const isTall = height - nodes.most - problems.length - count - 3 >= 12;
+  const isTall = height - nodes.most - problems.length - count - LOG_EXTRA_ROWS >= TALL_SPARE_ROWS;
   const fixed = (rows: number): { least: number; most: number } => ({ least: rows, most: rows });
-  const open = { least: Math.min(count + 2, 4), most: count + (isTall || count < 5 ? 3 : 2) };
+
+  const open = {
+    least: Math.min(count + FRAME_ROWS, MIN_LOG_ROWS),
+    most: count + (isTall || count < MANY_NODES ? LOG_EXTRA_ROWS : FRAME_ROWS),
+  };
   const entries = fold === null ? open : fixed(FOLDED_ROWS);
 
-  // The rows of an answer come from the logs, since equal ones can share a row.
+  // The answer to a command takes its rows from the logs, since equal logs can share a row. The
+  // timeline keeps its row of faults.
   const keepsFaultRow =
     shownAnswer(state) !== undefined &&
-    height - nodes.least - problems.length - 8 >= SHORT_TIMELINE_ROWS;
-
+    height - nodes.least - problems.length - MIN_LOG_ROWS - LIST_ROWS >= SHORT_TIMELINE_ROWS;
   const timeline = isTall
-    ? fixed(TIMELINE_ROWS + (sizeClass(state.size) === 'L' ? 3 : 0))
-    : { least: keepsFaultRow ? SHORT_TIMELINE_ROWS : 2, most: SHORT_TIMELINE_ROWS };
+    ? fixed(TIMELINE_ROWS + (sizeClass(state.size) === 'L' ? LARGE_TIMELINE_EXTRA_ROWS : 0))
+    : { least: keepsFaultRow ? SHORT_TIMELINE_ROWS : MIN_TIMELINE_ROWS, most: SHORT_TIMELINE_ROWS };
 
   const [cards = 0, findings = 0, logs = 0, lists = 0, time = 0] = shareHeight(height, [
     { least: Math.min(nodes.least, height), most: isTall ? nodes.most : nodes.least },
-    fixed(problems.length && problems.length + 1),
-    doesClusterReportLogEntries(status) ? entries : fixed(count + 3),
-    { least: problems.length > 0 || count > 5 ? 3 : 4, most: 4 },
+    fixed(problems.length && problems.length + BOTTOM_BORDER_ROWS),
+    doesClusterReportLogEntries(status) ? entries : fixed(count + LOG_EXTRA_ROWS),
+    {
+      least: problems.length > 0 || count > MANY_NODES ? MIN_PANEL_ROWS : LIST_ROWS,
+      most: LIST_ROWS,
+    },
     state.debug === null ? timeline : fixed(0),
   ]);
 
@@ -294,7 +338,6 @@ function drawLogPanel(
     fold === null
       ? drawLogLegend()
       : [dim(fold.isEqual ? 'all logs are equal' : 'all logs are in step')];
-
   const rows =
     fold === null
       ? drawLogs(state, inner, glyphs)
@@ -303,6 +346,7 @@ function drawLogPanel(
   const hints = hint.length === 0 ? [] : [[...usual, blanks(3), ...hint], hint, hint.slice(1)];
   const fitting = hints.find((row) => rowWidth(row) <= inner.width - LOG_TITLE_CELLS) ?? [];
   const shown = [remark, fitting].find((row) => row.length > 0) ?? usual;
+
   return framePanel(
     [panelTitle('LOG', inner.width, glyphs, shown), ...rows],
     width,
@@ -313,6 +357,7 @@ function drawLogPanel(
 
 function drawLowerPanels(state: State, { width, height }: Area, glyphs: Glyphs): Rows {
   if (height === 0) return [];
+
   // The Metrics view has the same plots, and only a large screen has rows to spare for them.
   const hasPlots = sizeClass(state.size) === 'L' && state.debug === null && state.lesson === null;
   const plots = hasPlots ? measurePlots(state, height - USUAL_LIST_ROWS) : 0;
@@ -323,8 +368,8 @@ function drawLowerPanels(state: State, { width, height }: Area, glyphs: Glyphs):
 }
 
 /**
- * The keys get more room while they have several columns of values. If need be, they take that of
- * the events.
+ * Draws the keys and the events, and between them the last election if there is room. The keys get
+ * more room while they have several columns of values. If need be, they take that of the events.
  */
 function drawLists(state: State, { width, height }: Area, glyphs: Glyphs): Rows {
   const planned = planKeysPanel(state, height);
@@ -333,6 +378,7 @@ function drawLists(state: State, { width, height }: Area, glyphs: Glyphs): Rows 
     ...planned,
     steps: isSplit ? [] : drawFirstSteps(state, height - 2 - planned.keys.length, glyphs),
   };
+
   if (state.lesson !== null || (width < SPLIT_FROM && !isSplit)) {
     return drawEventsPanel(state, { width, height }, glyphs);
   }
@@ -341,7 +387,6 @@ function drawLists(state: State, { width, height }: Area, glyphs: Glyphs): Rows 
     width - MIN_EVENTS_CELLS,
     Math.max(0, ...panel.steps.map(rowWidth)) + 3,
   );
-
   const keys = Math.max(
     Math.floor(width * 0.4),
     isSplit ? measureKeysPanel(panel) + (width >= 110 ? 14 : 4) : forSteps,
@@ -351,7 +396,6 @@ function drawLists(state: State, { width, height }: Area, glyphs: Glyphs): Rows 
     ELECTION.keysCells,
     isSplit ? measureKeysPanel(panel) + 14 : forSteps,
   );
-
   const hasRoom =
     sizeClass(state.size) === 'L' &&
     height >= ELECTION.leastRows &&
@@ -363,13 +407,13 @@ function drawLists(state: State, { width, height }: Area, glyphs: Glyphs): Rows 
       drawEventsPanel(state, { width: width - narrowKeys - ELECTION.cells, height }, glyphs),
     ]);
   }
+
   if (canDrawPlayedElection(state, { width, height })) {
     return drawPlayedElection(state, { width, height }, glyphs);
   }
   if (width - keys < MIN_EVENTS_CELLS) {
     return drawKeysPanel(state, panel, { width, height }, glyphs);
   }
-
   return beside([
     drawKeysPanel(state, panel, { width: keys, height }, glyphs),
     drawEventsPanel(state, { width: width - keys, height }, glyphs),

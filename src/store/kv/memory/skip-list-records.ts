@@ -93,6 +93,7 @@ export class SkipListRecords {
     const at = this.#usedWords;
     this.#usedWords += HEADER_WORDS + LINK_WORDS * height;
     if (this.#usedWords > this.#words.length) this.#grow();
+
     this.#words[at] = this.#slots * 32 + height;
     this.#slots += 1;
     return at;

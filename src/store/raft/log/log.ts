@@ -58,6 +58,7 @@ export class RaftLog {
     this.#entries = isPacked ? [] : [...entries];
     this.#offset = offset;
     this.#offsetTime = offsetTime;
+
     if (isPacked) entries.check(offset);
     let previous = this.#offset;
     for (const entry of this.#entries) {
@@ -151,6 +152,7 @@ export class RaftLog {
     if (first > this.#packedTo) {
       return this.#entries.slice(first - this.#packedTo - 1, end - this.#packedTo - 1);
     }
+
     const entries: LogEntry[] = [];
     for (let at = first; at < Math.min(end, this.lastIndex + 1); at += 1) {
       const entry = this.entry(asLogIndex(at));
@@ -160,8 +162,8 @@ export class RaftLog {
   }
 
   /**
-   * Entries for one message: at most `count`, with at most `bytes` UTF-16 units of data, but always
-   * at least one.
+   * Returns the entries for one message: at most `count`, with at most `bytes` UTF-16 units of
+   * data, but always at least one.
    */
   batch(
     from: LogIndex,
@@ -196,6 +198,7 @@ export class RaftLog {
       this.#offset,
       from,
     ]);
+
     const dropped = this.slice(from, this.lastIndex + 1 - from);
     this.#entries.length = Math.min(this.#entries.length, Math.max(0, from - this.#packedTo - 1));
     this.#packed.cut(from - this.#offset.index - 1);
@@ -217,6 +220,7 @@ export class RaftLog {
   compact(upTo: LogIndex): void {
     const last = this.entry(upTo);
     if (last === null) return;
+
     this.#entries.splice(0, Math.max(0, upTo - this.#packedTo));
     this.#packed.drop(upTo - this.#offset.index);
     this.#offset = { index: last.index, term: last.term };

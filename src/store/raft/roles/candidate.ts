@@ -56,6 +56,7 @@ export class RaftCandidate extends RaftRoleHandler {
 
     if (this.#stage === 'vote') state.timer.restartForVote(state.now);
     else state.timer.nextAttempt(state.now);
+
     if (this.role === 'candidate') {
       state.adoptTerm(nextTerm(state.term));
       state.castVote(state.id);
@@ -69,8 +70,8 @@ export class RaftCandidate extends RaftRoleHandler {
       preVote,
       reason: stringifyElectionReason(reason),
     });
-
     state.emitRole(this.role, reason);
+
     for (const to of state.membership.members) {
       if (to === state.id || !state.membership.isVoter(to)) continue;
       const { index, term } = state.log.last;
@@ -142,6 +143,7 @@ export class RaftCandidate extends RaftRoleHandler {
     const result = tallyVotes(membership.current, this.#granted, this.#refused);
     const voters = [...this.#granted];
     this.#state.verdict = result === 'won' || result === 'lost' ? result : 'counted';
+
     if (result === 'lost') {
       become.follow(term, { kind: 'refused', voters: [...this.#refused] });
     } else if (result === 'won' && this.role === 'candidate') {

@@ -19,13 +19,15 @@ const PERIOD_MS = 200;
  */
 const GAIN = 4;
 /**
- * A factor below 1 shrinks no window. It delays the next attempt, which makes up for the last one.
+ * The lowest factor for the windows. A factor below 1 shrinks no window. It delays the next
+ * attempt, which makes up for the last one.
  */
 const MIN_FACTOR = 1 / 8;
 const MAX_STEP = 2;
 const USUAL_WEIGHT = 1 / 2;
 /**
- * Without commits, either no client writes, or the writes wait for the follower that catches up.
+ * The throttle stops limiting after about this long without a commit: either no client writes, or
+ * the writes wait for the follower that catches up.
  */
 const IDLE_MS = 1_000;
 
@@ -51,9 +53,11 @@ export class CatchUpThrottle {
 
   onCommitted(now: Millis, commitIndex: LogIndex): void {
     if (this.#timed === null || commitIndex < this.#timed.index) return;
+
     const commitMs = now - this.#timed.proposedAt;
     this.#timed = null;
     this.#idleAt = now + IDLE_MS + 2 * commitMs;
+
     this.#period.writes += 1;
     this.#period.totalMs += commitMs;
     if (now >= this.#period.endsAt) this.#endPeriod(now);
@@ -75,8 +79,8 @@ export class CatchUpThrottle {
     if (isUsual) {
       this.#usualMs = USUAL_WEIGHT * meanMs + (1 - USUAL_WEIGHT) * (this.#usualMs ?? meanMs);
     }
-
     if (this.#usualMs === null) return;
+
     const step = ((TOLERANCE * this.#usualMs) / meanMs) ** GAIN;
     this.#maxFactor = clamp(
       Math.min(this.#maxFactor, usedFactor) * step,

@@ -69,6 +69,7 @@ export class FollowerReads {
     const question = this.#sent.get(read);
     if (question === undefined || from !== this.#leader) return;
     this.#sent.delete(read);
+
     const { limits, log, outbox } = this.#state;
     if (index === null || index > log.lastIndex + limits.appendEntries) {
       outbox.failReads(question.tickets);

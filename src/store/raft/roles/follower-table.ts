@@ -40,8 +40,8 @@ export class FollowerTable {
   }
 
   /**
-   * The peers are all other members of the newest configuration, and those that have just been
-   * removed.
+   * Updates the table to match the membership. The peers are all other members of the newest
+   * configuration, and those that have just been removed.
    */
   followMembership(): void {
     const { electionMs, id, log, membership, now } = this.#state;
@@ -56,8 +56,8 @@ export class FollowerTable {
         }
       }
     }
-
     this.#followed = current;
+
     for (const [former, until] of this.#leaving) {
       const hasHeard = this.#progress.get(former)?.lacksCommitOf(membership.since) === false;
       if (hasHeard || now >= until || members.includes(former)) this.#leaving.delete(former);

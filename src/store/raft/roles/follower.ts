@@ -34,8 +34,8 @@ export class RaftFollower extends RaftRoleHandler {
   readonly #state: RaftState;
   readonly #reads: FollowerReads;
   /**
-   * When this node last promised a leader to withhold its vote, and the leader's term and read
-   * round.
+   * The time at which this node last promised a leader to withhold its vote, and the leader's term
+   * and read round.
    */
   #lastLeasePromise = { term: 0, round: 0, at: 0 };
 
@@ -55,8 +55,8 @@ export class RaftFollower extends RaftRoleHandler {
   }
 
   /**
-   * A learner does not campaign, but it must notice a silent leader, or it would stay ready and
-   * keep its clients.
+   * Whether the election timer runs. A learner does not campaign, but it must notice a silent
+   * leader, or it would stay ready and keep its clients.
    */
   get #usesTimer(): boolean {
     const state = this.#state;
@@ -91,18 +91,20 @@ export class RaftFollower extends RaftRoleHandler {
   tick(): void {
     const state = this.#state;
     this.#reads.tick();
+
     if (!this.#usesTimer || state.now < state.electionDeadline) return;
     if (mayStandForElection(state)) {
       state.become.campaign('pre-vote', describeMissingLeader(state));
       return;
     }
+
     state.suspectLeader();
     state.timer.restart(state.now);
   }
 
   /**
-   * The leader's heartbeats are queued after its large message, so the bytes of that message count
-   * instead.
+   * Counts a part of a large message from the leader as a heartbeat, since the leader's heartbeats
+   * are queued after that message.
    */
   override onPeerSending(peer: NodeId): void {
     if (peer === this.#state.leaderHint) this.#onLeaderHeard(peer);
@@ -111,6 +113,7 @@ export class RaftFollower extends RaftRoleHandler {
   override onPeerClosed(peer: NodeId): void {
     const state = this.#state;
     if (peer !== state.leaderHint) return;
+
     state.suspectLeader();
     state.timer.hurry(state.now, state.boundMs);
     state.emitRole('follower', { kind: 'connection-closed', leader: peer });
@@ -122,6 +125,7 @@ export class RaftFollower extends RaftRoleHandler {
     // A leader that transfers its leadership has given up its lease, so this node may vote although
     // it promised to withhold its vote.
     if (message.from !== state.leader || !isFitToLead(state)) return;
+
     state.become.campaign('transfer', { kind: 'transfer', leader: message.from });
     state.verdict = 'accepted';
   }
@@ -129,10 +133,11 @@ export class RaftFollower extends RaftRoleHandler {
   override onAppendRequest(received: AppendRequest): void {
     const state = this.#state;
     const request = this.#withoutCompactedEntries(received);
-    state.verdict = 'other-leader';
 
+    state.verdict = 'other-leader';
     // A term has only one leader, so an append request from a second one is invalid.
     if (state.leader !== null && state.leader !== request.from) return;
+
     if (this.#contradictsCommitted(request)) {
       // Other disks have lost committed entries. The replica halts on this verdict.
       state.verdict = 'contradicts-committed';
@@ -147,8 +152,8 @@ export class RaftFollower extends RaftRoleHandler {
     }
 
     this.#store(request);
-    const covered = logIndexAfter(request.previous.index, request.entries.length);
 
+    const covered = logIndexAfter(request.previous.index, request.entries.length);
     // A follower commits only up to the entries that this message covers: later entries in its log
     // may be from another leader (Raft figure 2).
     state.commitTo(asLogIndex(Math.min(request.commit, covered)));
@@ -163,6 +168,7 @@ export class RaftFollower extends RaftRoleHandler {
     const { offset } = this.#state.log;
     const skipped = offset.index - request.previous.index;
     if (skipped <= 0) return request;
+
     const last = request.entries[skipped - 1];
     if (last === undefined) return request;
     return {
@@ -178,8 +184,8 @@ export class RaftFollower extends RaftRoleHandler {
     if (state.leader !== null && state.leader !== piece.from) return;
 
     this.#onLeaderHeard(piece.from);
-    const { last } = piece.snapshot;
 
+    const { last } = piece.snapshot;
     // If this node already has all entries that the offered snapshot covers, it says so, and the
     // leader continues with entries.
     if (last.index > state.commitIndex && state.log.holds(last)) state.commitTo(last.index);
@@ -197,7 +203,6 @@ export class RaftFollower extends RaftRoleHandler {
     const matched = durability.lacksRoom
       ? asLogIndex(Math.min(commitIndex, durability.durableIndex))
       : commitIndex;
-
     const { index, term: lastTerm } = log.last;
     outbox.sendAfterPersist({
       type: 'append-reply',
@@ -263,6 +268,7 @@ export class RaftFollower extends RaftRoleHandler {
   #confirm(request: AppendRequest, covered: LogIndex): void {
     const { durability, log, term } = this.#state;
     const mayReplyBeforeSync = request.entries.length === 0 && durability.hardState.term === term;
+
     // On a full disk, new entries are held back from writing, so the follower acknowledges only
     // what is already there.
     const isStoredOnly = mayReplyBeforeSync || durability.lacksRoom;
@@ -287,7 +293,6 @@ export class RaftFollower extends RaftRoleHandler {
       hint: { index: hint.index, term: hint.term },
       readRound,
     } as const;
-
     if (waitsForDisk) outbox.sendAfterPersist(reply);
     else outbox.send(reply);
     this.#sendLeasePromise(request);
@@ -315,8 +320,8 @@ export class RaftFollower extends RaftRoleHandler {
 
     const last = this.#lastLeasePromise;
     if (last.term === term && (readRound <= last.round || now - last.at < heartbeatMs / 2)) return;
-
     this.#lastLeasePromise = { term, round: readRound, at: now };
+
     const promise = {
       type: 'lease-promise',
       from,

@@ -90,6 +90,7 @@ export class LeaderReads {
     // round of their own.
     const needsRoundWithoutReads =
       isHeartbeat && (leaseMs > 0 || this.isInDoubt || this.#isRoundRequested);
+
     if (log.termAt(commitIndex) !== term) {
       // A new leader also has to find out whether a peer has lost its log, since its first commit
       // may depend on this peer.
@@ -97,11 +98,13 @@ export class LeaderReads {
       if (isHeartbeat) this.isInDoubt = false;
       return;
     }
+
     if (!this.#reads.startRound(commitIndex, now, needsRoundWithoutReads)) return;
 
     this.#isRoundRequested = false;
     this.isInDoubt = false;
     this.#poll.begun(now);
+
     if (needsRoundWithoutReads && hellos.haveAllAnswered([...voters, ...outgoing])) {
       this.#lease.onRoundSent(this.#reads.round, now);
     }

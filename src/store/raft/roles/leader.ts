@@ -53,7 +53,7 @@ import {
 export interface LeaderBacklog {
   /** The size of the entries that no majority has received yet. */
   readonly unreceivedUnits: number;
-  /** What is left of the limit on uncommitted data. */
+  /** The size that is left of the limit on uncommitted data. */
   readonly roomUnits: number;
 }
 
@@ -67,6 +67,7 @@ export class RaftLeader extends RaftRoleHandler {
   readonly #pacer: SendPacer;
   readonly #throttle = new CatchUpThrottle();
   readonly #changer: MembershipChanger;
+
   #heartbeatAt: Millis;
   #quorumCheckAt: Millis;
   #heartbeatDue = false;
@@ -84,12 +85,14 @@ export class RaftLeader extends RaftRoleHandler {
   constructor(state: RaftState) {
     super();
     this.#state = state;
+
     this.#lease = new LeaderLease(state.leaseMs, state.electionMs);
     this.#transfer = new LeadershipTransfer(state, () => this.#lease.giveUp());
     this.#followers = new FollowerTable(state, () => this.#lease.onVotersChanged());
     this.#reads = new LeaderReads(state, this.#lease, () => this.#followers.byId);
     this.#pacer = new SendPacer(state);
     this.#changer = this.#createChanger();
+
     this.#heartbeatAt = asMillis(state.now + state.heartbeatMs);
     this.#quorumCheckAt = asMillis(state.now + state.electionMs);
     this.#uncommittedUnits = state.log.bytesAfter(state.commitIndex);
@@ -174,6 +177,7 @@ export class RaftLeader extends RaftRoleHandler {
   override onHello({ disk, from, incarnation }: MemberHello): void {
     if (disk !== 'empty') return;
     this.#lease.forget(from);
+
     if (!this.#state.membership.current.learners.includes(from)) return;
     // The learner's disk is empty, so entries acknowledged with its former disk must not make it a
     // voter. It has to acknowledge them again. A probe or snapshot that is under way continues: the
@@ -251,6 +255,7 @@ export class RaftLeader extends RaftRoleHandler {
     const progress = this.#followers.get(from);
     this.#state.verdict = progress === undefined ? 'not-a-member' : 'accepted';
     if (progress === undefined) return;
+
     progress.heardAt = this.#state.now;
     progress.onPieceAnswered(last, next, this.#state.now, this.#state.electionMs);
   }
@@ -276,14 +281,15 @@ export class RaftLeader extends RaftRoleHandler {
     const { log, now } = this.#state;
     progress.heardAt = now;
     this.#reads.confirm(progress, reply.readRound);
+
     if (reply.matched === null) {
       this.#state.verdict = 'backs-up';
       const lastPossibleMatch = log.lastUpTo(reply.hint.index, reply.hint.term).index;
       if (progress.onRejected(lastPossibleMatch, reply.readRound)) this.#reads.isInDoubt = true;
       return;
     }
-    if (reply.matched > log.lastIndex) return;
 
+    if (reply.matched > log.lastIndex) return;
     // The follower's log ends before the leader's log begins, and before the end of the snapshot
     // that is being sent. It still needs the snapshot.
     if (reply.matched < log.offset.index && reply.matched < (progress.snapshot?.last.index ?? 0)) {
@@ -306,14 +312,17 @@ export class RaftLeader extends RaftRoleHandler {
     // When this leader has been removed, a last heartbeat tells the others that the change is
     // committed.
     if (this.#hasLeft) this.#heartbeatDue = true;
+
     this.#followers.followMembership();
     this.#reads.startRound(this.#heartbeatDue);
     this.#sendAppends();
     this.#sendPieces();
     this.#advanceReceived();
     this.#reads.onSent();
+
     if (this.#heartbeatDue) this.#transfer.repeatTimeoutNow();
     this.#heartbeatDue = false;
+
     if (this.#hasLeft) {
       this.#state.become.follow(this.#state.term, { kind: 'removed', node: this.#state.id });
     }
@@ -405,10 +414,10 @@ export class RaftLeader extends RaftRoleHandler {
     state.verdict = 'committed';
     this.#pacer.onCommitted(reached);
     this.#throttle.onCommitted(state.now, reached);
+
     for (let at = logIndexAfter(commitIndex); at <= reached; at = logIndexAfter(at)) {
       this.#uncommittedUnits -= log.entry(at)?.data.length ?? 0;
     }
-
     assert(this.#uncommittedUnits >= 0, 'no more is committed than was appended', () => [
       commitIndex,
       reached,
@@ -418,17 +427,19 @@ export class RaftLeader extends RaftRoleHandler {
   }
 
   /**
-   * Entries of earlier leaders count as not received until they are committed, so that retries of
-   * their writes wait for them.
+   * Advances the last entry that a majority has received. Entries of earlier leaders count as not
+   * received until they are committed, so that retries of their writes wait for them.
    */
   #advanceReceived(): void {
     const { commitIndex, id, log, membership, term } = this.#state;
     if (this.#receivedIndex === log.lastIndex || log.termAt(commitIndex) !== term) return;
+
     const reported = highestQuorumValue(membership.current, (peer) =>
       peer === id ? log.lastIndex : (this.#followers.get(peer)?.receivedIndex ?? 0),
     );
     const received = asLogIndex(Math.max(reported, commitIndex));
     if (received <= this.#receivedIndex) return;
+
     this.#unreceivedUnits -= log.bytesAfter(this.#receivedIndex, received);
     this.#receivedIndex = received;
   }
@@ -444,6 +455,7 @@ export class RaftLeader extends RaftRoleHandler {
 
   #sendAppend(progress: Progress, entries: readonly LogEntry[], bytes: number): void {
     const { commitIndex: commit, id, log, outbox, term } = this.#state;
+
     // A follower that needs a snapshot is asked about the oldest entry that the leader still knows.
     // Its answer confirms reads, or shows that it no longer needs the snapshot.
     const index = asLogIndex(Math.max(log.offset.index, logIndexBefore(progress.nextIndex)));

@@ -50,17 +50,20 @@ export class LeadershipTransfer {
   start(target: NodeId, progress: Progress | undefined): void {
     const { electionMs, membership, now } = this.#state;
     if (progress === undefined || !membership.isVoter(target) || target === this.#target) return;
+
     this.abort();
     this.#target = target;
     this.#startedAt = now;
     this.#backlogMs = 0;
     this.#giveUpAt = asMillis(now + electionMs);
+
     this.#emit('started');
     this.#sendIfCaughtUp(progress);
   }
 
   onReply(progress: Progress): void {
     if (progress.id !== this.#target) return;
+
     const { commitIndex, electionMs, limits, log, now } = this.#state;
     if (commitIndex < log.lastIndex) this.#backlogMs = now - this.#startedAt;
     const extraMs = Math.min(MAX_SLOWDOWN * this.#backlogMs, limits.backlogWaitMs);
@@ -70,6 +73,7 @@ export class LeadershipTransfer {
     ) {
       this.#giveUpAt = asMillis(Math.min(now, this.#startedAt + extraMs) + electionMs);
     }
+
     this.#sendIfCaughtUp(progress);
   }
 
@@ -98,8 +102,8 @@ export class LeadershipTransfer {
   }
 
   /**
-   * If the target was told to campaign, that is most likely why this node stops leading: the
-   * transfer has succeeded.
+   * The leader calls this when it stops leading. If the target was told to campaign, that is most
+   * likely the cause, and the transfer has succeeded.
    */
   leave(): void {
     if (!this.#hasSentTimeoutNow) this.abort();

@@ -59,11 +59,13 @@ export class LeaderLease {
   onPromise(promise: LeaderLeaseAck, self: NodeId, configuration: MembershipConfiguration): void {
     if (promise.readRound <= (this.#promises.get(promise.from)?.readRound ?? 0)) return;
     this.#promises.set(promise.from, promise);
+
     const confirmed = highestQuorumValue(configuration, (voter) =>
       voter === self ? Number.POSITIVE_INFINITY : (this.#promises.get(voter)?.readRound ?? 0),
     );
     const newest = this.#sentRounds.findLast(({ round }) => round <= confirmed);
     if (newest === undefined) return;
+
     const shortest = Math.min(...Array.from(this.#promises.values(), ({ boundMs }) => boundMs));
     const until = asMillis(newest.sentAt + Math.min(this.#leaseMs, this.#share * shortest));
     if (until > this.#until) this.#until = until;

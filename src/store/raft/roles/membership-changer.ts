@@ -58,7 +58,7 @@ interface MemberInquiry {
    * if they fall silent.
    */
   readonly waitUntil: Millis;
-  /** An inquiry whose change is not repeated by then is out of date. */
+  /** The inquiry is out of date at this time, unless its change is repeated before. */
   expiresAt: number;
 }
 
@@ -164,8 +164,8 @@ export class MembershipChanger {
   }
 
   /**
-   * A member that lags by minutes also answers the round, so it must have stored what was committed
-   * when the inquiry began.
+   * Whether a member has answered the inquiry. One that lags by minutes also answers the round, so
+   * it must have stored what was committed when the inquiry began.
    */
   #hasConfirmed(id: NodeId, { commitIndex, round }: MemberInquiry): boolean {
     const progress = this.#ports.progressOf(id);
@@ -295,6 +295,7 @@ export class MembershipChanger {
   #understands(id: NodeId): boolean {
     const { hellos, membership, requiredFeatures } = this.#state;
     if (id === this.#state.id) return true;
+
     const features = hellos.featuresOf(id);
     if (features !== null) {
       return [MEMBER_CHANGE_RAFT_FEATURE, ...requiredFeatures].every((feature) =>
@@ -328,7 +329,6 @@ export class MembershipChanger {
       this.#state.hellos.featuresOf(first) === null
         ? 'release 0.1.0, which does not understand changes of the members'
         : 'an older release, which does not understand all that this cluster uses';
-
     const detail = this.#answers(first)
       ? `${first} runs ${release}: update it first.`
       : `${first} does not answer, so it is not known whether it understands changes of the members: start it, or remove it first.`;
@@ -366,6 +366,7 @@ export class MembershipChanger {
   ): MembershipRefusal | null {
     const present = new Set(next.voters.filter(isPresent));
     if (tallyVotes({ ...next, outgoing: [] }, present, NO_REFUSALS) === 'won') return null;
+
     const missing = next.voters.filter((voter) => !present.has(voter));
     const silent = missing.filter((voter) => !this.#answers(voter));
     const cause = silent.length > 0 ? describeSilent(silent) : describeLagging(missing);

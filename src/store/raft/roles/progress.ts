@@ -60,8 +60,8 @@ export class Progress {
   #matchIndex = asLogIndex(0);
   #nextIndex: LogIndex;
   /**
-   * While a probe with entries is unanswered, no other is sent. If it was lost, a heartbeat's
-   * answer ends the wait.
+   * Whether a probe with entries is unanswered, in which case no other is sent. If it was lost, a
+   * heartbeat's answer ends the wait.
    */
   #isProbeInFlight = false;
   #inflight: Inflight[] = [];
@@ -183,6 +183,7 @@ export class Progress {
       this.#isProbeInFlight = true;
       return;
     }
+
     this.#nextIndex = logIndexAfter(this.#nextIndex, count);
     this.#inflight.push({ last: logIndexBefore(this.#nextIndex), bytes });
     this.#inflightBytes += bytes;
@@ -197,8 +198,10 @@ export class Progress {
     const hasIncreased = matched > this.#matchIndex;
     if (hasIncreased) this.#matchIndex = matched;
     if (matched >= this.#matchIndex) this.#doubt = null;
+
     const lastHeld = Math.max(held, this.#matchIndex);
     this.receivedIndex = lastHeld;
+
     if (this.#state !== 'replicate') {
       this.#state = 'replicate';
       this.#link = new LinkWindow();
@@ -225,6 +228,7 @@ export class Progress {
       if (this.#doubt === null || agree >= this.#doubt.matchIndex) {
         this.#doubt = { matchIndex: this.#matchIndex, readRound: this.#readRoundSent };
       }
+
       if (readRound <= this.#doubt.readRound) return this.#readRoundSent <= this.#doubt.readRound;
       this.#matchIndex = asLogIndex(0);
       this.#doubt = null;
@@ -235,7 +239,6 @@ export class Progress {
     const isRedundant =
       this.#state === 'snapshot' ||
       (this.#state === 'probe' && agree >= logIndexBefore(this.#nextIndex));
-
     if (!isRedundant) this.becomeProbe(logIndexAfter(agree));
     return false;
   }
@@ -250,6 +253,7 @@ export class Progress {
       this.#link.onLost();
       return;
     }
+
     // A peer that has not answered in this term has the match index 0, and would be sent the whole
     // log or a snapshot from there.
     if (this.#state === 'replicate') this.becomeProbe();
@@ -315,6 +319,7 @@ export class Progress {
 
     if (sent === acknowledged) sending.waitUntil = asMillis(now + timeoutMs);
     const count = Math.min(pieceBytes, snapshot.sizeBytes - sent);
+
     sending.sent += count;
     this.#link.onSent(now, sending.sent, sending.sent - acknowledged);
     sending.readRound = this.#readRoundSent;

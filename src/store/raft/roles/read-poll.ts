@@ -53,6 +53,7 @@ export class ReadPoll {
     // Usually the peer that answered was asked because it is the quickest, so the order stays the
     // same.
     if (this.#isInOrder(peers)) return;
+
     const known = this.#order.filter((id) => peers.has(id));
     const added = [...peers.keys()].filter((id) => !known.includes(id));
     const round = (id: NodeId): number => peers.get(id)?.readRound ?? 0;
@@ -79,6 +80,7 @@ export class ReadPoll {
     // In a joint configuration, or without its own vote, the leader asks all voters to confirm the
     // read round: finding a smallest sufficient set is not worth it.
     if (now >= this.#waitUntil || outgoing.length > 0 || !voters.includes(self)) return true;
+
     let others = 0;
     let position = -1;
     for (const id of this.#order) {

@@ -97,7 +97,6 @@ export class SendPacer {
 
     const isLearner = !voters.includes(follower.id);
     let votersAhead = 0;
-
     // Of two followers with the same match index, the one that is listed first counts as ahead.
     let otherWinsTie = true;
     for (const other of followers.values()) {

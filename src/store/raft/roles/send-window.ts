@@ -8,7 +8,10 @@ import type { LogEntry } from '../stored-state.ts';
 import type { CatchUpThrottle } from './catch-up-throttle.ts';
 import type { Progress } from './progress.ts';
 
-/** A link of 1 Mbit/s carries this much in a quarter of the default election timeout. */
+/**
+ * The size limit of the first append request. A link of 1 Mbit/s carries this much in a quarter of
+ * the default election timeout.
+ */
 const FIRST_APPEND_BYTES = 16 * 1_024;
 /**
  * A widened window delays a heartbeat by at most these shares of a round trip and of the election
@@ -57,7 +60,6 @@ export function nextAppendBatch(
   const most = isFollowerFarBehindCommit(state, progress.nextIndex)
     ? limits.catchUpBytes
     : limits.appendBytes;
-
   const bytes = Math.min(
     most,
     windowBytes(state, progress, throttle),
@@ -78,6 +80,7 @@ export function nextAppendBatch(
 function windowBytes(state: RaftState, progress: Progress, throttle: CatchUpThrottle): number {
   const { firstCatchUpBytes, inflightBytes, inflightCatchUpBytes } = state.limits;
   if (!isFollowerFarBehindCommit(state, progress.nextIndex)) return inflightBytes;
+
   const most = throttle.limit(
     state.now,
     inflightCatchUpBytes,

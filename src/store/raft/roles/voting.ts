@@ -7,16 +7,16 @@ import type { VoteRefusalReason, VoteRequest } from '../messages.ts';
 import type { RaftState } from '../state.ts';
 
 /**
- * Grants or refuses a vote and sends the answer. Sends none to a former member, or while members
- * with another list of voters may elect another leader. A pre-vote changes nothing here; for a
- * vote, this node may first adopt the candidate's term.
+ * Grants or refuses a vote and sends the answer. A former member gets no answer. No candidate gets
+ * one while members with another list of voters may elect another leader. A pre-vote changes
+ * neither the term nor the vote; for a vote, this node may first adopt the candidate's term.
  */
 export function answerVoteRequest(state: RaftState, request: VoteRequest): void {
   state.verdict = 'rival-members';
   if (state.hasRival) return;
 
-  // A node with an empty disk relies on this: it does not ask a former member whose removal the
-  // voters know.
+  // A former member gets no answer. A node with an empty disk relies on this: it does not ask a
+  // former member whose removal the voters know.
   state.verdict = 'not-a-member';
   if (state.membership.current.removed?.includes(request.from) === true) return;
 
@@ -31,12 +31,14 @@ export function answerVoteRequest(state: RaftState, request: VoteRequest): void 
     });
   }
 
-  // A leader keeps the log entries for which the disk has no space: only its successor replaces
-  // what it has proposed.
+  // The logs are compared without the entries that did not fit on a full disk. A leader keeps those
+  // entries: only its successor replaces what it has proposed.
   if (!isBoundToLeader && state.leader !== state.id) state.dropUnstoredEntries();
+
   const refusal = findRefusalReason(state, request, isBoundToLeader);
   const granted = refusal === null;
   state.verdict = refusal ?? 'granted';
+
   if (granted && !request.preVote) {
     state.castVote(request.from);
     state.timer.restart(state.now);
@@ -59,11 +61,11 @@ export function answerVoteRequest(state: RaftState, request: VoteRequest): void 
     granted,
     refusal,
   } as const;
-
   // Only a granted vote must be durable before the answer is sent; a refusal does not wait for the
   // disk.
   if (granted && !preVote) outbox.sendAfterPersist(reply);
   else outbox.send(reply);
+
   if (refusal === 'repairing') state.emptyDisk.seekWitnesses();
 }
 
@@ -109,7 +111,6 @@ function findRefusalReason(
   if (state.hasDiverged) return 'repairing';
   if (!state.log.isCovered(request.last)) return 'log-behind';
   if (state.storageStalled) return 'storage-stalled';
-
   return null;
 }
 
