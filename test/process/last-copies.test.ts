@@ -126,6 +126,18 @@ it('saves a paused node, and both doctor and a failed start lead to a recovery f
   expect((await cli(cluster, 'get key')).out).toBe('last-copy');
 });
 
+it('lets doctor advise recover for stopped nodes of which most have lost their logs', async () => {
+  const cluster = await testCluster({ nodes: 3 });
+  await cluster.stop();
+  deleteLog(cluster, 'n1');
+  expect((await cli(cluster, 'doctor')).out).not.toContain('-> raftkv-tui recover');
+
+  deleteLog(cluster, 'n2');
+  expect((await cli(cluster, 'doctor')).out).toMatch(
+    /-> raftkv-tui recover.*\n.*-> raftkv-tui start/,
+  );
+});
+
 it('names a saved file only as a backup once the cluster has served again', async () => {
   const cluster = await stopWithOlderCopy({ isPaused: false });
   await cli(cluster, 'start --detach');

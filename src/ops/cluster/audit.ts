@@ -24,7 +24,6 @@ import {
   readOperatorFile,
 } from './files/operator-folder.ts';
 import { loadTokenFile, TOKEN_KINDS } from './files/token-files.ts';
-import { readCurrentMemory } from './launch/failed-start.ts';
 import { findMissingConfig } from './launch/lost-files.ts';
 
 /** On a busy machine, the first connection with the admin token may not open in time. */
@@ -83,9 +82,7 @@ export async function auditCluster(
     names: await resolving,
     blockedEtcdPorts: (await dialling).flat(),
   };
-  if (cluster.dir !== null && (await readCurrentMemory(cluster.dir).catch(() => [])).length > 0) {
-    return { ...found, hasSavedMemory: true };
-  }
+  if (await awaitsRecovery(cluster)) return { ...found, needsRecovery: true };
 
   const dir = cluster.operatorDir;
   if (dir === undefined) return found;
@@ -105,6 +102,14 @@ export async function auditCluster(
   };
 
   return { ...found, hostNames, folder };
+}
+
+async function awaitsRecovery({ dir, nodes }: ClusterStatus): Promise<boolean> {
+  if (dir === null || nodes.some(({ state }) => state !== 'down')) return false;
+
+  const { needsRecovery } = await import('./saving/next-steps.ts');
+  const isStopped = nodes.every((node) => node.isStopped === true);
+  return needsRecovery(dir, isStopped).catch(() => false);
 }
 
 /**

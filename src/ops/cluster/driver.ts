@@ -172,9 +172,9 @@ export interface ClusterAudit {
    */
   readonly replacedNodes?: readonly ReplacedNode[] | undefined;
   /**
-   * Whether the cluster is stopped, and the stop has left the memory of its nodes for `recover`.
+   * Whether no node of this local cluster runs, and too few disks are intact for a start.
    */
-  readonly hasSavedMemory?: boolean;
+  readonly needsRecovery?: boolean;
   /** The nodes whose own port this machine reaches, but not their port for etcd's API. */
   readonly blockedEtcdPorts?: readonly BlockedPort[];
   /**

@@ -69,7 +69,7 @@ async function readCopy(
   const problem = findMismatch(reading, member);
   if (problem === null) return reading;
   throw new Obstacle(
-    `${dir} is not the present data folder of ${member.id}: ${problem}. Delete it, and copy that folder again.`,
+    `${dir} is not the present data folder of ${member.id}: ${problem.replace(/\.$/, '')}. Delete ${dir}, and copy that folder again.`,
   );
 }
 

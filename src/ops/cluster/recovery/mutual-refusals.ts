@@ -2,7 +2,7 @@
  * Nodes that take each other's disks for outdated do not believe each other, so none of them notes
  * a verdict in its folder.
  */
-import { hasReplacedRun } from '../../../store/net/peers/disk-judge.ts';
+import { hasLeftKnownRun } from '../../../store/net/peers/disk-judge.ts';
 import { readKnownDisk, readOwnDisk } from '../../../store/node/data/disk-files.ts';
 import { realFiles } from '../../../store/node/data/file-reader.ts';
 import type { FolderReading, ReadableFolder } from './folder-facts.ts';
@@ -31,5 +31,5 @@ function isCutOff(folder: ReadableFolder, whole: readonly ReadableFolder[]): boo
 function refuses(judge: ReadableFolder, applicant: ReadableFolder): boolean {
   const known = readKnownDisk(realFiles, judge.dir, applicant.facts.id);
   const history = readOwnDisk(realFiles, applicant.dir)?.history;
-  return known !== undefined && history !== undefined && hasReplacedRun(known, history);
+  return known !== undefined && history !== undefined && hasLeftKnownRun(known, history);
 }

@@ -112,17 +112,21 @@ export async function planFromFolders(
   return { ...plan, ...unused };
 }
 
-/** Whether `recover` would say that the stopped cluster only needs a start. */
-export async function hasIntactMajority(
+/**
+ * Judges a stopped cluster as `recover` would. With an `intact` majority, it only needs a start. An
+ * `unreadable` folder may be intact, and so may not need a recovery either.
+ */
+export async function judgeMajority(
   dirs: ReadonlyMap<string, string>,
   memory: readonly SavedMemory[],
-): Promise<boolean> {
+): Promise<'intact' | 'unreadable' | 'lost'> {
+  const readings = await readFolders(dirs, [...dirs.keys()], memory);
   try {
-    return hasIntactQuorum(planUpToDamage(await readFolders(dirs, [...dirs.keys()], memory)));
+    if (hasIntactQuorum(planUpToDamage(readings))) return 'intact';
   } catch (error) {
-    if (error instanceof ClusterError) return false;
-    throw error;
+    if (!(error instanceof Obstacle)) throw error;
   }
+  return readings.some(({ remains }) => remains.unreadable) ? 'unreadable' : 'lost';
 }
 
 /** `plan` is null if no disk has a usable log. */
@@ -211,9 +215,7 @@ function adviseWithoutData(nodeCount: number, local: LocalSources | undefined): 
   const { clusterFlags, savedFiles } = local;
   return [
     `Restore a backup: ${formatLine('argv', 'restore FILE', [String(nodeCount)], { ...clusterFlags, replace: true })}`,
-    ...savedFiles.map(
-      (file) => `An earlier stop has saved this backup, which may be out of date: ${file}`,
-    ),
+    ...savedFiles.map((file) => `This backup of a node's memory may be out of date: ${file}`),
     `Without a backup, delete the cluster before you start a new one: ${formatLine('argv', 'rm', [], clusterFlags)}`,
     "rm deletes the nodes' folders with any damaged files in data/wal and data/quarantine, so copy those first if you want to examine them.",
   ].join('\n');

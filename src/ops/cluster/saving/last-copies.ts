@@ -8,6 +8,8 @@ import type { LastCopies, SavedCopy } from '../driver.ts';
 import { readUncheckedClusterConfig } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { createLocalClusterClient } from '../local-client.ts';
+import type { SavedNode } from './node-backup.ts';
+import type { SavedMemory } from './saved-memory.ts';
 import {
   BUSY_TIMEOUT_MS,
   type Danger,
@@ -15,9 +17,7 @@ import {
   type RunningMember,
   type StopRequest,
   StopSurvey,
-} from './endangered-nodes.ts';
-import type { SavedNode } from './node-backup.ts';
-import type { SavedMemory } from './saved-memory.ts';
+} from './stop-survey.ts';
 
 const NONE: LastCopies = { saved: [], notes: [], failures: [], finish: async () => [] };
 

@@ -2,16 +2,18 @@
  * Says how to continue after nodes with lost or damaged data have stopped. It never chooses among
  * the copies, as `recover` does.
  */
+import { existsSync } from 'node:fs';
 import { errorMessageOf } from '../../../base/cluster-error.ts';
 import type { SavedCopy } from '../driver.ts';
 import { withClusterFolderLock } from '../files/control-lock.ts';
-import { clusterFilePaths } from '../files/directory.ts';
+import { mayHoldData, mayHoldLog } from '../files/data-files.ts';
+import { clusterFilePaths, readClusterConfig } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { isClusterDown } from '../files/find-cluster.ts';
 import { cliCommandForCluster, findUnusedClusterDir } from '../files/home.ts';
-import { hasIntactMajority } from '../recovery/survivors.ts';
+import { judgeMajority } from '../recovery/survivors.ts';
 import { adviseRecovery, listRestoreSteps } from './saved-files.ts';
-import { type SavedMemory, writeSavedMemory } from './saved-memory.ts';
+import { readSavedMemory, type SavedMemory, writeSavedMemory } from './saved-memory.ts';
 
 export interface SavedNodes {
   readonly saved: readonly SavedCopy[];
@@ -49,11 +51,33 @@ async function handOver(
   config: ClusterConfig,
   { memory, saved, warnings }: SavedNodes,
 ): Promise<readonly string[]> {
-  const dataDirs = new Map(config.nodes.map(({ id }) => [id, clusterFilePaths.data(dir, id)]));
-  if (await hasIntactMajority(dataDirs, memory)) return saved.length === 0 ? [] : adviseStart(dir);
+  if ((await judgeMajority(listDataDirs(dir, config), memory)) === 'intact')
+    return saved.length === 0 ? [] : adviseStart(dir);
 
   if (memory.length > 0) await writeSavedMemory(dir, config, memory);
   return [...warnings, ...adviseRecovery(dir)];
+}
+
+const listDataDirs = (dir: string, { nodes }: ClusterConfig): ReadonlyMap<string, string> =>
+  new Map(nodes.map(({ id }) => [id, clusterFilePaths.data(dir, id)]));
+
+/**
+ * For `doctor`, while no node runs. After an orderly stop it reads the logs only if one is missing,
+ * since that takes as long as a start.
+ */
+export async function needsRecovery(dir: string, isStopped: boolean): Promise<boolean> {
+  const config = await readClusterConfig(dir);
+  if (config === null || config.engine !== undefined) return false;
+  if ((await readSavedMemory(dir, config)).length > 0) return true;
+
+  const dataDirs = listDataDirs(dir, config);
+  const withData = [...dataDirs.values()].filter(mayHoldData);
+  // Nodes without any data start an empty store, unless their own folders are gone too.
+  if (withData.length === 0)
+    return config.nodes.every(({ id }) => !existsSync(clusterFilePaths.node(dir, id)));
+  if (isStopped && [...dataDirs.values()].every(mayHoldLog)) return false;
+
+  return (await judgeMajority(dataDirs, [])) === 'lost';
 }
 
 const adviseStart = (dir: string): readonly string[] => [
@@ -74,7 +98,7 @@ function adviseSecondCluster(
     replace: false,
   });
   return [
-    'If keys are missing, you can open the saved ones as a second cluster:',
+    'The running nodes do not have that memory. If they lack keys, open it as a second cluster:',
     ...steps.map((step) => `  ${step}`),
   ];
 }

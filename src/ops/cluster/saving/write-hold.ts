@@ -14,7 +14,7 @@ import type { ActiveFaultRules } from '../../../store/fault/plan.ts';
 import { combineActiveFaultRules, EMPTY_LEDGER, readLedger } from '../faults/ledger.ts';
 import { storeNodeAccess } from '../faults/node-access.ts';
 import { findNodeProcess } from '../processes/processes.ts';
-import { BUSY_TIMEOUT_MS, type RunningMember } from './endangered-nodes.ts';
+import { BUSY_TIMEOUT_MS, type RunningMember } from './stop-survey.ts';
 
 /** If this process is killed, the nodes serve again after this time. */
 const HOLD_MS = 20_000;

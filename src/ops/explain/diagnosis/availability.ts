@@ -67,9 +67,7 @@ const no = (rest: string): Wording => ({ text: `No ${rest}.`, clause: `no ${rest
 const AWAITS_RECOVERY: Symptom = {
   kind: 'quorum',
   ...no('node is running: no reads, no writes'),
-  evidence: [
-    'Too few disks were intact at the last stop, which has saved the memory of the nodes.',
-  ],
+  evidence: ['Too few disks are intact to continue with a start.'],
   remedy: [runCommand('recover'), runCommand('start', '--detach')],
 };
 
@@ -82,7 +80,7 @@ export function findOutage(
   others: readonly Finding[],
   audit?: ClusterAudit,
 ): Finding | null {
-  const symptom = audit?.hasSavedMemory === true ? AWAITS_RECOVERY : findSymptom(cluster);
+  const symptom = audit?.needsRecovery === true ? AWAITS_RECOVERY : findSymptom(cluster);
   if (symptom === null) return null;
 
   const {

@@ -15,6 +15,7 @@ import {
   onMachines,
   reachAllMembers,
   recoverFromLostDisks,
+  recoverOnMachines,
   refillNodes,
   startNodes,
 } from './remedies.ts';
@@ -70,7 +71,7 @@ function findUnfinishedRecovery(
   const text = `${list(ids)} ${ids.length === 1 ? 'has' : 'have'} left the cluster for a restore or a recovery that has not finished.`;
   const remedy = [
     byHand('wait for the restore or the recovery, or run it again if it was interrupted'),
-    ...[...reachAllMembers(cluster), runCommand('recover', '--live')].map((step) => ({
+    ...[...reachAllMembers(cluster), ...recoverOnMachines(cluster)].map((step) => ({
       ...step,
       when: 'to continue with the present data',
     })),

@@ -2,7 +2,7 @@
 
 import { quoteForUserShell } from '../../../base/text/quote.ts';
 import { joinWithConjunction } from '../../../base/text/wording.ts';
-import { isVerdict } from '../../../store/replica/halt.ts';
+import { hasLostFiles, isVerdict } from '../../../store/replica/halt.ts';
 import { hasDamagedLog } from '../../../store/replica/status.ts';
 import { COPIES_FOLDER, platformCommands } from '../../cluster/deployment/platform-commands.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
@@ -216,17 +216,16 @@ export function reachAllMembers(cluster: ClusterStatus): readonly RemedyStep[] {
 }
 
 /** No step restarts a node, since its memory may have more than any disk. */
-function recoverOnMachines(cluster: ClusterStatus): readonly RemedyStep[] {
+export function recoverOnMachines(cluster: ClusterStatus): readonly RemedyStep[] {
   const reporting = cluster.nodes.filter(isReporting);
-  if (!reporting.some(({ status }) => hasDamagedLog(status))) {
-    const hasData = cluster.nodes.some((node) => !isReporting(node) || node.status.lastIndex > 0);
-    return [hasData ? runCommand('recover', '--live') : restoreLive()];
-  }
+  if (!reporting.some(({ status }) => hasDamagedLog(status)))
+    return [runCommand('recover', '--live')];
 
   // A start cuts a log at its damage. The entries after it are only in the folder, and an intact
   // log can fill the hole before them.
   const withLogs = reporting.filter(
-    ({ status }) => status.halted === undefined && (hasDamagedLog(status) || status.lastIndex > 0),
+    ({ status }) =>
+      !hasLostFiles(status.halted ?? null) && (hasDamagedLog(status) || status.lastIndex > 0),
   );
   return [
     ...withLogs.map(({ id }) => copyDataFolder(cluster, id)),
@@ -253,7 +252,15 @@ export function recoverFromLostDisks(cluster: ClusterStatus): readonly RemedySte
   if (isLocal(cluster)) {
     return [runCommand('stop'), runCommand('recover'), runCommand('start', '--detach')];
   }
-  if (canRecoverLive(cluster)) return [...reachAllMembers(cluster), ...recoverOnMachines(cluster)];
+  if (canRecoverLive(cluster)) {
+    const hasData = cluster.nodes.some(
+      (node) => !isReporting(node) || node.status.lastIndex > 0 || hasDamagedLog(node.status),
+    );
+    return [
+      ...reachAllMembers(cluster),
+      ...(hasData ? recoverOnMachines(cluster) : [restoreLive()]),
+    ];
+  }
 
   // An old disk may have reached a higher term than the intact one.
   const refusals = ({ id, status }: ReportingNode): number =>

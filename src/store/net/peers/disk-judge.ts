@@ -251,14 +251,16 @@ function continues(known: KnownDisk, claim: DiskClaim): boolean {
 }
 
 /**
- * Whether the disk has begun another run in place of the known one, so that it can never continue
- * what is known.
+ * Whether the disk has begun another run in place of the known one, or before it had reached the
+ * known position. It can then never continue what is known.
  */
-export function hasReplacedRun({ disk, run }: KnownDisk, history: DiskHistory): boolean {
-  return (
-    history.disk === disk &&
-    history.runs.some(({ id, number }) => number === run?.number && id !== run.id)
-  );
+export function hasLeftKnownRun(known: KnownDisk, { disk, runs }: DiskHistory): boolean {
+  const { run } = known;
+  if (disk !== known.disk || run === null) return false;
+
+  const next = runs.find(({ number }) => number > run.number);
+  const isReplaced = runs.some(({ id, number }) => number === run.number && id !== run.id);
+  return isReplaced || (next !== undefined && !isAtLeast(next, known));
 }
 
 /** Returns what to remember once an admitted process has shown that its disk is at `position`. */

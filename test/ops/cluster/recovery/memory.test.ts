@@ -10,7 +10,7 @@ import type { ClusterConfig } from '../../../../src/ops/cluster/files/file-schem
 import { fileStamp } from '../../../../src/ops/cluster/files/private-files.ts';
 import {
   buildState,
-  hasIntactMajority,
+  judgeMajority,
   planFromFolders,
 } from '../../../../src/ops/cluster/recovery/survivors.ts';
 import { listKeptPaths, listSavedFiles } from '../../../../src/ops/cluster/saving/saved-files.ts';
@@ -103,9 +103,9 @@ describe('saved memory', () => {
     for (const id of IDS) await writeNode(data(id), id, [1, 1]);
     const memory = [save('n1', [1, 1, 1]), save('n2', [1, 1, 1])];
     expect([
-      await hasIntactMajority(dirs(), memory.slice(1)),
-      await hasIntactMajority(dirs(), memory),
-    ]).toEqual([true, false]);
+      await judgeMajority(dirs(), memory.slice(1)),
+      await judgeMajority(dirs(), memory),
+    ]).toEqual(['intact', 'lost']);
     expect(await recover(...memory)).toEqual(['memory of n1', 3]);
   });
 

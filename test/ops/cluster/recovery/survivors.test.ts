@@ -154,20 +154,24 @@ describe('the plan of a recovery', () => {
   });
 
   it.each([
-    ['only one of them refuses the other', ['n1'], 'whole'],
-    ['they refuse each other', ['n1', 'n2'], 'damaged'],
-  ])('judges two disks of five if %s as out of date', async (_, refusers, state) => {
+    ['only one of them refuses the other', ['n1'], '2', 'whole'],
+    ['they refuse each other for another run', ['n1', 'n2'], '2', 'damaged'],
+    ['they refuse each other for a run that began too early', ['n1', 'n2'], '1', 'damaged'],
+  ])('judges two disks of five if %s', async (_, refusers, knownRun, state) => {
     await plan(5, { n1: [1, 1, 1], n2: [1, 1] });
     const history = {
       disk: '0'.repeat(16),
       beganEmpty: true,
-      runs: [{ number: 1, id: '1'.repeat(16), term: 0, index: 0 }],
+      runs: [
+        { number: 1, id: '1'.repeat(16), term: 0, index: 0 },
+        { number: 2, id: '3'.repeat(16), term: 1, index: 2 },
+      ],
     };
     const otherRun = {
       disk: history.disk,
-      run: { number: 1, id: '2'.repeat(16) },
+      run: { number: 1, id: knownRun.repeat(16) },
       term: 1,
-      index: 1,
+      index: knownRun === '1' ? 3 : 1,
     };
     const known = {
       ...otherRun,

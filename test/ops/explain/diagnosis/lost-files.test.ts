@@ -82,6 +82,15 @@ it.each([
   },
 );
 
+it('still advises the copies after an interrupted recovery', () => {
+  const left = { cause: 'log-conflict', recovery: 'left-cluster', detail: '' } as const;
+  const damaged = { ...alone, ...fakeLog([1], 1), repairing: true, halted: left };
+  const findings = examine(withStatuses(MACHINES, { n1: damaged, n2: damaged, n3: damaged }));
+  expect(findings.find(({ kind }) => kind === 'halted')?.fix).toMatch(
+    /disks\/n3 .*recover disks --live/,
+  );
+});
+
 it('has nodes that cannot leave their cluster backed up', () => {
   expect(adviceOf(withHaltedMajority(MACHINES, { version: '0.5.0' }))).toMatch(
     /^backup n2\.backup.*backup n3\.backup.*restore/,
