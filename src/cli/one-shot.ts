@@ -5,7 +5,8 @@
 
 import { NoAnswerError } from '../base/cluster-error.ts';
 import { escapeForTerminal } from '../base/safe.ts';
-import { type ClusterDriver, isMembershipChangeAction } from '../ops/cluster/driver.ts';
+import { isMembershipChangeAction } from '../ops/cluster/actions.ts';
+import type { ClusterDriver } from '../ops/cluster/driver.ts';
 import type {
   CommandArgs,
   CommandContext,

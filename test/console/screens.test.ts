@@ -13,7 +13,7 @@ import type {
   TortureRunOutcome,
   TortureRunState,
 } from '../../src/lab/torture/progress.ts';
-import type { LinearizabilityStatus } from '../../src/ops/cluster/driver.ts';
+import type { LinearizabilityStatus } from '../../src/ops/cluster/safety-checks.ts';
 import { ConsoleBench, has } from '../support/console-bench.ts';
 import { fakeChecks, NO_TRAFFIC } from '../support/fake-checks.ts';
 import { FakeDriver } from '../support/fake-driver.ts';

@@ -6,7 +6,7 @@
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
-import type { ClusterAction } from '../../src/ops/cluster/driver.ts';
+import type { ClusterAction } from '../../src/ops/cluster/actions.ts';
 import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { embeddedCluster } from './embedded-cluster.ts';

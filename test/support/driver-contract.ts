@@ -6,8 +6,8 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, type NodeId } from '../../src/base/brand.ts';
 import { Locks } from '../../src/client/lock/locks.ts';
+import type { ClusterAction } from '../../src/ops/cluster/actions.ts';
 import type {
-  ClusterAction,
   ClusterDriver,
   ClusterEvent,
   DriverCapability,

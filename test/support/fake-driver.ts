@@ -8,14 +8,15 @@ import type {
   ActionGroup,
   ClusterAction,
   ClusterActionResult,
+} from '../../src/ops/cluster/actions.ts';
+import type {
   ClusterDriver,
   ClusterEvent,
   ClusterStatus,
   Dialect,
   DriverCapability,
-  DriverChecks,
-  SafetyChecks,
 } from '../../src/ops/cluster/driver.ts';
+import type { DriverChecks, SafetyChecks } from '../../src/ops/cluster/safety-checks.ts';
 import { ETCD_FAULT_LIMITS } from '../../src/ops/etcd/unsupported-faults.ts';
 import type { LogRow } from '../../src/store/replica/status.ts';
 import { FakeKv } from './fake-kv.ts';

@@ -6,15 +6,11 @@ import { cancellationKeyOf } from '../../store/wire/cancellation.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
 import type { RpcMethodName } from '../../store/wire/methods.ts';
 import type { WriteTicket } from '../../store/wire/session-numbers.ts';
+import { mayMeanUnknownParameter, WriteSessionExpiredError } from '../attempts.ts';
 import type { RouteOptions } from '../call.ts';
 import { CLIENT_CLOSED, refusalIn, SUPERSEDED, toAbortError } from '../call-errors.ts';
-import {
-  type AttemptGate,
-  type Caller,
-  type ClientCall,
-  mayMeanUnknownParameter,
-  WriteSessionExpiredError,
-} from '../caller.ts';
+import type { Caller } from '../caller.ts';
+import type { AttemptGate, ClientCall } from '../client-call.ts';
 import { ClientDeadline, TIMED_OUT } from '../deadline.ts';
 import type { Runtime } from '../runtime.ts';
 import type { Place, WriteOrder } from './write-order.ts';

@@ -4,7 +4,7 @@
  * wait for seconds for the cluster's lock, so the user is told of a longer wait, and can end it.
  */
 
-import type { ClusterAction } from '../../ops/cluster/driver.ts';
+import type { ClusterAction } from '../../ops/cluster/actions.ts';
 import { isLastingFaultAction } from '../../store/fault/cluster-faults.ts';
 import { formatFaultLabel } from '../../store/fault/fault-label.ts';
 import type { Timers } from '../state/pane.ts';

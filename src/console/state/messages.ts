@@ -5,13 +5,9 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { LessonPage, LessonUserInput } from '../../lab/lesson/shown.ts';
 import type { TortureRunState } from '../../lab/torture/progress.ts';
-import type {
-  ClusterAction,
-  ClusterDriver,
-  ClusterEvent,
-  ClusterStatus,
-  SafetyChecks,
-} from '../../ops/cluster/driver.ts';
+import type { ClusterAction } from '../../ops/cluster/actions.ts';
+import type { ClusterDriver, ClusterEvent, ClusterStatus } from '../../ops/cluster/driver.ts';
+import type { SafetyChecks } from '../../ops/cluster/safety-checks.ts';
 import type { DebuggerRequest, DebuggerStatus } from '../../ops/cluster/trace/debugger.ts';
 import type { MessageTrace } from '../../ops/cluster/trace/message-log.ts';
 import type { CommandResult, ThemeName } from '../../ops/commands/command.ts';

@@ -4,8 +4,9 @@
  */
 
 import { clamp } from '../../base/numbers.ts';
-import type { ClusterEvent, ClusterStatus, SafetyChecks } from '../../ops/cluster/driver.ts';
+import type { ClusterEvent, ClusterStatus } from '../../ops/cluster/driver.ts';
 import type { ClusterRecording } from '../../ops/cluster/recording/recording.ts';
+import type { SafetyChecks } from '../../ops/cluster/safety-checks.ts';
 import { listVoters } from '../../ops/explain/connectivity.ts';
 import { type ElectionStep, listElectionSteps } from '../../ops/explain/election-steps.ts';
 import { type Election, findResult } from '../../ops/explain/elections.ts';

@@ -11,7 +11,8 @@ import {
   type Window,
   type WindowCounts,
 } from '../sim/faults/windows.ts';
-import { formatSimOptions, type SimOptionOverrides, type SimOptions } from '../sim/options.ts';
+import { formatSimOptions } from '../sim/format-options.ts';
+import type { SimOptionOverrides, SimOptions } from '../sim/options.ts';
 import {
   computeSimRecoveryP99Ms,
   MIN_SEEDS_FOR_RECOVERY_P99,

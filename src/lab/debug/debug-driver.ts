@@ -9,14 +9,16 @@ import {
   type ActionGroup,
   type ClusterAction,
   type ClusterActionResult,
-  type ClusterDriver,
-  type ClusterEvent,
-  type ClusterStatus,
   isMembershipChangeAction,
-  type KeyStorageUsageByPrefix,
-  type MessageFeed,
-  type SafetyChecks,
+} from '../../ops/cluster/actions.ts';
+import type {
+  ClusterDriver,
+  ClusterEvent,
+  ClusterStatus,
+  KeyStorageUsageByPrefix,
+  MessageFeed,
 } from '../../ops/cluster/driver.ts';
+import type { SafetyChecks } from '../../ops/cluster/safety-checks.ts';
 import {
   CLUSTER_INVARIANTS,
   ClusterInvariantViolation,

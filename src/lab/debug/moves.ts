@@ -1,7 +1,7 @@
 /** The moves of a debugging session, and their text as a scenario. */
 
 import { UsageError } from '../../base/usage-error.ts';
-import type { ClusterAction } from '../../ops/cluster/driver.ts';
+import type { ClusterAction } from '../../ops/cluster/actions.ts';
 import { formatFaultCommand } from '../../store/fault/cluster-faults.ts';
 import { cutCommandOf } from '../../store/fault/fault-label.ts';
 

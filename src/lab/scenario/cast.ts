@@ -4,7 +4,8 @@
  */
 import { asNodeId, type NodeId } from '../../base/brand.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import type { ClusterAction, ClusterStatus } from '../../ops/cluster/driver.ts';
+import type { ClusterAction } from '../../ops/cluster/actions.ts';
+import type { ClusterStatus } from '../../ops/cluster/driver.ts';
 import { listVoters } from '../../ops/explain/connectivity.ts';
 import type { ScenarioEnvironment } from './environment.ts';
 

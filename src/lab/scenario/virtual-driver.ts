@@ -13,14 +13,16 @@ import type {
   ActionGroup,
   ClusterAction,
   ClusterActionResult,
+  MembershipChangeAction,
+  RepairAction,
+} from '../../ops/cluster/actions.ts';
+import type {
   ClusterDriver,
   ClusterEvent,
   ClusterEventKind,
   ClusterStatus,
   KeyStorageUsageByPrefix,
-  MembershipChangeAction,
   ObservedNode,
-  RepairAction,
 } from '../../ops/cluster/driver.ts';
 import { createBriefFault } from '../../ops/cluster/faults/ended-faults.ts';
 import { FaultController } from '../../ops/cluster/faults/fault-controller.ts';

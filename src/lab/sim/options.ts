@@ -13,17 +13,12 @@ import {
 } from '../../store/raft/members/features.ts';
 import { AGED_SESSION_LIMITS } from './clients/aged-limits.ts';
 import { USUAL_BURST_BYTES } from './clients/bursts/burst-writes.ts';
-import { drawLimitedTokens } from './clients/client-settings.ts';
 import { drawLastClientFault, type LastClientFault } from './clients/programs/program-load.ts';
 import { randomizeSimSessionSharing } from './clients/shared-sessions.ts';
 import { randomTransactionLoad, type TransactionLoad } from './clients/store-use.ts';
 import { USUAL_ETCD_BYTES } from './etcd/etcd-keys.ts';
 import { fitSnapshotPieces, fitsLeases, fitToDistances } from './exemptions.ts';
-import {
-  type ConfigDifferences,
-  describeDifferences,
-  randomDifferences,
-} from './faults/differences.ts';
+import { type ConfigDifferences, randomDifferences } from './faults/differences.ts';
 import { RANDOM_SIM_FAULT_KINDS, type SimFaultKind } from './faults/faults.ts';
 import {
   randomFirstStart,
@@ -31,7 +26,6 @@ import {
   type SimClusterFirstStartPlan,
 } from './faults/first-start.ts';
 import { chooseHardship, type Hardship } from './faults/hardships.ts';
-import { SIM_EXTREME_CLOCK_RATES } from './faults/kinds/clock.ts';
 import { randomMemberChangeCount } from './faults/member-changes.ts';
 import { chooseSimDiskLossExtent, type SimDiskLossExtent } from './faults/new-disks.ts';
 import { hasShortPauses } from './faults/short-pauses.ts';
@@ -40,15 +34,19 @@ import {
   randomizeSimSmallLimits,
   type SimReplicaResourceLimits,
 } from './faults/small-limits.ts';
-import {
-  describeUnhealedSimFault,
-  SIM_UNHEALED_FAULT_KINDS,
-  type UnhealedSimNodeFault,
-} from './faults/unhealed-fault.ts';
+import { SIM_UNHEALED_FAULT_KINDS, type UnhealedSimNodeFault } from './faults/unhealed-fault.ts';
 import { chooseWrongFolders, type WrongFolders } from './faults/wrong-folders.ts';
 import type { MillisecondRange } from './machine/disk.ts';
-import { type Distances, describeDistances, drawDistances } from './machine/distances.ts';
+import { type Distances, drawDistances } from './machine/distances.ts';
 import { createSimNodeIds } from './machine/node-settings.ts';
+import {
+  drawCatchUp,
+  drawLeases,
+  drawLooseEntries,
+  drawPacing,
+  REPLICATION_LIMITS,
+  type SimLeaderLeaseOptions,
+} from './raft-options.ts';
 
 /** `simulate --json` prints these options, so releases have fixed their names. */
 export interface SimOptions {
@@ -178,22 +176,6 @@ export interface SimOptions {
   readonly memberLimits: SimReplicaResourceLimits;
 }
 
-/**
- * Leader lease duration and clock rates of a simulated run with lease reads. Clocks do not leap
- * ahead in such a run.
- */
-export interface SimLeaderLeaseOptions {
-  /**
-   * Duration of a leader lease in milliseconds. If all clocks run at the same rate, it is as long
-   * as voters withhold their votes; otherwise it is shorter by the largest difference between the
-   * drawn rates.
-   */
-  readonly leaseMs: number;
-  readonly clocksRunAlike: boolean;
-  /** Share of reads at the simulated leader that use its lease instead of asking a majority. */
-  readonly share: number;
-}
-
 export interface SimOptionOverrides {
   readonly nodes?: number;
   readonly seconds?: number;
@@ -258,16 +240,6 @@ type UsualOptions = Omit<
 const SECONDS = 12;
 const NEVER = 1_000_000;
 const FEWEST_KINDS = 6;
-
-const REPLICATION_LIMITS: readonly [SimOptions['limits'], ...SimOptions['limits'][]] = [
-  {},
-  {},
-  {},
-  { appendEntries: 1 },
-  { appendEntries: 2, inflightAppends: 1 },
-  { appendEntries: 3, inflightAppends: 2 },
-  { uncommittedEntries: 4 },
-];
 
 export function generateSimOptions(seed: number, overrides: SimOptionOverrides = {}): SimOptions {
   const random = createSeededRandom(seed).fork('options');
@@ -565,53 +537,6 @@ function drawReadsAnywhere(seed: number): number {
   return random.next() < 0.5 ? 1 : 0.5;
 }
 
-/** How many entries stay unpacked, which has no visible effect. Uses its own random stream. */
-function drawLooseEntries(seed: number): number {
-  return (
-    [0, 5, LIMITS.looseEntries][createSeededRandom(seed).fork('loose entries').integer(0, 3)] ?? 0
-  );
-}
-
-/**
- * Simulated clients seldom keep a leader busy, so in half of the seeds two overlapping writes are
- * enough.
- */
-function drawPacing(seed: number): SimOptions['limits'] {
-  return createSeededRandom(seed).fork('pacing').next() < 0.5 ? { busyWrites: 1 } : {};
-}
-
-/**
- * How long a leader keeps its log for followers, and the size of appends. Small values cause
- * snapshot transfers.
- */
-function drawCatchUp(
-  seed: number,
-): Pick<
-  RaftCoreLimits,
-  'heldEntries' | 'firstCatchUpBytes' | 'catchUpBytes' | 'inflightCatchUpBytes'
-> {
-  const random = createSeededRandom(seed).fork('catch-up');
-  const heldEntries = [0, 0, 30, LIMITS.heldEntries][random.integer(0, 4)] ?? 0;
-  const { catchUpBytes, firstCatchUpBytes, inflightCatchUpBytes } = LIMITS;
-  if (random.next() < 0.5) {
-    return { heldEntries, catchUpBytes, firstCatchUpBytes, inflightCatchUpBytes };
-  }
-  return { heldEntries, catchUpBytes: 400, firstCatchUpBytes: 100, inflightCatchUpBytes: 2_000 };
-}
-
-function drawLeases(seed: number): SimLeaderLeaseOptions | null {
-  const random = createSeededRandom(seed).fork('lease');
-  if (random.next() >= 0.2) return null;
-  const clocksRunAlike = random.next() < 0.7;
-  const share = random.next() < 0.5 ? 1 : 0.5;
-  const { slowest, fastest } = SIM_EXTREME_CLOCK_RATES;
-  return {
-    leaseMs: clocksRunAlike ? LIMITS.electionMs : (LIMITS.electionMs * slowest) / fastest,
-    clocksRunAlike,
-    share,
-  };
-}
-
 /** Each seed has its own selection, so that rare combinations are common in some seeds. */
 function drawKinds(random: RandomSource): readonly SimFaultKind[] {
   const share = 0.25 + random.next() * 0.75;
@@ -641,117 +566,4 @@ function drawMix(random: RandomSource): SimOptions['mix'] {
     cas: share(weights.cas),
     range: share(weights.range),
   };
-}
-
-function firstStartWords({ delaysMs, isConfirmed }: SimClusterFirstStartPlan): string {
-  const lastMs = Math.round(Math.max(0, ...delaysMs));
-  return `${lastMs === 0 ? 'all at once' : `within ${lastMs} ms`}, ${isConfirmed ? 'confirmed as a new cluster' : 'unconfirmed'}`;
-}
-
-function describeLimitedTokens(options: SimOptions): string {
-  // A client is named after its kind: caller, bursts, program, or program for etcd.
-  const kinds = [
-    'c',
-    options.bursts && 'b',
-    options.programs && 'p',
-    options.transactions?.etcdApi && 'e',
-  ];
-  const names = drawLimitedTokens(options).map(({ name }) => name);
-  return names.filter((name) => kinds.includes(name.charAt(0))).join(', ') || 'none';
-}
-
-function describeTransactions({ transactions }: SimOptions): string {
-  if (transactions === null) return 'none';
-  const { byteValues, leaseTtlMs, share } = transactions;
-  const [least, most] = leaseTtlMs;
-  return `${share * 100} % of the operations, leases of ${least} to ${most} ms, ${byteValues * 100} % of the values are bytes${transactions.etcdApi === true ? ", through etcd's API" : ''}`;
-}
-
-export function formatSimOptions(
-  options: SimOptions,
-): readonly (readonly [name: string, value: string])[] {
-  const span = ([from, to]: MillisecondRange, unit: string): string => `${from} to ${to} ${unit}`;
-  const { leases } = options;
-  const { sessionLimits, historyLimits, queueLimits } = options.memberLimits;
-  const limits = Object.entries(options.limits).map(([name, limit]) => `${name} ${limit}`);
-  const mix = Object.entries(options.mix).map(
-    ([name, share]) => `${name} ${Math.round(share * 100)} %`,
-  );
-
-  return [
-    ['seed', String(options.seed)],
-    ['nodes', String(options.nodes)],
-    ['virtual seconds', String(options.seconds)],
-    [
-      'clients',
-      `${options.clients}, ${options.clientsPerSession} in a session, an operation every ${span(options.thinkMs, 'ms')}`,
-    ],
-    [
-      'patience',
-      `${options.attemptMs} ms for a call, ${options.patienceMs} ms for an operation, ${options.meekness * 100} % of refusals accepted, ${options.strayShare * 100} % of requests disturbed`,
-    ],
-    ['limited tokens', describeLimitedTokens(options)],
-    [
-      'programs',
-      options.programs === null ? 'none' : `two, whose last fault is: ${options.programs}`,
-    ],
-    ['aged', options.aged ? 'yes' : 'no'],
-    ['little memory', options.littleMemory?.join(', ') ?? 'none'],
-    [
-      'quiet snapshots',
-      options.quietMs === undefined ? 'no' : `after ${options.quietMs} ms without writes`,
-    ],
-    ['bursts', options.bursts ? 'yes' : 'no'],
-    ['operations', mix.join(', ')],
-    ['transactions', describeTransactions(options)],
-    ['reads', `${options.readsAnywhere * 100} % put to any node`],
-    [
-      'leases',
-      leases === null
-        ? 'none'
-        : `${leases.leaseMs} ms, clocks run ${leases.clocksRunAlike ? 'alike' : 'oddly'}, ${leases.share * 100} % of reads by lease`,
-    ],
-    ['differences', describeDifferences(options.differences)],
-    ['keys', `${options.keys}, values up to ${options.valueUnits} characters`],
-    ['values at the limits', options.drawsEdges ? 'yes' : 'no'],
-    ['latency', span(options.latencyMs, 'ms')],
-    ['distances', describeDistances(options.distances)],
-    ['cuts', options.cutsAreFirewalls ? 'stop all packets' : 'drop only messages'],
-    ['sync', span(options.syncMs, 'ms')],
-    ['segment', `${options.segmentBytes} bytes`],
-    [
-      'limits',
-      `${limits.join(', ') || 'as usual'}, ${options.applySlice} entries applied at a time`,
-    ],
-    [
-      'members',
-      `${sessionLimits.sessions} sessions of ${sessionLimits.sessionReplies} answers, ${historyLimits.changes} changes of history, ${queueLimits.proposalQueue} writes and ${queueLimits.readQueue} reads in the queue`,
-    ],
-    [
-      'snapshots',
-      `every ${options.snapshotEntries} entries or ${options.snapshotUnits} characters; ${options.logTail} entries or ${options.logTailUnits} characters kept behind them`,
-    ],
-    ...faultRows(options),
-  ];
-}
-
-function faultRows(options: SimOptions): readonly (readonly [name: string, value: string])[] {
-  const { ailment } = options;
-  return [
-    [
-      'faults',
-      `${options.faults} of ${options.faultKinds.length} kinds: ${options.faultKinds.join(', ')}`,
-    ],
-    ['aimed faults', options.aimsFaults ? 'yes' : 'no'],
-    ['short pauses', options.shortPauses ? 'yes' : 'no'],
-    ['quota', options.quotaBytes === null ? 'none' : `${options.quotaBytes} bytes`],
-    ['first start', firstStartWords(options.firstStart)],
-    ['lost disks', options.lostDisks === 'none' ? 'none' : `of a ${options.lostDisks}`],
-    ['wrong folders', options.folders],
-    ['hardship', options.hardship ?? 'none'],
-    ['member changes', String(options.memberChanges)],
-    ['storm', options.storm ?? 'none'],
-    ['left unhealed', ailment === null ? 'nothing' : describeUnhealedSimFault(ailment)],
-    ['last crash', options.lastCrash ? 'of the leader, when the load is over' : 'none'],
-  ];
 }

@@ -6,7 +6,8 @@
 import type { NodeId } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { createSeededRandom } from '../../base/random.ts';
-import type { ClusterAction, ClusterStatus } from '../../ops/cluster/driver.ts';
+import type { ClusterAction } from '../../ops/cluster/actions.ts';
+import type { ClusterStatus } from '../../ops/cluster/driver.ts';
 import { CLIENT_FAULTS } from '../../store/fault/client-faults.ts';
 import { type NodeFaultAction, PROCESS_AND_LINK_FAULTS } from '../../store/fault/cluster-faults.ts';
 import { pickTortureFaultTarget, type TortureFaultTargets } from '../../store/fault/descriptor.ts';

@@ -3,11 +3,8 @@
  * blocked event loops, snapshots.
  */
 import type { NodeId } from '../../base/brand.ts';
-import type {
-  ClusterDriver,
-  ClusterEvent,
-  InvariantCheckResult,
-} from '../../ops/cluster/driver.ts';
+import type { ClusterDriver, ClusterEvent } from '../../ops/cluster/driver.ts';
+import type { InvariantCheckResult } from '../../ops/cluster/safety-checks.ts';
 
 const MAX_EVENTS = 4_096;
 /**

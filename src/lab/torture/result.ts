@@ -1,5 +1,6 @@
 /** Options and result of a torture run. */
-import type { ClusterEvent, InvariantCheckResult } from '../../ops/cluster/driver.ts';
+import type { ClusterEvent } from '../../ops/cluster/driver.ts';
+import type { InvariantCheckResult } from '../../ops/cluster/safety-checks.ts';
 import type { HistoryVerdict } from '../../ops/cluster/watch/check-thread.ts';
 import type { TortureFaultKind } from './kinds.ts';
 import type { LongLivedCounts } from './long-lived-clients.ts';

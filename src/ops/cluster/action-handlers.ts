@@ -11,7 +11,7 @@ import type {
   ActionOptions,
   ClusterAction,
   ClusterActionResult,
-} from './driver.ts';
+} from './actions.ts';
 
 type Handler<Action> = (
   action: Action,

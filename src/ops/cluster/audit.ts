@@ -14,8 +14,9 @@ import { checkNextStart } from '../../store/node/check/start-check.ts';
 import { fingerprintAuthorities, fingerprintTokens } from '../../store/node/config/fingerprints.ts';
 import { readRuns } from '../../store/node/health/run-history.ts';
 import type { NodeCheck } from '../../store/replica/status.ts';
+import type { BlockedPort, ClusterAudit } from './audit-report.ts';
 import { describeTcpReachability, parseUrlHostAndPort } from './connection-steps.ts';
-import type { BlockedPort, ClusterAudit, ClusterStatus, ObservedNode, OwnNode } from './driver.ts';
+import type { ClusterStatus, ObservedNode, OwnNode } from './driver.ts';
 import { clusterFilePaths } from './files/directory.ts';
 import { readFolderSettings } from './files/folder-settings.ts';
 import {

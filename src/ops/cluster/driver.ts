@@ -1,31 +1,21 @@
 /**
  * The interface through which the console and the commands use a cluster. `ClusterDriver`, at the
  * end of this file, has a few required parts and many optional ones. Callers check whether a part
- * is present, never which engine the cluster runs.
+ * is present, never which engine the cluster runs. The actions that `act` executes are in
+ * `actions.ts`.
  */
 
-import type { LogIndex, NodeId, Term, WallClockTime } from '../../base/brand.ts';
-import type { ErrorKind } from '../../base/errors.ts';
-import type { LinearizabilityReport } from '../../check/linearizability-checker.ts';
-import type { KvClient, PutOrDeleteEvent, ReadOptions, Written } from '../../client/kv-client.ts';
-import type {
-  ClusterFaultKind,
-  FaultAction,
-  LastingFaultAction,
-} from '../../store/fault/cluster-faults.ts';
+import type { LogIndex, NodeId, Term } from '../../base/brand.ts';
+import type { KvClient, PutOrDeleteEvent, ReadOptions } from '../../client/kv-client.ts';
+import type { ClusterFaultKind, LastingFaultAction } from '../../store/fault/cluster-faults.ts';
 import type { NamedRules } from '../../store/net/access/key-rights.ts';
-import type { ClientSummary, CredentialFingerprint } from '../../store/net/api/service.ts';
-import type { ClusterInvariantDescription } from '../../store/raft/invariants/invariant-list.ts';
+import type { ClientSummary } from '../../store/net/api/service.ts';
 import type { RaftEvent } from '../../store/raft/messages.ts';
-import type {
-  AddressAnswer,
-  ClusterSettings,
-  LogRow,
-  MemberStatus,
-  NodeCheck,
-  ResolvedName,
-} from '../../store/replica/status.ts';
+import type { AddressAnswer, LogRow, MemberStatus } from '../../store/replica/status.ts';
+import type { ActionGroup, ActionOptions, ClusterAction, ClusterActionResult } from './actions.ts';
+import type { ClusterAudit } from './audit-report.ts';
 import type { Deployment } from './deployment/platform.ts';
+import type { DriverChecks } from './safety-checks.ts';
 import type { ClusterDebugger } from './trace/debugger.ts';
 import type { MessageTrace } from './trace/message-log.ts';
 import type { TraceTap } from './trace/trace-tap.ts';
@@ -153,54 +143,6 @@ export interface ObservedNode {
   readonly answer?: AddressAnswer | undefined;
 }
 
-export interface ClusterAudit {
-  readonly credentials: ReadonlyMap<NodeId, readonly CredentialFingerprint[]>;
-  /** Why a running node did not list its credentials. */
-  readonly errors: ReadonlyMap<NodeId, ErrorKind>;
-  /** The `hostNames` that each node runs with. Releases up to 0.4.0 do not report them. */
-  readonly hostNames?: ReadonlyMap<NodeId, readonly string[]>;
-  /**
-   * The checks that running nodes report, since release 0.6.0. This program checks a silent node on
-   * this machine itself.
-   */
-  readonly checks?: ReadonlyMap<NodeId, NodeCheck>;
-  /** The members' host names, as this machine resolves them; absent for a local cluster. */
-  readonly names?: readonly ResolvedName[] | undefined;
-  /**
-   * The nodes at the given URLs that have halted because their cluster was replaced. They need not
-   * be members.
-   */
-  readonly replacedNodes?: readonly ReplacedNode[] | undefined;
-  /**
-   * Whether no node of this local cluster runs, and too few disks are intact for a start.
-   */
-  readonly needsRecovery?: boolean;
-  /** The nodes whose own port this machine reaches, but not their port for etcd's API. */
-  readonly blockedEtcdPorts?: readonly BlockedPort[];
-  /**
-   * The settings that the operator's folder expects. `adopted` names those that its next update
-   * takes from the nodes.
-   */
-  readonly folder?: {
-    readonly settings: ClusterSettings;
-    readonly adopted: readonly (keyof ClusterSettings)[];
-    readonly credentials: readonly CredentialFingerprint[];
-    readonly hostNames?: ReadonlyMap<string, readonly string[]>;
-  };
-}
-
-export interface BlockedPort {
-  readonly id: NodeId;
-  readonly url: string;
-  readonly reason: string;
-}
-
-export interface ReplacedNode {
-  readonly id: NodeId;
-  readonly url: string;
-  readonly clusterId: string | undefined;
-}
-
 /** The node through whose own folder a cluster was opened. */
 export interface OwnNode {
   readonly id: NodeId;
@@ -300,72 +242,6 @@ export interface ClusterStatus {
   readonly isUnverified?: boolean;
 }
 
-/** A Raft invariant and the result of its checks so far. A violation is permanent. */
-export interface InvariantCheckResult extends ClusterInvariantDescription {
-  readonly state: 'holds' | 'broken' | 'not-yet';
-  readonly checked: number;
-  readonly lastAt: WallClockTime | null;
-  /**
-   * The first violation, if any. It may contain characters from peers: escape it before drawing.
-   */
-  readonly detail: string | null;
-}
-
-/**
- * The entries that were compared one by one between nodes. Skipped ones are checked only through
- * state hashes.
- */
-export interface ComparedLogRange {
-  readonly from: number;
-  readonly to: number;
-  /** Committed entries that were not read yet, on the node with the largest backlog. */
-  readonly behind: number;
-  /**
-   * Number of log entries that were never compared between the nodes, since the log grew faster
-   * than it was read.
-   */
-  readonly skipped: number;
-}
-
-/** Result of the linearizability check of this program's own reads and writes. */
-export interface LinearizabilityStatus {
-  readonly verdict: 'none' | 'linearizable' | 'not-linearizable' | 'gave-up';
-  readonly checked: number;
-  readonly waiting: number;
-  /**
-   * Number of operations that are never checked for linearizability, since the buffer was full or
-   * the search gave up.
-   */
-  readonly leftOut: number;
-  /**
-   * Number of this program's operations with an unknown outcome, for example since the response was
-   * lost.
-   */
-  readonly unknown: number;
-  readonly lastAt: WallClockTime | null;
-  /**
-   * Describes the linearizability violation in one sentence; null if there is none. Its keys and
-   * values are not escaped.
-   */
-  readonly detail: string | null;
-  /**
-   * A report on the operations that violate linearizability, for drawing; null if there are none.
-   */
-  readonly culprit: LinearizabilityReport | null;
-  /**
-   * The drawn text of the linearizability report. Recordings hold only this text, not the report
-   * itself.
-   */
-  readonly drawn?: readonly string[];
-}
-
-export interface SafetyChecks {
-  /** The invariants. Recordings and the reports of torture store them under this name. */
-  readonly promises: readonly InvariantCheckResult[];
-  readonly coverage: ComparedLogRange;
-  readonly traffic: LinearizabilityStatus;
-}
-
 export type ClusterEventKind =
   | 'role'
   | 'election'
@@ -409,102 +285,6 @@ export interface ClusterEvent {
 /** An event as it is printed for programs, in the shape that releases have fixed. */
 export const toPublishedEvent = ({ action: _, ...event }: ClusterEvent): ClusterEvent => event;
 
-export type RepairAction =
-  | { readonly type: 'restart' | 'resume'; readonly nodes: readonly NodeId[] }
-  /** Heals the active fault with the id `fault`, or all active faults with null. */
-  | { readonly type: 'heal'; readonly fault: number | null }
-  /**
-   * Heals the newest active fault, or restores its previous setting if it is a changed link fault.
-   */
-  | { readonly type: 'undo' };
-
-export type ClusterAction =
-  | FaultAction
-  | RepairAction
-  | { readonly type: 'transfer'; readonly to: NodeId }
-  | { readonly type: 'campaign'; readonly node: NodeId }
-  /**
-   * Replaces a node's data: moves the old data folder aside and lets the leader fill the node
-   * again.
-   */
-  | { readonly type: 'refill'; readonly node: NodeId }
-  /** Lifts the verdict that the disks of these nodes are out of date. */
-  | { readonly type: 'trust'; readonly nodes: readonly NodeId[] }
-  | MembershipChangeAction
-  /**
-   * Deletes all revisions of keys older than `revision`; null keeps only the newest revision of
-   * each key.
-   */
-  | { readonly type: 'compact'; readonly revision: number | null }
-  /**
-   * Defragments the database files of these nodes one after the other, the leader last. A node does
-   * not respond meanwhile.
-   */
-  | { readonly type: 'defragment'; readonly nodes: readonly NodeId[] }
-  | { readonly type: 'disarm' }
-  | { readonly type: 'stop' };
-
-/** Address of a new member; null for a free port on this machine. */
-export type NewMemberAddress = { readonly host: string; readonly port: number } | null;
-
-/**
- * `force` allows a change after which writes may stop. `out` is the operator's folder, for the new
- * member's files.
- */
-export type MembershipChangeAction =
-  /** Adds a member. `node` is its name; null selects the next free name. */
-  | {
-      readonly type: 'add-member';
-      readonly node: NodeId | null;
-      readonly address: NewMemberAddress;
-      readonly out: string | null;
-      readonly staysLearner: boolean;
-      readonly force: boolean;
-    }
-  | {
-      readonly type: 'remove-member';
-      readonly node: NodeId;
-      readonly force: boolean;
-      readonly out?: string | null;
-    }
-  | { readonly type: 'promote-member'; readonly node: NodeId; readonly force: boolean }
-  | {
-      readonly type: 'update-member';
-      readonly node: NodeId;
-      readonly address: NewMemberAddress;
-      readonly out: string | null;
-      readonly force: boolean;
-    };
-
-export function isMembershipChangeAction(action: ClusterAction): action is MembershipChangeAction {
-  return action.type.endsWith('-member');
-}
-
-/**
- * The groups of actions that a driver may have a handler for, each with the actions that its
- * handler takes.
- */
-export interface ActionGroups extends Record<FaultGroup, FaultAction | RepairAction> {
-  'transfer-leadership': Extract<ClusterAction, { type: 'transfer' }>;
-  elections: Extract<ClusterAction, { type: 'campaign' }>;
-  'member-changes': MembershipChangeAction;
-  refill: Extract<ClusterAction, { type: 'refill' }>;
-  trust: Extract<ClusterAction, { type: 'trust' }>;
-  compaction: Extract<ClusterAction, { type: 'compact' }>;
-  defragmentation: Extract<ClusterAction, { type: 'defragment' }>;
-  alarms: Extract<ClusterAction, { type: 'disarm' }>;
-  'stop-cluster': Extract<ClusterAction, { type: 'stop' }>;
-}
-type FaultGroup = 'process-faults' | 'link-faults' | 'client-faults' | 'node-faults' | 'power-loss';
-export type ActionGroup = keyof ActionGroups;
-
-/** Options for actions that may take minutes. Other actions ignore them. */
-export interface ActionOptions {
-  /** An abort ends the wait for the action. The error then says what was done. */
-  readonly signal?: AbortSignal;
-  readonly onProgress?: (line: string) => void;
-}
-
 export interface SavedCopy {
   readonly node: NodeId;
   readonly file: string;
@@ -524,20 +304,6 @@ export interface LastCopies {
    * the advice on how to continue.
    */
   readonly finish: () => Promise<readonly string[]>;
-}
-
-/**
- * `text` is one line, such as `killed n2 (pid 4211)`. `fault` is the id of the fault that is active
- * afterwards.
- */
-export interface ClusterActionResult {
-  readonly text: string;
-  /** What people see instead of `text`, if that differs: it names a cut link as `cut n1 n2`. */
-  readonly label?: string;
-  /** The part of `text` that names the nodes which did not get the rules of a new fault. */
-  readonly unreached?: string;
-  readonly notes?: readonly string[];
-  readonly fault: number | null;
 }
 
 /** One level of the key hierarchy. Prefixes are user data: escape them before drawing. */
@@ -609,21 +375,6 @@ export interface MessageFeed {
    */
   setDetailed(isDetailed: boolean): void;
   stop(): void;
-}
-
-export interface DriverChecks {
-  /**
-   * The latest results of the checks of Raft's invariants and of linearizability; null while there
-   * are none.
-   */
-  status(): SafetyChecks | null;
-  /** Calls `listener` when a check has a new verdict, not when only its counters grow. */
-  onChange?(listener: () => void): () => void;
-  /**
-   * Reports a write that was acknowledged to another client, so that it is checked like the
-   * driver's own.
-   */
-  acknowledged?(written: Written): void;
 }
 
 /**

@@ -7,7 +7,6 @@ import type { LogIndex, NodeId } from '../../base/brand.ts';
 import { ClusterError, systemErrorCodeOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { formatDuration } from '../../base/text/duration.ts';
-import type { Call } from '../../client/call.ts';
 import type { ClusterClient } from '../../client/cluster-client.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { isClientFaultAction } from '../../store/fault/client-faults.ts';
@@ -23,35 +22,33 @@ import {
   runHandler,
   throwIfInterrupted,
 } from './action-handlers.ts';
+import type { ActionGroup, ClusterAction, ClusterActionResult, RepairAction } from './actions.ts';
+import type { ClusterAudit } from './audit-report.ts';
 import { listClients, readUsage, warnOfUnknownClient } from './callers.ts';
 import type {
-  ActionGroup,
   ClientList,
-  ClusterAction,
-  ClusterActionResult,
-  ClusterAudit,
   ClusterDriver,
   ClusterEvent,
   ClusterStatus,
-  DriverChecks,
   KeyStorageUsageByPrefix,
   MessageFeed,
-  NodeRoute,
   ObservedNode,
-  OwnNode,
-  RepairAction,
   UsageOptions,
 } from './driver.ts';
-import type { FaultController } from './faults/fault-controller.ts';
-import { type ClusterCleanupGuard, spawnFaultExpiryGuard } from './faults/guard-process.ts';
-import type { ClusterConfig } from './files/file-schemas.ts';
+import { spawnFaultExpiryGuard } from './faults/guard-process.ts';
 import { operatorFolderPaths } from './files/operator-folder.ts';
 import { stopAllNodes } from './launch/lifecycle.ts';
 import { refillNodeFromLeader } from './launch/refill.ts';
 import { changeLocalClusterMembers } from './members/local-members.ts';
 import { changeRemoteClusterMembers } from './members/remote-members.ts';
+import type {
+  LocalDriverOptions,
+  NativeDriverOptions,
+  RemoteDriverOptions,
+} from './native-driver-options.ts';
 import { findNodeProcess } from './processes/processes.ts';
 import { limitToReadableKeys, readReadableUsage } from './readable-keys.ts';
+import type { DriverChecks } from './safety-checks.ts';
 import { saveLastCopies } from './saving/last-copies.ts';
 import type { TraceTap } from './trace/trace-tap.ts';
 import { trustDisks } from './trust-disks.ts';
@@ -60,54 +57,8 @@ import { ClusterWatch } from './watch/cluster-watch.ts';
 import { LiveChecks } from './watch/live-checks.ts';
 import { MemberTracker } from './watch/member-tracker.ts';
 import { NO_ANSWER } from './watch/silent-nodes.ts';
-import { type ClusterNameAndNodes, ClusterStatusStore } from './watch/status-store.ts';
+import { ClusterStatusStore } from './watch/status-store.ts';
 import { TraceWatch } from './watch/trace-watch.ts';
-
-export interface LocalDriverOptions {
-  readonly dir: string;
-  readonly file: ClusterConfig;
-  readonly admin: ClusterClient;
-  readonly faults: FaultController;
-  /** Owner of the faults that this driver injects: `cli`, or the id of a console. */
-  readonly owner: string;
-  readonly guard: ClusterCleanupGuard | null;
-}
-
-export interface RemoteDriverOptions {
-  /** Client for administration calls. Nodes refuse these calls if it has only a client token. */
-  readonly admin: ClusterClient;
-  /**
-   * The operator's folder, which `init` has written; null if only the URLs of the nodes are known.
-   */
-  readonly operatorDir: string | null;
-  readonly ownNode?: OwnNode | undefined;
-  readonly entryUrls?: readonly string[];
-  readonly findReplacedNodes?: () => Promise<ClusterAudit['replacedNodes']>;
-  readonly routeOf?: (id: NodeId) => NodeRoute | undefined;
-  /**
-   * Resolves with whether the latest attempt to reach a member through another one has connected.
-   */
-  readonly awaitRelay?: (id: NodeId) => Promise<boolean>;
-}
-
-export interface NativeDriverOptions {
-  readonly start: ClusterNameAndNodes;
-  readonly client: ClusterClient;
-  /** Calls the node at a URL once, with the credentials of `client`. */
-  readonly callAt?: (url: string) => Call;
-  readonly local: LocalDriverOptions | null;
-  /**
-   * Access for administration by URL. Without it, a cluster that has no folder on this machine
-   * cannot be administered.
-   */
-  readonly remote?: RemoteDriverOptions | null;
-  /**
-   * True: the driver keeps the status up to date, and reports events. False: only calls such as
-   * `refresh` do.
-   */
-  readonly watch: boolean;
-  readonly ownsNodes: boolean;
-}
 
 const NO_LOCAL_NODES =
   'Faults and process control need nodes that raftkv-tui start has launched on this machine, selected with --cluster NAME.';

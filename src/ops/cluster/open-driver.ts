@@ -24,9 +24,9 @@ import type { MemberAddress } from '../../store/net/api/service.ts';
 import { classifyConnectFailure, describeDialFailure } from '../../store/net/connect-problem.ts';
 import type { MemberStatus } from '../../store/replica/status.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
+import type { ReplacedNode } from './audit-report.ts';
 import { callOnce } from './call-once.ts';
 import { recognizePods } from './deployment/pod-names.ts';
-import type { ReplacedNode } from './driver.ts';
 import {
   type ClusterCleanupGuard,
   createConsoleOwnerId,

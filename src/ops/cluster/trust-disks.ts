@@ -3,7 +3,8 @@ import type { NodeId } from '../../base/brand.ts';
 import { ClusterError } from '../../base/cluster-error.ts';
 import { joinWithConjunction as list } from '../../base/text/wording.ts';
 import type { ClusterClient } from '../../client/cluster-client.ts';
-import type { ClusterActionResult, ClusterStatus } from './driver.ts';
+import type { ClusterActionResult } from './actions.ts';
+import type { ClusterStatus } from './driver.ts';
 
 export async function trustDisks(
   admin: Pick<ClusterClient, 'admin'>,

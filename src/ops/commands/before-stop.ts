@@ -1,13 +1,8 @@
 /** Saves the nodes whose memory may hold the last copy of the data, before an action stops them. */
 import { ClusterError, errorMessageOf } from '../../base/cluster-error.ts';
 import { throwIfInterrupted } from '../cluster/action-handlers.ts';
-import type {
-  ActionOptions,
-  ClusterAction,
-  ClusterActionResult,
-  ClusterDriver,
-  LastCopies,
-} from '../cluster/driver.ts';
+import type { ActionOptions, ClusterAction, ClusterActionResult } from '../cluster/actions.ts';
+import type { ClusterDriver, LastCopies } from '../cluster/driver.ts';
 import type { ActionConsequence } from '../explain/consequence.ts';
 
 export interface StopOptions extends ActionOptions {

@@ -10,7 +10,8 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { TypedFlags } from '../../base/text/advised-line.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';
-import type { ClusterAction, ClusterDriver, DriverCapability } from '../cluster/driver.ts';
+import type { ClusterAction } from '../cluster/actions.ts';
+import type { ClusterDriver, DriverCapability } from '../cluster/driver.ts';
 import type { ActionConsequence } from '../explain/consequence.ts';
 import type { LastFailure } from '../explain/explanation-context.ts';
 import type { Flags, FlagValues, ValueKind } from './flag.ts';

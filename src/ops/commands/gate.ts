@@ -17,9 +17,9 @@ import { throwIfInterrupted } from '../cluster/action-handlers.ts';
 import {
   type ClusterAction,
   type ClusterActionResult,
-  type ClusterDriver,
   isMembershipChangeAction,
-} from '../cluster/driver.ts';
+} from '../cluster/actions.ts';
+import type { ClusterDriver } from '../cluster/driver.ts';
 import { assertWritable } from '../cluster/write-gate.ts';
 import { type ActionConsequence, predictActionConsequence } from '../explain/consequence.ts';
 import { predictMemberChange } from '../explain/member-consequence.ts';

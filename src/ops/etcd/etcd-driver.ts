@@ -12,11 +12,12 @@ import type {
   ActionOptions,
   ClusterAction,
   ClusterActionResult,
+} from '../cluster/actions.ts';
+import type {
   ClusterDriver,
   ClusterEvent,
   ClusterStatus,
   Dialect,
-  DriverChecks,
   EngineSnapshots,
   FaultLimits,
   KeyStorageUsageByPrefix,
@@ -24,6 +25,7 @@ import type {
   UsageOptions,
 } from '../cluster/driver.ts';
 import { explainMissingCapability } from '../cluster/missing-capability.ts';
+import type { DriverChecks } from '../cluster/safety-checks.ts';
 import { LiveChecks } from '../cluster/watch/live-checks.ts';
 import { EtcdClusterObserver, type EtcdClusterObserverOptions } from './cluster-observer.ts';
 import { compareMembers } from './compare-members.ts';

@@ -9,7 +9,7 @@ import { ClusterError } from '../../base/cluster-error.ts';
 import { assertUnix } from '../../base/platform.ts';
 import { type FaultAction, isLastingFaultAction } from '../../store/fault/cluster-faults.ts';
 import type { ActionHandlers } from '../cluster/action-handlers.ts';
-import type { ClusterActionResult, RepairAction } from '../cluster/driver.ts';
+import type { ClusterActionResult, RepairAction } from '../cluster/actions.ts';
 import type { FaultController } from '../cluster/faults/fault-controller.ts';
 import {
   type ClusterCleanupGuard,

@@ -16,7 +16,7 @@ import type {
   ActionOptions,
   ClusterActionResult,
   MembershipChangeAction,
-} from '../cluster/driver.ts';
+} from '../cluster/actions.ts';
 import { formatHostAndPort } from '../cluster/files/machine-address.ts';
 import { findFreePorts } from '../cluster/files/ports.ts';
 import { listAlarms } from './alarms.ts';

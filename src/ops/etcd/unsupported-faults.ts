@@ -1,5 +1,6 @@
 /** The faults that do not work on local members of etcd, and why. */
-import type { ClusterAction, FaultLimits } from '../cluster/driver.ts';
+import type { ClusterAction } from '../cluster/actions.ts';
+import type { FaultLimits } from '../cluster/driver.ts';
 
 const CLIENTS =
   "this store's nodes inject it into their own client connections, and etcd has no such switch";

@@ -15,7 +15,8 @@ import {
 import { operationsBlockedBy } from '../../store/fault/node-fault-effect.ts';
 import { isFork } from '../../store/replica/state-comparison.ts';
 import { hasWithdrawn, whyNotServing } from '../../store/replica/status.ts';
-import type { ActiveFault, ClusterAction, ClusterStatus, ObservedNode } from '../cluster/driver.ts';
+import type { ClusterAction } from '../cluster/actions.ts';
+import type { ActiveFault, ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 import { listVoters } from '../cluster/voters.ts';
 
 /** Which nodes run, and which directed links (`from>to`) lose every message. */

@@ -9,7 +9,8 @@ import { formatCountWithNoun } from '../../base/text/wording.ts';
 import type { ClientFaultAction } from '../../store/fault/client-faults.ts';
 import { findFaultDescriptor, type NodeFaultAction } from '../../store/fault/cluster-faults.ts';
 import { describeNodeFault, operationsBlockedBy } from '../../store/fault/node-fault-effect.ts';
-import type { ClusterAction, ClusterStatus, MembershipChangeAction } from '../cluster/driver.ts';
+import type { ClusterAction, MembershipChangeAction } from '../cluster/actions.ts';
+import type { ClusterStatus } from '../cluster/driver.ts';
 import {
   type ClusterConnectivity,
   computeConnectivity,

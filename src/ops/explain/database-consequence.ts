@@ -4,7 +4,8 @@
 
 import { majority } from '../../base/majority.ts';
 import { formatByteSize } from '../../base/text/byte-size.ts';
-import type { ClusterAction, ClusterStatus, ObservedNode } from '../cluster/driver.ts';
+import type { ClusterAction } from '../cluster/actions.ts';
+import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 import { listVoters } from './connectivity.ts';
 import { observeMargin } from './diagnosis/margin.ts';
 

@@ -10,7 +10,8 @@ import { joinWithConjunction } from '../../base/text/wording.ts';
 import { isNodeFaultAction } from '../../store/fault/cluster-faults.ts';
 import { operationsBlockedBy } from '../../store/fault/node-fault-effect.ts';
 import { whyNotServing } from '../../store/replica/status.ts';
-import type { ActiveFault, ClusterAction, ClusterStatus } from '../cluster/driver.ts';
+import type { ClusterAction } from '../cluster/actions.ts';
+import type { ActiveFault, ClusterStatus } from '../cluster/driver.ts';
 import {
   type ClusterConnectivity,
   computeConnectivity,

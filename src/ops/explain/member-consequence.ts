@@ -2,7 +2,8 @@
 import { asNodeId, type NodeId } from '../../base/brand.ts';
 import { majority } from '../../base/majority.ts';
 import { formatCountWithNoun, joinWithConjunction } from '../../base/text/wording.ts';
-import type { ClusterStatus, MembershipChangeAction } from '../cluster/driver.ts';
+import type { MembershipChangeAction } from '../cluster/actions.ts';
+import type { ClusterStatus } from '../cluster/driver.ts';
 import { computeConnectivity, listVoters } from './connectivity.ts';
 import { countTolerated, formatTolerated, observeMargin } from './diagnosis/margin.ts';
 import { doesClusterReportLogEntries } from './log-cells.ts';

@@ -6,7 +6,8 @@
 import stringWidth from 'string-width';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { wrapWithHangingIndent } from '../../base/text/cell-width.ts';
-import { type ClusterDriver, isMembershipChangeAction } from '../cluster/driver.ts';
+import { isMembershipChangeAction } from '../cluster/actions.ts';
+import type { ClusterDriver } from '../cluster/driver.ts';
 import type {
   CommandContext,
   CommandResult,

@@ -28,6 +28,7 @@ import {
   writeParamsSchema,
 } from './call-fields.ts';
 import { ETCD_METHOD_SPECS } from './etcd-methods.ts';
+import { nodeCheckSchema } from './health-schema.ts';
 import {
   keyValueSchema,
   keyVersionSchema,
@@ -45,7 +46,6 @@ import { RECOVERY_METHOD_SPECS } from './recovery-methods.ts';
 import {
   lifeSchema,
   memberStatusSchema,
-  nodeCheckSchema,
   nodeEventSchema,
   nodeEventTopicSchema,
   raftLogRowSchema,

@@ -1,7 +1,7 @@
 /**
  * The schemas of the status that a node reports. They are also the source of its types and their
  * comments: after a change, run `npm run generate:status-types`. Any optional field may be absent
- * from older nodes and recordings.
+ * from older nodes and recordings. `link-schema.ts` and `health-schema.ts` have some parts.
  */
 import { z } from 'zod';
 import {
@@ -18,6 +18,22 @@ import {
 import { lazyValue } from '../../base/once.ts';
 import { VOTE_REFUSAL_REASONS } from '../raft/messages.ts';
 import { HALT_CAUSES, RECOVERY_HALTS } from '../replica/halt.ts';
+import {
+  damagedFile,
+  diskSpace,
+  endedRunSchema,
+  fatalErrorSchema,
+  fileCheckReport,
+  groupMemory,
+  healthFields,
+  loggedError,
+  nodeCheckSchema,
+  resolvedName,
+  restartReport,
+  startProblem,
+  tcpCounters,
+} from './health-schema.ts';
+import { addressAnswerSchema, linkStatus, processAddress, refusedCopy } from './link-schema.ts';
 
 const roleField = z.enum(['follower', 'pre-candidate', 'candidate', 'leader', 'learner']);
 const refusalField = z.enum(VOTE_REFUSAL_REASONS);
@@ -38,13 +54,6 @@ const peerProgress = lazyValue(() =>
   }),
 );
 
-const processAddress = lazyValue(() =>
-  z.object({
-    url: shortTextSchema.describe('The address in its own node.json, which clones share.'),
-    ip: shortTextSchema.describe('The IP address from which it connected.'),
-  }),
-);
-
 export const lifeSchema = z.string().regex(/^[0-9a-f]{16}$/);
 
 export const haltSchema = lazyValue(() =>
@@ -58,144 +67,6 @@ export const haltSchema = lazyValue(() =>
     peer: nodeIdSchema.optional(),
     address: shortTextSchema.optional(),
     index: logIndexSchema.optional(),
-  }),
-);
-
-export const addressAnswerSchema = lazyValue(() =>
-  z.object({
-    kind: z
-      .enum(['node', 'other-program', 'closed', 'mute', 'nothing'])
-      .describe('`mute`: it accepts connections and says nothing. `nothing`: it accepts none.'),
-    text: shortTextSchema.describe(
-      'A clause that can follow `At HOST:PORT,`. It contains text from the other end.',
-    ),
-    certificate: z
-      .object({
-        names: z.array(shortTextSchema).describe('Its DNS names.'),
-        startsAt: finiteNumberSchema,
-        endsAt: finiteNumberSchema,
-      })
-      .optional(),
-  }),
-);
-
-const refusedCopy = lazyValue(() =>
-  z.object({
-    kind: z
-      .enum(['second', 'older'])
-      .describe(
-        '`second`: another process of the member is connected. `older`: its disk was seen in a newer state.',
-      ),
-    copy: processAddress(),
-    member: processAddress(),
-  }),
-);
-
-const loggedError = lazyValue(() =>
-  z.object({ agoMs: nonNegativeIntSchema, text: shortTextSchema }),
-);
-
-const startProblem = lazyValue(() =>
-  z.object({
-    topic: z.enum(['configuration', 'certificate', 'address', 'data', 'room']),
-    level: z
-      .enum(['fatal', 'error', 'warning', 'note'])
-      .describe(
-        '`fatal`: the node cannot start. `error`: it may start, but cannot do its work. `note`: it may be intended.',
-      ),
-    text: shortTextSchema,
-    remedy: shortTextSchema.optional(),
-  }),
-);
-
-const resolvedName = lazyValue(() =>
-  z.object({
-    host: shortTextSchema,
-    ips: z.array(shortTextSchema),
-    error: shortTextSchema.optional(),
-  }),
-);
-
-export const nodeCheckSchema = lazyValue(() =>
-  z.object({
-    problems: z.array(startProblem()),
-    names: z
-      .array(resolvedName())
-      .describe("The members' host names, as the node's machine resolves them."),
-    errors: z
-      .array(loggedError())
-      .describe('The last warnings, errors and refused handshakes of its log, oldest first.'),
-    oldMachines: z
-      .array(z.object({ id: nodeIdSchema, url: shortTextSchema }))
-      .optional()
-      .describe(
-        'The halted nodes of another cluster whose handshakes it has refused in the last ten seconds.',
-      ),
-  }),
-);
-
-const linkStatus = lazyValue(() =>
-  z.object({
-    peer: nodeIdSchema,
-    connected: z.boolean(),
-    rttMs: finiteNumberSchema.nullable(),
-    queuedBytes: nonNegativeIntSchema,
-    url: shortTextSchema.optional().describe('The URL of the open connection.'),
-    movesTo: shortTextSchema
-      .optional()
-      .describe("The peer's address in the log, if the open connection goes to another one."),
-    isOutOfFiles: z
-      .boolean()
-      .optional()
-      .describe('Only while the peer reports that it has no file descriptor left.'),
-    refusal: shortTextSchema.optional().describe('Why the peer refuses the connection.'),
-    refusalKind: shortTextSchema
-      .optional()
-      .describe(
-        'Such as `other-cluster` or `certificate`. Absent if either node runs release 0.6.0 or older.',
-      ),
-    silentMs: nonNegativeIntSchema
-      .optional()
-      .describe('Time since the peer was last heard. Idle peers ping each second.'),
-    failure: shortTextSchema
-      .optional()
-      .describe('Why the last connection to the peer failed or ended.'),
-    failureKind: z
-      .enum(['halted', 'refused', 'other'])
-      .optional()
-      .describe(
-        '`halted`: the process that answers has halted. `refused`: it has rejected the handshake for another reason.',
-      ),
-    refusedCopy: refusedCopy()
-      .optional()
-      .describe(
-        "A second or older copy of the peer that was refused in the last seconds, and where the member's disk is.",
-      ),
-    isFull: z.boolean().optional().describe('Only while the peer reports that its disk is full.'),
-    pings: z
-      .object({ count: nonNegativeIntSchema, late: nonNegativeIntSchema })
-      .optional()
-      .describe(
-        'The pings of the last half minute, and how many took much longer than the fastest.',
-      ),
-    shortRuns: nonNegativeIntSchema
-      .optional()
-      .describe('How many processes of the peer in a row have ended within 30 s of connecting.'),
-    incomingIp: shortTextSchema
-      .optional()
-      .describe("Where the peer's own connection to this node comes from, while it is open."),
-    breaks: z
-      .object({ count: nonNegativeIntSchema, last: loggedError() })
-      .optional()
-      .describe(
-        "How often the connection to the peer's latest process broke in the last ten minutes, and why it last did.",
-      ),
-    failedStart: loggedError()
-      .optional()
-      .describe('Why the peer could not start, if it has reported that since it last connected.'),
-    answer: addressAnswerSchema()
-      .optional()
-      .describe("What answers at the peer's address, while connections to it fail."),
   }),
 );
 
@@ -301,121 +172,6 @@ const problemFields = () => ({
   reloadFailure: shortTextSchema
     .optional()
     .describe('Why the last reload of the tokens and certificates failed.'),
-});
-
-export const endedRunSchema = lazyValue(() =>
-  z.object({
-    startedAt: finiteNumberSchema,
-    end: z
-      .enum(['stopped', 'failed', 'killed'])
-      .describe(
-        '`failed`: a fatal error. `killed`: it left no word, as after SIGKILL or a power failure.',
-      ),
-    isOutOfMemory: z
-      .boolean()
-      .optional()
-      .describe(
-        "The kernel killed a process of the node's cgroup for lack of memory before the next start.",
-      ),
-  }),
-);
-
-export const fatalErrorSchema = lazyValue(() =>
-  z.object({ time: finiteNumberSchema, error: shortTextSchema }),
-);
-
-const restartReport = lazyValue(() =>
-  z.object({
-    count: nonNegativeIntSchema,
-    runs: z.array(endedRunSchema()).max(64).describe('The latest former processes, oldest first.'),
-    startedAt: finiteNumberSchema.describe(
-      'When the present process began to serve, in milliseconds since 1970.',
-    ),
-    lastFatal: fatalErrorSchema().optional(),
-  }),
-);
-
-/**
- * Sizes are not limited to safe integers, since some file systems report the largest number that
- * they can.
- */
-const diskSpace = lazyValue(() =>
-  z.object({
-    dir: shortTextSchema,
-    freeBytes: finiteNumberSchema,
-    totalBytes: finiteNumberSchema,
-    freeInodes: finiteNumberSchema
-      .optional()
-      .describe('Absent if the file system has no fixed number of inodes.'),
-    totalInodes: finiteNumberSchema.optional(),
-  }),
-);
-
-const damagedFile = lazyValue(() => z.object({ file: shortTextSchema, detail: shortTextSchema }));
-
-const fileCheckReport = lazyValue(() =>
-  z.object({
-    checkedAt: finiteNumberSchema
-      .optional()
-      .describe('When the last pass over the files ended. Absent during the first.'),
-    damaged: z.array(damagedFile()),
-  }),
-);
-
-const groupMemory = lazyValue(() =>
-  z.object({
-    group: shortTextSchema,
-    usedBytes: finiteNumberSchema.describe('Without the memory that the kernel can drop.'),
-    limitBytes: finiteNumberSchema,
-  }),
-);
-
-const tcpCounters = lazyValue(() =>
-  z.object({
-    sent: nonNegativeIntSchema,
-    resent: nonNegativeIntSchema,
-    outOfOrder: nonNegativeIntSchema.describe(
-      'A link that is cut causes retransmissions too, but none of these.',
-    ),
-  }),
-);
-
-/** What the process observes about itself and its machine. Simulated nodes report none of it. */
-const healthFields = () => ({
-  restarts: restartReport()
-    .optional()
-    .describe(
-      'The number of former processes with this data folder, how the latest have ended, and the last fatal error.',
-    ),
-  space: diskSpace()
-    .optional()
-    .describe(
-      'The file system of the data folder. Totals leave out what is reserved for the superuser, as `df` does.',
-    ),
-  fileCheck: fileCheckReport()
-    .optional()
-    .describe("The result of the background check of the node's files."),
-  groupMemory: groupMemory()
-    .optional()
-    .describe(
-      'The cgroup with the lowest memory limit, if there is one, and the memory of all its processes.',
-    ),
-  tcp: tcpCounters()
-    .optional()
-    .describe(
-      'The TCP segments that the machine has sent, repeated, and received after a gap in the last ten seconds.',
-    ),
-  scheduling: z
-    .object({ runningShare: finiteNumberSchema, waitingShare: finiteNumberSchema })
-    .optional()
-    .describe(
-      'The shares of the last half minute in which the main thread ran, and waited for a processor. Only on Linux.',
-    ),
-  stalledShare: finiteNumberSchema
-    .optional()
-    .describe(
-      'The share of the last half minute in which the process would have made a ping late.',
-    ),
 });
 
 const clocks = {

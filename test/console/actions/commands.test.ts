@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId, asRevision } from '../../../src/base/brand.ts';
 import { act } from '../../../src/console/actions/commands.ts';
-import type { ClusterAction, ClusterStatus } from '../../../src/ops/cluster/driver.ts';
+import type { ClusterAction } from '../../../src/ops/cluster/actions.ts';
+import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { failedResult } from '../../../src/ops/commands/failure.ts';
 import { ConsoleSession } from '../../support/console-session.ts';
 import { consoleState, press, send } from '../../support/console-state.ts';

@@ -7,11 +7,8 @@ import { LIMITS } from '../../../src/base/limits.ts';
 import type { ScheduledSimFault } from '../../../src/lab/sim/faults/faults.ts';
 import { SIM_IMMEDIATE_FIRST_START } from '../../../src/lab/sim/faults/first-start.ts';
 import { SIM_EXTREME_CLOCK_RATES } from '../../../src/lab/sim/faults/kinds/clock.ts';
-import {
-  generateSimOptions,
-  type SimLeaderLeaseOptions,
-  type SimOptions,
-} from '../../../src/lab/sim/options.ts';
+import { generateSimOptions, type SimOptions } from '../../../src/lab/sim/options.ts';
+import type { SimLeaderLeaseOptions } from '../../../src/lab/sim/raft-options.ts';
 import { simulateCluster } from '../../../src/lab/sim/run.ts';
 import { searchSize } from '../../support/search-size.ts';
 

@@ -6,9 +6,9 @@
 import { asNodeId, asTerm } from '../../../src/base/brand.ts';
 import type { RpcError } from '../../../src/base/errors.ts';
 import { KvClient } from '../../../src/client/kv-client.ts';
+import type { ClusterAction } from '../../../src/ops/cluster/actions.ts';
 import type {
   ActiveFault,
-  ClusterAction,
   ClusterDriver,
   ClusterStatus,
   DriverCapability,

@@ -1,6 +1,6 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
-import type { ActionOptions } from '../../../src/ops/cluster/driver.ts';
+import type { ActionOptions } from '../../../src/ops/cluster/actions.ts';
 import { createWriteProtection, withWriteGate } from '../../../src/ops/cluster/write-gate.ts';
 import { openEtcdCluster } from '../../../src/ops/etcd/open-etcd.ts';
 import { NO_CREDENTIALS } from '../../../src/ops/etcd/transport/transport.ts';

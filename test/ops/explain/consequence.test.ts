@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
-import type { ActiveFault, ClusterAction, ClusterStatus } from '../../../src/ops/cluster/driver.ts';
+import type { ClusterAction } from '../../../src/ops/cluster/actions.ts';
+import type { ActiveFault, ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { parseStoredFault } from '../../../src/ops/cluster/faults/active-fault.ts';
 import { predictActionConsequence } from '../../../src/ops/explain/consequence.ts';
 import type { DiskFaultEffect } from '../../../src/store/fault/plan.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
-import type { ClusterAction } from '../../../src/ops/cluster/driver.ts';
+import type { ClusterAction } from '../../../src/ops/cluster/actions.ts';
 import { predictActionConsequence } from '../../../src/ops/explain/consequence.ts';
 import { fakeClusterStatus, withNode } from '../../support/fake-picture.ts';
 

@@ -1,7 +1,7 @@
 /** The bug: predictions and explanations counted learners towards a majority. */
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
-import type { ClusterAction } from '../../../src/ops/cluster/driver.ts';
+import type { ClusterAction } from '../../../src/ops/cluster/actions.ts';
 import {
   computeConnectivity,
   connectivityAfterAction,

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
-import type { ClusterStatus, MembershipChangeAction } from '../../../src/ops/cluster/driver.ts';
+import type { MembershipChangeAction } from '../../../src/ops/cluster/actions.ts';
+import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { predictActionConsequence } from '../../../src/ops/explain/consequence.ts';
 import { fakeClusterStatus, withNode } from '../../support/fake-picture.ts';
 

@@ -4,7 +4,8 @@
  */
 
 import type { NodeId } from '../../../base/brand.ts';
-import type { ClusterAction, DriverCapability } from '../../../ops/cluster/driver.ts';
+import type { ClusterAction } from '../../../ops/cluster/actions.ts';
+import type { DriverCapability } from '../../../ops/cluster/driver.ts';
 import { parsePartitionGroups } from '../../../ops/commands/node-set.ts';
 import { listVoters } from '../../../ops/explain/connectivity.ts';
 import { predictActionConsequence } from '../../../ops/explain/consequence.ts';

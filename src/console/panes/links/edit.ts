@@ -6,7 +6,8 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { clamp } from '../../../base/numbers.ts';
 import { formatDuration } from '../../../base/text/duration.ts';
-import type { ActiveFault, ClusterAction } from '../../../ops/cluster/driver.ts';
+import type { ClusterAction } from '../../../ops/cluster/actions.ts';
+import type { ActiveFault } from '../../../ops/cluster/driver.ts';
 import {
   findNewestLinkFault,
   formatLinkImpairment,

@@ -32,7 +32,8 @@ import type {
   PowerLossFaultAction,
   ProcessFaultAction,
 } from '../../../store/fault/process-faults.ts';
-import type { ClusterActionResult, EndedFault, NodeProcessState, RepairAction } from '../driver.ts';
+import type { ClusterActionResult, RepairAction } from '../actions.ts';
+import type { EndedFault, NodeProcessState } from '../driver.ts';
 import { MAX_ACTIVE_FAULTS } from './active-fault.ts';
 import { createBriefFault } from './ended-faults.ts';
 import {

@@ -10,7 +10,7 @@ import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
 import { type MemberStatus, whyNotServing } from '../../../store/replica/status.ts';
 import { throwIfInterrupted } from '../action-handlers.ts';
-import type { ClusterActionResult } from '../driver.ts';
+import type { ClusterActionResult } from '../actions.ts';
 import { createBriefFault } from '../faults/ended-faults.ts';
 import {
   readLedger,

@@ -10,13 +10,9 @@ import { RpcError } from '../../../base/errors.ts';
 import { formatLine } from '../../../base/text/advised-line.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
+import type { ClusterActionResult, MembershipChangeAction, NewMemberAddress } from '../actions.ts';
 import { nextMemberId, podOf } from '../deployment/pod-names.ts';
-import type {
-  ClusterActionResult,
-  MembershipChangeAction,
-  NewMemberAddress,
-  NodeRoute,
-} from '../driver.ts';
+import type { NodeRoute } from '../driver.ts';
 import type { UpdateOptions } from '../files/folder-update.ts';
 import { formatHostAndPort, type MachineAddress, machineOf } from '../files/machine-address.ts';
 import { type ConnectionConfig, readConnectionConfig } from '../files/operator-folder.ts';

@@ -11,7 +11,7 @@ import {
 import { lazyValue } from '../../../base/once.ts';
 import { renderTimelineText } from '../../../check/timeline.ts';
 import { CLUSTER_INVARIANTS } from '../../../store/raft/invariants/invariant-list.ts';
-import type { InvariantCheckResult, SafetyChecks } from '../driver.ts';
+import type { InvariantCheckResult, SafetyChecks } from '../safety-checks.ts';
 
 /**
  * Minimum interval in milliseconds at which changed counters of the cluster's checks are recorded.

@@ -14,11 +14,8 @@ import {
 import { LIMITS } from '../../../base/limits.ts';
 import { lazyValue } from '../../../base/once.ts';
 import type { ClusterFaultKind } from '../../../store/fault/cluster-faults.ts';
-import {
-  addressAnswerSchema,
-  memberStatusSchema,
-  raftEventSchema,
-} from '../../../store/wire/status-schema.ts';
+import { addressAnswerSchema } from '../../../store/wire/link-schema.ts';
+import { memberStatusSchema, raftEventSchema } from '../../../store/wire/status-schema.ts';
 import { traceRecordsSchema } from '../../../store/wire/trace-methods.ts';
 import type { ClusterEvent, ClusterStatus, ObservedNode } from '../driver.ts';
 import { parseStoredFault } from '../faults/active-fault.ts';

@@ -4,8 +4,9 @@
  */
 
 import { LIMITS } from '../../../base/limits.ts';
-import type { ClusterEvent, ClusterStatus, EndedFault, SafetyChecks } from '../driver.ts';
+import type { ClusterEvent, ClusterStatus, EndedFault } from '../driver.ts';
 import { addEndedFaults, findEndedFaults, parseBriefFault } from '../faults/ended-faults.ts';
+import type { SafetyChecks } from '../safety-checks.ts';
 import {
   EMPTY_MESSAGE_TRACE,
   MessageLog,

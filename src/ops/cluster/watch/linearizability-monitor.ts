@@ -13,7 +13,7 @@ import {
 } from '../../../check/operation-recorder.ts';
 import type { WindowedVerdict } from '../../../check/windows.ts';
 import { StateHasher } from '../../../store/kv/state-hash.ts';
-import type { LinearizabilityStatus } from '../driver.ts';
+import type { LinearizabilityStatus } from '../safety-checks.ts';
 
 /**
  * Number of waiting operations at which their linearizability check starts at once, instead of

@@ -7,7 +7,7 @@ import type { KvClient } from '../../../client/kv-client.ts';
 import type { RaftEvent } from '../../../store/raft/messages.ts';
 import type { LogEntryId } from '../../../store/raft/stored-state.ts';
 import type { LogRow, MemberStatus } from '../../../store/replica/status.ts';
-import type { DriverChecks, SafetyChecks } from '../driver.ts';
+import type { DriverChecks, SafetyChecks } from '../safety-checks.ts';
 import { CheckWorker } from './check-worker.ts';
 import { LinearizabilityMonitor } from './linearizability-monitor.ts';
 import { LiveInvariants } from './live-invariants.ts';

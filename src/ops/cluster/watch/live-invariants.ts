@@ -26,7 +26,7 @@ import type {
 import type { RaftEvent } from '../../../store/raft/messages.ts';
 import type { LogEntryId } from '../../../store/raft/stored-state.ts';
 import type { LogRow, MemberStatus } from '../../../store/replica/status.ts';
-import type { ComparedLogRange, InvariantCheckResult } from '../driver.ts';
+import type { ComparedLogRange, InvariantCheckResult } from '../safety-checks.ts';
 import { CommittedReader, LogPageReadScheduler } from './committed-reader.ts';
 import { WriteCounter } from './write-counter.ts';
 

@@ -10,13 +10,8 @@ import { didYouMean } from '../../../base/text/suggest.ts';
 import { formatCountWithNoun, joinWithConjunction } from '../../../base/text/wording.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import { whyNotServing } from '../../../store/replica/status.ts';
-import type {
-  ClusterStatus,
-  Dialect,
-  MembershipChangeAction,
-  NewMemberAddress,
-  ObservedNode,
-} from '../../cluster/driver.ts';
+import type { MembershipChangeAction, NewMemberAddress } from '../../cluster/actions.ts';
+import type { ClusterStatus, Dialect, ObservedNode } from '../../cluster/driver.ts';
 import { parseMachineAddresses } from '../../cluster/files/machine-address.ts';
 import { isServing, listVoters } from '../../explain/connectivity.ts';
 import { countTolerated, formatTolerated, observeMargin } from '../../explain/diagnosis/margin.ts';

@@ -28,7 +28,8 @@ import {
   MAX_WRITE_NUMBER,
 } from '../../../store/fault/plan-limits.ts';
 import { MESSAGE_KINDS } from '../../../store/replica/trace.ts';
-import type { ActiveFault, ClusterAction, ClusterStatus } from '../../cluster/driver.ts';
+import type { ClusterAction } from '../../cluster/actions.ts';
+import type { ActiveFault, ClusterStatus } from '../../cluster/driver.ts';
 import { toStoredFault } from '../../cluster/faults/active-fault.ts';
 import {
   type CommandArgs,

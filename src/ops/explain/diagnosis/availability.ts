@@ -7,7 +7,8 @@ import type { NodeId } from '../../../base/brand.ts';
 import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import { hasDamagedLog } from '../../../store/replica/status.ts';
-import type { ClusterAudit, ClusterStatus } from '../../cluster/driver.ts';
+import type { ClusterAudit } from '../../cluster/audit-report.ts';
+import type { ClusterStatus } from '../../cluster/driver.ts';
 import {
   computeConnectivity,
   countReachableVotes,

@@ -3,7 +3,7 @@
  * may be meant to do that.
  */
 import { joinWithConjunction as list } from '../../../base/text/wording.ts';
-import type { ClusterAudit } from '../../cluster/driver.ts';
+import type { ClusterAudit } from '../../cluster/audit-report.ts';
 import { byHand, type Finding } from '../finding.ts';
 
 export function findBlockedEtcdPorts(audit: ClusterAudit | undefined): readonly Finding[] {

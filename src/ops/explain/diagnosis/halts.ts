@@ -5,7 +5,8 @@ import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/
 import { describeReplacedNode } from '../../../store/net/connect-problem.ts';
 import type { Halt } from '../../../store/replica/halt.ts';
 import type { PeerConnectionStatus } from '../../../store/replica/status.ts';
-import type { ClusterAudit, ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
+import type { ClusterAudit } from '../../cluster/audit-report.ts';
+import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
 import { findLostFiles } from './lost-files.ts';
 import {

@@ -13,7 +13,8 @@ import {
   type PeerConnectionStatus,
 } from '../../../store/replica/status.ts';
 import { withoutLossAdvice } from '../../../store/storage/storage-error.ts';
-import type { ClusterAudit, ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
+import type { ClusterAudit } from '../../cluster/audit-report.ts';
+import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { reachesHaltedPeer } from '../node-texts.ts';
 import { describeName } from './names.ts';
 import { addressOf } from './remedies.ts';

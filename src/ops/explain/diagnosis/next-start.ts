@@ -3,7 +3,8 @@
  * explain, or as a new one.
  */
 import type { StartProblem } from '../../../store/replica/status.ts';
-import type { ClusterAudit, ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
+import type { ClusterAudit } from '../../cluster/audit-report.ts';
+import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import type { Finding, FindingKind } from '../finding.ts';
 import { describeCheck, onMachines, onPlatform } from './remedies.ts';
 import { isReporting } from './reports.ts';

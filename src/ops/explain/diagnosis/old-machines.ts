@@ -3,7 +3,8 @@
  * was given.
  */
 import { joinWithConjunction as list } from '../../../base/text/wording.ts';
-import type { ClusterAudit, ClusterStatus } from '../../cluster/driver.ts';
+import type { ClusterAudit } from '../../cluster/audit-report.ts';
+import type { ClusterStatus } from '../../cluster/driver.ts';
 import { byHand, type Finding } from '../finding.ts';
 import { backUp } from './remedies.ts';
 

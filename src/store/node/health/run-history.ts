@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { lazyValue } from '../../../base/once.ts';
 import type { EndedRun, FatalError, RestartReport } from '../../replica/status.ts';
-import { endedRunSchema, fatalErrorSchema } from '../../wire/status-schema.ts';
+import { endedRunSchema, fatalErrorSchema } from '../../wire/health-schema.ts';
 import { countOutOfMemoryKills } from './cgroup.ts';
 import { RUNS_FILE } from './runs-file.ts';
 

@@ -4,11 +4,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { asLogIndex, asNodeId, asWallClockTime } from '../../../../src/base/brand.ts';
-import type {
-  ClusterEvent,
-  ClusterStatus,
-  SafetyChecks,
-} from '../../../../src/ops/cluster/driver.ts';
+import type { ClusterEvent, ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
 import { ClusterRecording } from '../../../../src/ops/cluster/recording/recording.ts';
 import {
   InvalidRecordingError,
@@ -16,6 +12,7 @@ import {
   parseClusterRecording,
   saveClusterRecording,
 } from '../../../../src/ops/cluster/recording/recording-file.ts';
+import type { SafetyChecks } from '../../../../src/ops/cluster/safety-checks.ts';
 import { fakeChecks } from '../../../support/fake-checks.ts';
 import {
   FAKE_NOW,

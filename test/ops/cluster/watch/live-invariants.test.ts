@@ -12,7 +12,7 @@ import {
 import { createSeededRandom } from '../../../../src/base/random.ts';
 import type { SimCluster } from '../../../../src/lab/sim/machine/cluster.ts';
 import type { SimNode } from '../../../../src/lab/sim/machine/node.ts';
-import type { InvariantCheckResult } from '../../../../src/ops/cluster/driver.ts';
+import type { InvariantCheckResult } from '../../../../src/ops/cluster/safety-checks.ts';
 import { LiveInvariants } from '../../../../src/ops/cluster/watch/live-invariants.ts';
 import { encodeKvCommand } from '../../../../src/store/kv/command-text.ts';
 import { formatRaftLogRow } from '../../../../src/store/replica/log-row.ts';

@@ -4,7 +4,8 @@
  */
 import { expect, it } from 'vitest';
 import { asLogIndex, asNodeId } from '../../../../src/base/brand.ts';
-import type { ClusterAudit, ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
+import type { ClusterAudit } from '../../../../src/ops/cluster/audit-report.ts';
+import type { ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
 import { judgeSilentNode } from '../../../../src/ops/cluster/watch/silent-nodes.ts';
 import {
   listRecentErrors,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
-import type { ClusterAudit } from '../../../../src/ops/cluster/driver.ts';
+import type { ClusterAudit } from '../../../../src/ops/cluster/audit-report.ts';
 import { answerWhyQuestion } from '../../../../src/ops/commands/cluster/why-question.ts';
 import { listUncompared } from '../../../../src/ops/explain/diagnosis/drift.ts';
 import type { CredentialFingerprint } from '../../../../src/store/net/api/service.ts';

@@ -1,7 +1,8 @@
 /** Remedies fit the set-up that `init` has written, and findings claim only what is known. */
 import { expect, it } from 'vitest';
 import { asLogIndex, asNodeId } from '../../../../src/base/brand.ts';
-import type { ClusterAudit, ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
+import type { ClusterAudit } from '../../../../src/ops/cluster/audit-report.ts';
+import type { ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
 import {
   describePlannedRestart,
   refillNodes,

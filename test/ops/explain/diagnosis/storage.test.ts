@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { asMillis, asNodeId } from '../../../../src/base/brand.ts';
-import type { ClusterAudit, ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
+import type { ClusterAudit } from '../../../../src/ops/cluster/audit-report.ts';
+import type { ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
 import {
   listRecentErrors,
   reportOnMembers,

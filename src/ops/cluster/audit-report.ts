@@ -1,0 +1,57 @@
+/**
+ * The result of `ClusterDriver.audit`: the credentials, names and checks of the nodes, and what the
+ * operator's folder expects of them.
+ */
+
+import type { NodeId } from '../../base/brand.ts';
+import type { ErrorKind } from '../../base/errors.ts';
+import type { CredentialFingerprint } from '../../store/net/api/service.ts';
+import type { ClusterSettings, NodeCheck, ResolvedName } from '../../store/replica/status.ts';
+
+export interface ClusterAudit {
+  readonly credentials: ReadonlyMap<NodeId, readonly CredentialFingerprint[]>;
+  /** Why a running node did not list its credentials. */
+  readonly errors: ReadonlyMap<NodeId, ErrorKind>;
+  /** The `hostNames` that each node runs with. Releases up to 0.4.0 do not report them. */
+  readonly hostNames?: ReadonlyMap<NodeId, readonly string[]>;
+  /**
+   * The checks that running nodes report, since release 0.6.0. This program checks a silent node on
+   * this machine itself.
+   */
+  readonly checks?: ReadonlyMap<NodeId, NodeCheck>;
+  /** The members' host names, as this machine resolves them; absent for a local cluster. */
+  readonly names?: readonly ResolvedName[] | undefined;
+  /**
+   * The nodes at the given URLs that have halted because their cluster was replaced. They need not
+   * be members.
+   */
+  readonly replacedNodes?: readonly ReplacedNode[] | undefined;
+  /**
+   * Whether no node of this local cluster runs, and too few disks are intact for a start.
+   */
+  readonly needsRecovery?: boolean;
+  /** The nodes whose own port this machine reaches, but not their port for etcd's API. */
+  readonly blockedEtcdPorts?: readonly BlockedPort[];
+  /**
+   * The settings that the operator's folder expects. `adopted` names those that its next update
+   * takes from the nodes.
+   */
+  readonly folder?: {
+    readonly settings: ClusterSettings;
+    readonly adopted: readonly (keyof ClusterSettings)[];
+    readonly credentials: readonly CredentialFingerprint[];
+    readonly hostNames?: ReadonlyMap<string, readonly string[]>;
+  };
+}
+
+export interface BlockedPort {
+  readonly id: NodeId;
+  readonly url: string;
+  readonly reason: string;
+}
+
+export interface ReplacedNode {
+  readonly id: NodeId;
+  readonly url: string;
+  readonly clusterId: string | undefined;
+}
