@@ -4,7 +4,9 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import { joinWithConjunction as list } from '../../base/text/wording.ts';
+import { hasLostFiles } from '../../store/replica/halt.ts';
 import { hasDamagedLog, hasHarmfulDamage } from '../../store/replica/status.ts';
+import { clusterIdOf, type RecoveryState } from '../../store/wire/recovery-methods.ts';
 import { COPIES_FOLDER } from '../cluster/deployment/platform-commands.ts';
 import { type CopyChoice, chooseCopies } from '../cluster/recovery/copied-disks.ts';
 import { describeUnusedRecords } from '../cluster/recovery/join/unused-records.ts';
@@ -33,6 +35,7 @@ export class LiveSources {
   readonly #folder: string | undefined;
   readonly #lineWithCopies: string;
   #withDamagedLogs: readonly NodeId[] = [];
+  #withLogsInMemory: readonly NodeId[] = [];
   #copies: CopyChoice | null = null;
 
   /** `folder` has the copies. `lineWithCopies` is the command that reads them. */
@@ -53,6 +56,9 @@ export class LiveSources {
     const answers = await Promise.all(states.map(({ id }) => calls.statusOf(id)));
     const statuses = answers.filter((status) => status !== null);
     this.#withDamagedLogs = statuses.filter(hasDamagedLog).map(({ id }) => id);
+    this.#withLogsInMemory = statuses
+      .filter(({ halted, repairing }) => hasLostFiles(halted ?? null) && !repairing)
+      .map(({ id }) => id);
     const withDamagedFiles = statuses.filter(hasHarmfulDamage).map(({ id }) => id);
 
     const folder = this.#folder;
@@ -65,10 +71,27 @@ export class LiveSources {
     return { withDamagedFiles, findBetterData };
   }
 
-  describe(plan: LivePlan): {
+  /**
+   * A member that has lost its files while it ran still has every entry that it has acknowledged.
+   */
+  countMemoryAsIntact(plan: LivePlan): LivePlan {
+    const { best, intact, members } = plan;
+    const isOfSameStore = (member: RecoveryState): boolean =>
+      best !== null && clusterIdOf(member) === clusterIdOf(best) && member.life === best.life;
+    const inMemory = members.filter(
+      (member) =>
+        member.disk === 'damaged' &&
+        this.#withLogsInMemory.includes(member.id) &&
+        isOfSameStore(member),
+    );
+    return { ...plan, intact: [...intact, ...inMemory] };
+  }
+
+  describe(surveyed: LivePlan): {
     readonly choice: readonly string[];
     readonly warnings: readonly string[];
   } {
+    const plan = this.countMemoryAsIntact(surveyed);
     const copies = this.#copies;
     const warnings = [
       ...(copies === null ? [] : describeUnusedRecords(copies)),

@@ -100,7 +100,7 @@ export const DEFINITE_ERROR_BUGS: readonly Bug[] = [
     source,
     edits: [
       {
-        file: 'client/caller.ts',
+        file: 'client/attempts.ts',
         find: 'if (this.#call.changes && this.#maybeApplied) {',
         replace:
           "if (this.#call.changes && this.#maybeApplied && this.#call.method !== 'lease.grant') {",

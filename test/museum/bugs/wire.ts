@@ -131,7 +131,7 @@ export const WIRE_BUGS: readonly Bug[] = [
     source: '#44: Jepsen, indeterminate outcomes',
     edits: [
       {
-        file: 'client/caller.ts',
+        file: 'client/attempts.ts',
         find: 'if (this.#call.changes && this.#maybeApplied) {',
         replace: 'if (this.#call.changes && this.#maybeApplied && this.#last === null) {',
       },

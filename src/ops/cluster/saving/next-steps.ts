@@ -51,8 +51,9 @@ async function handOver(
   config: ClusterConfig,
   { memory, saved, warnings }: SavedNodes,
 ): Promise<readonly string[]> {
-  if ((await judgeMajority(listDataDirs(dir, config), memory)) === 'intact')
+  if ((await judgeMajority(listDataDirs(dir, config), memory)) === 'intact') {
     return saved.length === 0 ? [] : adviseStart(dir);
+  }
 
   if (memory.length > 0) await writeSavedMemory(dir, config, memory);
   return [...warnings, ...adviseRecovery(dir)];
@@ -73,8 +74,9 @@ export async function needsRecovery(dir: string, isStopped: boolean): Promise<bo
   const dataDirs = listDataDirs(dir, config);
   const withData = [...dataDirs.values()].filter(mayHoldData);
   // Nodes without any data start an empty store, unless their own folders are gone too.
-  if (withData.length === 0)
+  if (withData.length === 0) {
     return config.nodes.every(({ id }) => !existsSync(clusterFilePaths.node(dir, id)));
+  }
   if (isStopped && [...dataDirs.values()].every(mayHoldLog)) return false;
 
   return (await judgeMajority(dataDirs, [])) === 'lost';

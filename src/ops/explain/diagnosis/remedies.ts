@@ -218,8 +218,9 @@ export function reachAllMembers(cluster: ClusterStatus): readonly RemedyStep[] {
 /** No step restarts a node, since its memory may have more than any disk. */
 export function recoverOnMachines(cluster: ClusterStatus): readonly RemedyStep[] {
   const reporting = cluster.nodes.filter(isReporting);
-  if (!reporting.some(({ status }) => hasDamagedLog(status)))
+  if (!reporting.some(({ status }) => hasDamagedLog(status))) {
     return [runCommand('recover', '--live')];
+  }
 
   // A start cuts a log at its damage. The entries after it are only in the folder, and an intact
   // log can fill the hole before them.
