@@ -302,7 +302,8 @@ describe('a cluster of init', () => {
     const steps = await askDoctor(site);
     expect(steps.map(({ command }) => wordsOf(command ?? ''))).toEqual([['recover', '--live']]);
 
-    await follow(site, steps);
+    const [recovered] = await follow(site, steps);
+    expect(recovered?.err).toContain('No acknowledged write is lost.');
     await writers.stop();
     await expectKeys(site, [...early, ...writers.acknowledged]);
   });

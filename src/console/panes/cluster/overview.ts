@@ -45,7 +45,7 @@ import { drawPrograms, PROGRAMS_ROWS } from './programs.ts';
 
 type Rows = readonly Row[];
 
-/** The keys have room beside the events from this width on. */
+/** The keys have room beside the events from this width in cells on. */
 const SPLIT_FROM = 76;
 const SIDE_CELLS = 60;
 const MIN_PANEL_ROWS = 3;

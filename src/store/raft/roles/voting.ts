@@ -12,6 +12,7 @@ import type { RaftState } from '../state.ts';
  * neither the term nor the vote; for a vote, this node may first adopt the candidate's term.
  */
 export function answerVoteRequest(state: RaftState, request: VoteRequest): void {
+  // The verdict is set before each check, so that it names the reason for an early return.
   state.verdict = 'rival-members';
   if (state.hasRival) return;
 
@@ -20,6 +21,7 @@ export function answerVoteRequest(state: RaftState, request: VoteRequest): void 
   state.verdict = 'not-a-member';
   if (state.membership.current.removed?.includes(request.from) === true) return;
 
+  // `boundMs` is the time for which a leader may still rely on this node for its lease.
   const isBoundToLeader = (state.leaderIsAlive || state.boundMs > 0) && !request.transfer;
   // While its leader is alive, a follower does not even adopt the candidate's term: otherwise one
   // bad link could depose leader after leader.
