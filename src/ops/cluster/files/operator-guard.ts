@@ -26,7 +26,12 @@ export function refuseOperatorFolder(dir: string): void {
   const name = basename(dir);
   const path = resolve(dir) === resolve(name) ? `./${name}` : resolve(dir);
   throw new ClusterError(
-    `${dir} is the folder of a deployment, which local commands leave alone. Write --cluster ${quoteForUserShell(path)} to use that deployment, or choose another name for a local cluster.`,
+    [
+      `${dir} is the folder of a deployment, not a local cluster.`,
+      `Write --cluster ${quoteForUserShell(path)} to use that deployment with commands such as status, get and put.`,
+      'Commands such as start, stop and rm work only on local clusters, so choose another name for them.',
+      "Start and stop a deployment's nodes on their own machines.",
+    ].join(' '),
   );
 }
 

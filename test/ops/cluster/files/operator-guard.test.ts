@@ -7,7 +7,7 @@ import { parseMachineAddresses } from '../../../../src/ops/cluster/files/machine
 import { createMachineFolders } from '../../../../src/ops/cluster/files/machine-folders.ts';
 import { listClusters } from '../../../../src/ops/cluster/launch/lifecycle.ts';
 import { assertClusterNameFree } from '../../../../src/ops/cluster/recovery/restore-cluster.ts';
-import { cli } from '../../../cli/fake-io.ts';
+import { cli, type Run } from '../../../cli/fake-io.ts';
 
 let home = '';
 let dir = '';
@@ -30,6 +30,19 @@ it.each(['status', 'stop', 'separate', 'rm', 'start 1 --detach'])(
     );
     expect([exit, err]).toEqual([1, expect.stringContaining(`Write --cluster ${dir} `)]);
     expect(readdirSync(dir, { recursive: true })).toEqual(before);
+  },
+);
+
+it.each(['start', 'stop', 'rm'])(
+  'says that %s cannot be used with the path either',
+  async (name) => {
+    const run = (cluster: string): Promise<Run> =>
+      cli([name, '--home', home, '--cluster', cluster, '--yes'], { opensRealClusters: true });
+
+    expect((await run('prod')).err).toMatch(
+      new RegExp(`\\b${name}\\b[^.]* only on local clusters`),
+    );
+    expect((await run(dir)).err).toContain('only on this machine');
   },
 );
 
