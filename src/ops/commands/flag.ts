@@ -84,6 +84,14 @@ export const flag = {
     absent: [],
     parse: (text, _, previous) => [...previous, text],
   }),
+  /** Refuses a repetition, where taking the last value would mislead. `next` is the advice. */
+  once: <T>(single: Flag<T | null>, next: string): Flag<T | null> => ({
+    ...single,
+    parse: (text, label, previous) => {
+      if (previous !== null) throw new UsageError(`${label} can be given only once`, { next });
+      return single.parse(text, label, previous);
+    },
+  }),
   choice: <const T extends string>(summary: string, choices: readonly T[]): OptionalFlag<T> =>
     custom({ kind: 'choice', summary, choices }, (text, label) =>
       parseChoice(text, label, choices),

@@ -192,7 +192,7 @@ describe('--document', () => {
     ['a.yaml', PROFILES, [], `choose one with --document N: ${LIST};`],
     ['a.yaml', PROFILES, ['--document', '5'], `has 4 YAML documents: ${LIST};`],
     ['a.yaml', PROFILES, ['--document', '3'], 'line 11: the tag "!Ref"'],
-    ['a.yaml', PROFILES, ['--document', '0'], '--document'],
+    ['a.yaml', PROFILES, ['--document', '0'], '--document cannot be "0"'],
     ['a.yaml', 'a: 1\n---\n]\n---\nb: 2', ['--document', '1'], 'line 3: not valid YAML'],
     ['a.yaml', '---\n', ['--document', '1'], 'has 0 YAML documents;'],
     ['a.json', '{"a": 1}', ['--document', '1'], '--document is for YAML'],
@@ -200,6 +200,19 @@ describe('--document', () => {
     const { exit, err, keys } = await importFile(name, content, ...flags);
     expect([exit > 0, err, keys]).toEqual([true, expect.stringContaining(cause), {}]);
     expect(err).not.toContain('secret');
+  });
+
+  it('refuses to be repeated, while other flags take their last value', async () => {
+    const flags = ['--prefix', 'x/', '--prefix', 'y/', '--document', '1'];
+    const content = 'a: 1\n---\nb: 2';
+    expect((await importFile('a.yaml', content, ...flags)).keys).toEqual({ 'y/a': '1' });
+
+    const { exit, err, keys } = await importFile('a.yaml', content, ...flags, '--document=2');
+    expect([exit, err, keys]).toEqual([
+      2,
+      expect.stringMatching(/never merged.*own --prefix/s),
+      {},
+    ]);
   });
 });
 

@@ -49,9 +49,12 @@ export const DATA_PROGRAMS = [
       ),
       prefix: flag.key('add this prefix to every key'),
       flatten: flag.switch('make a key of each nested value in YAML or JSON, such as db/host'),
-      document: flag.integer(
-        'read this document of a YAML file that has several, counted from 1 without the empty ones',
-        1,
+      document: flag.once(
+        flag.integer(
+          'read this document of a YAML file that has several, counted from 1 without the empty ones',
+          1,
+        ),
+        'documents are never merged, so import each one separately, with its own --prefix',
       ),
       prune: flag.switch(
         'make --prefix equal to the file: write only what differs, and delete the keys that the file lacks',
