@@ -56,7 +56,7 @@ const REACTION = {
   INTERNAL: 'unknown',
 } as const satisfies Record<ErrorKind, string>;
 
-export type Outcome =
+export type AttemptOutcome =
   | { readonly type: 'answer'; readonly value: unknown }
   | { readonly type: 'error'; readonly error: RpcError }
   /**
@@ -75,7 +75,7 @@ export type Outcome =
   /** Outcome of an attempt: the deadline passed before it could be sent. */
   | { readonly type: 'late' };
 
-type Failure = Exclude<Outcome, { readonly type: 'answer' | 'held' | 'late' }>;
+type Failure = Exclude<AttemptOutcome, { readonly type: 'answer' | 'held' | 'late' }>;
 
 /** Whether a node of an older release answers the parameter `after` with this error. */
 export function mayMeanUnknownParameter({ kind, data }: RpcError): boolean {

@@ -3,7 +3,7 @@
 import { errorMessageOf } from '../base/cluster-error.ts';
 import { type ErrorKind, isClientLimit, RpcError } from '../base/errors.ts';
 import { LIMITS } from '../base/limits.ts';
-import { Attempts, mayMeanUnknownParameter, type Outcome } from './attempts.ts';
+import { type AttemptOutcome, Attempts, mayMeanUnknownParameter } from './attempts.ts';
 import type { ClientCall } from './client-call.ts';
 import { isOtherCluster } from './cluster-pin.ts';
 import type { NodeConnection } from './connection.ts';
@@ -109,7 +109,11 @@ export class Caller {
     return endpoint;
   }
 
-  async #connect(endpoint: NodeEndpoint, call: ClientCall, silenceMs: number): Promise<Outcome> {
+  async #connect(
+    endpoint: NodeEndpoint,
+    call: ClientCall,
+    silenceMs: number,
+  ): Promise<AttemptOutcome> {
     const begunAt = this.#pool.runtime.clock.now();
     try {
       const connection = await call.deadline.within(this.#pool.connect(endpoint), FIRST_SURVEY_MS);
@@ -127,7 +131,7 @@ export class Caller {
     connection: NodeConnection,
     call: ClientCall,
     silenceMs: number,
-  ): Promise<Outcome> {
+  ): Promise<AttemptOutcome> {
     const { deadline, gate } = call;
     const remainingMs = Math.min(Math.ceil(deadline.remainingMs), LIMITS.maxRequestDeadlineMs);
     if (remainingMs === 0) return { type: 'late' };
@@ -228,7 +232,7 @@ function unreachable(
   endpoint: NodeEndpoint,
   why: string,
   refusal: ErrorKind | null = null,
-): Outcome {
+): AttemptOutcome {
   const detail = `${endpoint.id ?? endpoint.url}: ${why}`;
   return { type: 'unreachable', error: new RpcError(refusal ?? 'NO_QUORUM', { detail }) };
 }
