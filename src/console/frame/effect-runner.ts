@@ -402,7 +402,9 @@ export class EffectRunner {
       );
     };
 
-    const consequence = effect.isConfirmed ? null : await question('prompt');
+    const consequence = effect.isConfirmed
+      ? null
+      : await this.#faultOrder.orderQuestion(action, question('prompt'));
     if (consequence === null) return run();
 
     if (spec?.review !== undefined) this.#asked = { id, run };

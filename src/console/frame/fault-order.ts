@@ -26,9 +26,24 @@ export class FaultOrder {
   readonly #clock: Timers;
   /** The label of each fault that has not reached the nodes yet, by its result. */
   readonly #injecting = new Map<Promise<unknown>, string>();
+  /** Settles when it is known whether the newest typed fault needs a confirmation. */
+  #lastFaultQuestion: Promise<unknown> = Promise.resolve();
 
   constructor(clock: Timers) {
     this.#clock = clock;
+  }
+
+  /**
+   * A typed fault reaches `run` only once its question is known, and a read has none to prepare.
+   * So the question of a command is held back until those of all earlier faults are known.
+   */
+  orderQuestion<Question>(
+    action: ClusterAction | null,
+    question: Promise<Question>,
+  ): Promise<Question> {
+    const ordered = Promise.all([question, this.#lastFaultQuestion]).then(([own]) => own);
+    if (action !== null && isLastingFaultAction(action)) this.#lastFaultQuestion = ordered;
+    return ordered;
   }
 
   async run<Result>(work: OrderedWork<Result>): Promise<Result> {

@@ -46,6 +46,34 @@ it.each(['put color blue', 'at n1 put color blue', 'del color', 'lease grant 10s
   },
 );
 
+describe('lines that arrive in one chunk', () => {
+  function openWithCallLog() {
+    const session = new ConsoleSession();
+    const injected = Promise.withResolvers<ClusterActionResult>();
+    const calls: string[] = [];
+    session.onCall = () => void calls.push('key');
+    session.cluster.onAct = ({ type }) => {
+      calls.push(type);
+      return injected.promise;
+    };
+    return { session, calls, finishFault: () => injected.resolve({ text: 'paused', fault: 1 }) };
+  }
+
+  it.each(['get a', 'put a 1', 'heal'])('sends %s after an earlier fault', async (line) => {
+    const { session, calls, finishFault } = openWithCallLog();
+    await session.type([':pause leader', 'enter', `:${line}`, 'enter'], null);
+    expect(calls).toEqual(['pause']);
+    finishFault();
+    await expect.poll(() => calls.length).toBeGreaterThan(1);
+  });
+
+  it.each(['get a', 'put a 1'])('does not hold %s for a later fault', async (line) => {
+    const { session } = openWithCallLog();
+    await session.type([`:${line}`, 'enter', ':pause leader', 'enter'], null);
+    expect(session.state.transcript.map(({ result }) => result !== null)).toEqual([true, false]);
+  });
+});
+
 it('sends a write after a fault that has failed', async () => {
   const session = new ConsoleSession();
   const injected = Promise.withResolvers<ClusterActionResult>();
