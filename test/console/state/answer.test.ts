@@ -125,3 +125,10 @@ it('keeps an answer that arrives after a change of the view, and an unknown outc
   await ask(cluster, 'at leader --isolate put x lost --deadline 1s', 1_500);
   expect(await cluster.press('3')).toContain('(unknown)');
 });
+
+it('names the command of an answer that comes after the next command was typed', async () => {
+  const session = new ConsoleSession();
+  session.store.put({ key: 'hello', value: 'world' });
+  await session.type([':get hello', 'enter', ':put q 1', 'enter'], null);
+  expect(session.text).toMatch(/› put q 1 +OK.*\n get hello: "world"/);
+});
