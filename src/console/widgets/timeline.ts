@@ -164,27 +164,45 @@ function drawLeaders(columns: readonly Column[], glyphs: Glyphs): Row {
   );
 
   const names = [...new Set(runs.flatMap(({ items: [phase] }) => phase?.leader ?? []))];
-  return runs.flatMap(({ items: [phase], items: { length } }, i): readonly Span[] => {
-    if (phase === undefined) return [blanks(length)];
-    if (phase.leader === null) {
-      return [
-        span(
-          firstFitting([' none', 'none'], length).padEnd(length),
-          phase.reason === null ? 'dim' : 'bad',
-        ),
-      ];
-    }
-
-    const name = shortenName(phase.leader, names, 20, glyphs.ellipsis);
+  const spans: Span[] = [];
+  // The runs are drawn from the right, because a label leaves room for the one after it.
+  let nextLabel = '';
+  for (const [i, { items }] of [...runs.entries()].reverse()) {
+    const [phase] = items;
+    const { length } = items;
     // A blank parts two leaders also without colours.
-    const cells = length > 1 && runs[i + 1]?.items[0]?.leader ? length - 1 : length;
-    const text = firstFitting(
-      [` ${name} ${glyphs.dot} term ${phase.term} `, ` ${name} T${phase.term}`, ` ${name}`, name],
-      cells,
-    );
+    const cells =
+      phase?.leader && length > 1 && runs[i + 1]?.items[0]?.leader ? length - 1 : length;
+    const room = /^\S/.test(nextLabel) ? length - 1 : cells;
+    const label = firstFitting(listLeaderLabels(phase, names, glyphs), room);
+    spans.unshift(...drawLeaderRun(phase, padEndToWidth(label, cells), length - cells));
+    nextLabel = label;
+  }
 
-    return [solid(padEndToWidth(text, cells), termStyle(phase.term)), blanks(length - cells)];
-  });
+  return spans;
+}
+
+/** Longest first. */
+function listLeaderLabels(
+  phase: Phase | undefined,
+  names: readonly string[],
+  glyphs: Glyphs,
+): readonly string[] {
+  if (phase === undefined) return [];
+  if (phase.leader === null) return [' none', 'none'];
+  const name = shortenName(phase.leader, names, 20, glyphs.ellipsis);
+  return [
+    ` ${name} ${glyphs.dot} term ${phase.term} `,
+    ` ${name} T${phase.term}`,
+    ` ${name}`,
+    name,
+  ];
+}
+
+function drawLeaderRun(phase: Phase | undefined, text: string, gap: number): readonly Span[] {
+  if (phase === undefined) return [blanks(text.length)];
+  if (phase.leader === null) return [span(text, phase.reason === null ? 'dim' : 'bad')];
+  return [solid(text, termStyle(phase.term)), blanks(gap)];
 }
 
 /**

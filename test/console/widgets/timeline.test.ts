@@ -54,6 +54,22 @@ it('draws writes, leaders and faults on one axis, with the gap of an outage', ()
   ]);
 });
 
+it('keeps a blank between the labels of leaders, however short their time', () => {
+  for (let killedAt = 500; killedAt <= 8_000; killedAt += 500) {
+    for (const gapMs of [2_000, 2_500]) {
+      const electedAt = killedAt + gapMs;
+      const short = addPhase(
+        addPhase(addPhase([], healthy, 0), killed, killedAt),
+        elected,
+        electedAt,
+      );
+      const timeline = { phases: short, writes, failures: [], end: electedAt + 500, cursor: null };
+      const [, leaders = []] = drawTimeline(timeline, 69, 4, UTF8_GLYPHS);
+      expect(plainText(leaders)).not.toMatch(/\Snone|none\S/);
+    }
+  }
+});
+
 it('marks a burst as off scale, instead of flattening the other seconds', () => {
   const burst = new Map([...writes, [20, 2_000]]);
   const [row = []] = drawTimeline(
