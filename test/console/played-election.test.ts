@@ -2,6 +2,7 @@
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { asNodeId, asTerm } from '../../src/base/brand.ts';
+import { nextRedrawDelayMs } from '../../src/console/frame/clock.ts';
 import { describeLastElection } from '../../src/console/launch/spoken-election.ts';
 import { listTraceLines } from '../../src/console/panes/messages/lines.ts';
 import { recentKeys } from '../../src/console/state/recent-keys.ts';
@@ -9,6 +10,7 @@ import { RecordingNavigator } from '../../src/console/state/recording-navigator.
 import type { State } from '../../src/console/state/state.ts';
 import { buildKeymap } from '../../src/console/terminal/key-preferences.ts';
 import { recordedDriver } from '../../src/ops/cluster/recording/past-driver.ts';
+import { describeClaim } from '../../src/ops/explain/election-sentences.ts';
 import { ConsoleBench, has } from '../support/console-bench.ts';
 import type { ConsoleSession } from '../support/console-session.ts';
 import { consoleState, press, promptOf, screenText } from '../support/console-state.ts';
@@ -205,6 +207,39 @@ describe('P', () => {
       effects: [],
     });
   });
+});
+
+it.each([
+  ['last', '.', ','],
+  ['first', ',', '.'],
+])('returns to the %s step of an election after steps beyond it', async (_, away, back) => {
+  const session = watchElections();
+  await session.press('<', '<', '<');
+  let step = stepOf(session);
+  while (stepOf(session) !== undefined) {
+    step = stepOf(session);
+    await session.press(away);
+  }
+  await session.press(away, back, back);
+  expect(stepOf(session)).toBe(step ?? expect.fail());
+});
+
+it('says what a node gives up when another one is faster', () => {
+  const claim = { kind: 'withdrawal', candidate: asNodeId('n1'), term: 2 } as const;
+  const { label } = describeClaim(claim, { quorum: 3, earlier: [] });
+  expect(label).toBe('n1 stops asking for pre-votes');
+});
+
+it('redraws a past moment when the offer of a second Ctrl-C expires', async () => {
+  const session = afterKill();
+  await session.press('<', 'ctrl-c', 'ctrl-l', 'ctrl-l', 'ctrl-l', 'ctrl-l');
+  expect(nextRedrawDelayMs(session.state)).toBe(301);
+});
+
+it('does not deny failed attempts when it finds no further election', async () => {
+  expect(await afterKill().press('P', '>')).toContain(
+    'No later election with a winner is recorded',
+  );
 });
 
 describe('a step', () => {

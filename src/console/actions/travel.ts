@@ -160,7 +160,9 @@ export function showMoment(
       back && begins !== null
         ? `: the recording starts at ${formatPastTime(begins, state.wall, false)}`
         : '';
-    const missing = `${back ? 'earlier' : 'later'} ${move.startsWith('election') ? 'election' : 'event'}`;
+    // Attempts that have ended without a new leader are not kept as an election.
+    const kind = move.startsWith('election') ? 'election with a winner' : 'event';
+    const missing = `${back ? 'earlier' : 'later'} ${kind}`;
     return notify(
       playback.reset(state),
       `No ${move === 'play' ? 'whole election' : missing} is recorded${since}.`,

@@ -12,6 +12,9 @@ const FRAME_MS = 100;
 /** Null when nothing on the screen depends on time. */
 export function nextRedrawDelayMs(state: State): number | null {
   const { status, now } = state;
+  const quitOfferMs = state.quitArmedUntil === null ? null : state.quitArmedUntil - now;
+  if (state.moment !== null && quitOfferMs !== null) return Math.min(SECOND_MS, quitOfferMs + 1);
+
   // While a past moment is displayed, only its age changes, once a second. In an opened recording
   // even that stays the same.
   if (state.moment !== null) return state.replay && state.flash === null ? null : SECOND_MS;
@@ -21,7 +24,7 @@ export function nextRedrawDelayMs(state: State): number | null {
     state.flash !== null && state.flash.until !== Number.POSITIVE_INFINITY
       ? state.flash.until - now
       : null,
-    state.quitArmedUntil === null ? null : state.quitArmedUntil - now,
+    quitOfferMs,
     state.rate.perSecond > 0 || state.rate.samples.length > 1 ? SECOND_MS : null,
     status.faults.length > 0 ? SECOND_MS : null,
     overlayOf(state)?.dueInMs?.(state) ?? null,

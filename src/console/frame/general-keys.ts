@@ -83,12 +83,14 @@ export function interrupt(state: State): State {
   const ends = state.torture === null ? stops : ' and ends the run';
   const drafts = describeDrafts(state);
   const text = `Ctrl-C again quits${state.debug?.isUnsaved ? ' without saving your run' : ends}.${drafts === null ? '' : ` That ${drafts}.`}`;
-  return notify({ ...state, quitArmedUntil: state.now + QUIT_ARMED_MS }, text, 'warn');
+  const until = state.now + QUIT_ARMED_MS;
+  return { ...state, quitArmedUntil: until, flash: { text, severity: 'warn', until } };
 }
 
 /** It always asks, because other programs describe or delete with this key. */
 function askToDetach(state: State): State {
-  const detail = describeDrafts(state) ?? "the nodes keep running, but this console's past is lost";
+  const detail =
+    describeDrafts(state) ?? 'the nodes keep running with their data; only the recording is lost';
   return show(state, 'confirm', {
     question: 'quit',
     detail,

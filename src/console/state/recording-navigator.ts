@@ -58,6 +58,8 @@ interface Stop extends Point {
 interface Position extends Point {
   /** The election whose steps the user follows. */
   readonly tour?: { readonly stops: readonly Stop[]; readonly index: number };
+  /** Set after steps out of an election, so that the opposite steps lead back into it. */
+  readonly wayBack?: { readonly steps: 1 | -1; readonly to: Position };
 }
 
 const SCRUB_MS = 1_000;
@@ -135,13 +137,13 @@ export class RecordingNavigator {
       case 'end':
         return { time: span.to, event: null };
       case 'event-back':
-        return (
-          stepBy(from, -1) ??
-          past.events.findLast((each) => isBefore(each) && isRecorded(each)) ??
-          null
+        return stepOrLeave(
+          from,
+          -1,
+          past.events.findLast((each) => isBefore(each) && isRecorded(each)),
         );
       case 'event-on':
-        return stepBy(from, 1) ?? past.events.slice(here).find(isRecorded) ?? null;
+        return stepOrLeave(from, 1, past.events.slice(here).find(isRecorded));
       case 'election-back':
         return this.#findBeginning(past.elections.toReversed(), isBefore);
       case 'election-on':
@@ -256,6 +258,15 @@ export class RecordingNavigator {
 function stopAt(stops: readonly Stop[], index: number): Position | null {
   const stop = stops[index];
   return stop === undefined ? null : { time: stop.time, event: stop.event, tour: { stops, index } };
+}
+
+/** Goes to the adjacent step of an election, or back towards it, or else to `event`. */
+function stepOrLeave(from: Position, steps: 1 | -1, event: Point | undefined): Position | null {
+  if (from.wayBack?.steps === steps) return from.wayBack.to;
+  const step = stepBy(from, steps);
+  if (step !== null || event === undefined) return step;
+  if (from.tour === undefined && from.wayBack === undefined) return event;
+  return { ...event, wayBack: { steps: steps === 1 ? -1 : 1, to: from } };
 }
 
 /** Null outside of an election, and beyond its ends. */

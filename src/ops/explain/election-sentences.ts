@@ -154,8 +154,8 @@ const DESCRIPTIONS: {
   withdrawal: ({ candidate, term }) => ({
     type: 'note',
     nodes: [candidate],
-    label: `${candidate} is too late, and gives up`,
-    text: `${candidate} has asked for pre-votes too, but gives up: another node was faster, and has started term ${term}.`,
+    label: `${candidate} stops asking for pre-votes`,
+    text: `${candidate} has asked for pre-votes too, but stops asking: another node was faster, and has started term ${term}.`,
   }),
   defeat: (claim, { quorum }) => ({
     type: 'note',

@@ -471,6 +471,16 @@ describe('leaving', () => {
     expect(press(once.state, ['ctrl-c'], 2_000).effects).toEqual([]);
   });
 
+  it('offers the second Ctrl-C only while it quits', () => {
+    const once = press(healthy(), ['ctrl-c']).state;
+    expect(press(once, ['ctrl-l'], 1_400).state.flash?.text).toContain('Ctrl-C again quits');
+    expect(press(once, ['ctrl-l'], 1_500).state.flash).toBeNull();
+  });
+
+  it('says that the data stays before it leaves the nodes running', () => {
+    expect(screenText(press(healthy(), ['d']).state)).toMatch(/their data.*recording is lost/s);
+  });
+
   it('Ctrl-C clears a written line before anything else', () => {
     const written = press(healthy(), ['8', 'abc']).state;
     const cleared = press(written, ['ctrl-c']).state;
