@@ -64,9 +64,9 @@ export class ConsoleBench {
     return this.output.until(wanted);
   }
 
-  /** Presses `d`, and confirms its question. */
+  /** Presses `d`, and confirms its question. After other letters, `dy` would end a typed word. */
   async detach(): Promise<ConsoleExitResult> {
-    await this.type('d', has('y/N'));
+    await this.type('d', has('y/N'), 2_000);
     this.clock.forward(QUESTION_DEAD_MS);
     this.input.write('y');
     return this.ended;
