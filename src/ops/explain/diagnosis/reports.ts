@@ -3,7 +3,11 @@ import type { NodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { majority } from '../../../base/majority.ts';
 import { isReplacedFailure } from '../../../store/net/connect-problem.ts';
-import { isPeerSilent, type MemberStatus } from '../../../store/replica/status.ts';
+import {
+  hasHarmfulDamage,
+  isPeerSilent,
+  type MemberStatus,
+} from '../../../store/replica/status.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import {
   type ClusterConnectivity,
@@ -225,7 +229,10 @@ export function hasWholeMajority(cluster: ClusterStatus): boolean {
   const lost = cluster.nodes.filter(
     ({ id, status }) =>
       voters.includes(id) &&
-      (status?.halted !== undefined || status?.repairing || findRefuser(cluster, id) !== undefined),
+      (status?.halted !== undefined ||
+        status?.repairing ||
+        hasHarmfulDamage(status) ||
+        findRefuser(cluster, id) !== undefined),
   );
   return voters.length - lost.length >= majority(voters.length);
 }

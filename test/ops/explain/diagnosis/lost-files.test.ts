@@ -3,6 +3,7 @@
  * memory of a node.
  */
 import { describe, expect, it } from 'vitest';
+import { asNodeId } from '../../../../src/base/brand.ts';
 import type { ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
 import type { MemberStatus } from '../../../../src/store/replica/status.ts';
 import { fakeClusterStatus, fakeLog, withNode } from '../../../support/fake-picture.ts';
@@ -56,6 +57,21 @@ it.each(['down', 'paused'] as const)(
     );
   },
 );
+
+it('advises no refill while the nodes that serve have their data only in memory too', () => {
+  const fileCheck = {
+    damaged: [{ file: '/data/wal/00000001.log', detail: 'a record is damaged' }],
+  };
+  const cluster = withStatuses(
+    { ...MACHINES, leader: asNodeId('n1') },
+    {
+      n1: { fileCheck, version: '0.11.0' },
+      n2: { fileCheck, version: '0.11.0' },
+      n3: { ...alone, halted },
+    },
+  );
+  expect(adviceOf(cluster)).toBe('recover --live');
+});
 
 it('has a silent machine started before the recovery', () => {
   expect(adviceOf(withNode(withHaltedMajority(MACHINES), 'n1', { state: 'down' }, null))).toMatch(
