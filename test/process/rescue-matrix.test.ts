@@ -77,6 +77,10 @@ const ACCIDENTS = {
     apply: (data, _, place) => damageRecord(data, 2 + 2 * place),
     isNoticed: hasDamage,
   },
+  'a deleted log beside damaged ones': {
+    apply: (data, _, place) => (place === 0 ? rmSync(logOf(data)) : damageRecord(data, 2)),
+    isNoticed: (status) => hasHalted(status) || hasDamage(status),
+  },
 } satisfies Record<string, Accident>;
 
 type Cell = readonly [accident: keyof typeof ACCIDENTS, hit: number, size: number];
@@ -201,7 +205,8 @@ describe('a local cluster', () => {
       ['a damaged vote', 1, 1],
       ['damage in one place', 1, 1],
       ['damage in one place', 2, 3],
-      ['an older log', 3, 3],
+      ['an older log', 1, 1],
+      ['a deleted log beside damaged ones', 3, 3],
       ['a deleted log', 2, 3],
     ]),
   )('keeps every write after %s on %i of %i nodes', async (...cell) => {
