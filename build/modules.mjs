@@ -55,9 +55,9 @@ for (const file of ENTRIES) {
     // This module finds the package by its own location, so it cannot move into a deeper folder.
     external: /\/base\/package-files\.js$/,
     treeshake: { moduleSideEffects: 'no-external' },
-    // This thread is a second copy of the store. It needs no line numbers, since a failed seed can
-    // be repeated without it.
-    minify: file === SEED_THREAD ? { compress: false, mangle: false } : undefined,
+    // This thread is a second copy of the store. It needs neither line numbers nor the names of
+    // local variables, since a failed seed can be repeated without it.
+    minify: file === SEED_THREAD ? { compress: false, mangle: { toplevel: false } } : undefined,
   });
 }
 

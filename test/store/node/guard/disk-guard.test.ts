@@ -294,9 +294,11 @@ describe('a cluster that starts again from empty disks', () => {
     for (const id of THREE) renameSync(data(id), join(root, `${id}-saved`));
     await create(THREE);
     expect(await Promise.all(THREE.map(lifeOf))).not.toContain(life);
-    await expect(client.get('precious', { deadlineMs: 1_000 })).rejects.toThrow(
-      'started again from empty disks',
-    );
+    // On a busy machine, a call may end before the client has connected again.
+    const answers: unknown[] = [];
+    const read = async () => answers.push(await client.get('precious', { deadlineMs: 1_000 }));
+    await eventually(() => expect(read()).rejects.toThrow('started again from empty disks'));
+    expect(answers).toEqual([]);
 
     await stop('n1');
     revert('n1');
