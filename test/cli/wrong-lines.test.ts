@@ -322,6 +322,14 @@ it('says where the folder of a node is when inspect is given its name', async ()
   expect((await cli(['inspect', 'n1'])).err).toMatch(/There is no folder .*raftkv-tui ls\n/);
 });
 
+it('says what inspect reads when it is given a file', async () => {
+  const file = join(dir, 'nightly.backup');
+  writeFileSync(file, '');
+  const { err } = await cli(['inspect', file]);
+  expect(err).toContain(`${file} is a file, not the data folder of a node.`);
+  expect(err).toContain('raftkv-tui backup --verify');
+});
+
 it('names sh and rm in the help', async () => {
   expect((await cli(['--help'])).out).toMatch(/^ {2}rm {2}.*\n {2}sh {2}/m);
   expect((await cli(['help', 'shell'])).out).toContain('raftkv-tui sh\n');

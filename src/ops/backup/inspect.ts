@@ -1,5 +1,6 @@
 /** `inspect DIR`: prints what a stopped node has on its disk. */
 
+import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import { formatByteSize } from '../../base/text/byte-size.ts';
 import { alignTextColumns } from '../../base/text/columns.ts';
@@ -17,6 +18,7 @@ import { printLinesOrJson } from '../terminal/print.ts';
 
 const WRONG_PATH_ADVICE =
   'A local node has its folder in that of its cluster; to list those: raftkv-tui ls';
+const FILE_ADVICE = 'To check a backup: raftkv-tui backup --verify FILE';
 
 /**
  * Inspects a stopped node's disk and prints what is on it. Resolves with exit code 5 if anything is
@@ -28,7 +30,8 @@ export async function runInspectCommand({
   args,
   flags,
 }: CliCommandInvocation<'inspect'>): Promise<number> {
-  const data = await readStoppedNodeData(args[0] ?? '.', WRONG_PATH_ADVICE);
+  const path = args[0] ?? '.';
+  const data = await readStoppedNodeData(path, existsSync(path) ? FILE_ADVICE : WRONG_PATH_ADVICE);
   const newest = newestEntries(data, flags.entries);
   await printLinesOrJson(io, globals, toLines(data, newest), toJson(data, newest));
   return data.damage.length === 0 ? 0 : 5;

@@ -23,7 +23,7 @@ export class NodeStillRunningError extends ClusterError {
 
 /**
  * Rejects with a NodeStillRunningError if the node runs, or with a ClusterError that ends in
- * `advice` if `dir` does not exist.
+ * `advice` if `dir` is not a folder.
  */
 export async function readStoppedNodeData(
   dir: string,
@@ -75,6 +75,10 @@ function dataDirIn(dir: string, advice: string): string {
   const isThere = (path: string): boolean =>
     statSync(path, { throwIfNoEntry: false }) !== undefined;
   if (!isThere(dir)) throw new ClusterError(`There is no folder ${dir}. ${advice}`.trimEnd());
+  if (!statSync(dir).isDirectory()) {
+    throw new ClusterError(`${dir} is a file, not the data folder of a node. ${advice}`.trimEnd());
+  }
+
   const isData = [...HARD_STATE_FILE_NAMES, 'wal'].some((name) => isThere(join(dir, name)));
   return !isData && isThere(join(dir, 'data')) ? join(dir, 'data') : dir;
 }
