@@ -79,6 +79,14 @@ const MANY_NODES = 5;
 const MIN_TIMELINE_ROWS = 2;
 /** A large screen adds this many rows to the timeline. */
 const LARGE_TIMELINE_EXTRA_ROWS = 3;
+/** A lesson shows the full cards only if it has more rows than this. */
+const SHORT_LESSON_ROWS = 20;
+/** The keys get at least this share of the width, if they stand beside the events alone. */
+const KEYS_SHARE = 0.4;
+/** The first steps need these cells in addition to their text: the frame and a margin. */
+const STEPS_EXTRA_CELLS = FRAME_CELLS + 1;
+/** Several columns of values get spare cells, and more of them from the width `wideFrom` on. */
+const SPARE_VALUE_CELLS = { narrow: 4, wide: 14, wideFrom: 110 };
 
 /**
  * The height of each panel. `problems` has the rendered rows of the findings, and `rest` is the
@@ -146,7 +154,7 @@ export function renderClusterOverview(state: State, { width, height }: Area, gly
     return [
       ...upper,
       ...joinFrames(
-        [logPanel, drawTimePanel(state, { width, height: time + 2 }, glyphs), lower],
+        [logPanel, drawTimePanel(state, { width, height: time + FRAME_ROWS }, glyphs), lower],
         glyphs,
       ),
     ];
@@ -156,7 +164,8 @@ export function renderClusterOverview(state: State, { width, height }: Area, gly
   if (side === 0) return [...main, ...lower];
 
   const node = state.status.nodes.find(({ id }) => id === state.nodeCursor);
-  const details = node === undefined ? [] : renderNodeDetails(state, node, side - 2, glyphs);
+  const details =
+    node === undefined ? [] : renderNodeDetails(state, node, side - FRAME_CELLS, glyphs);
   const left = main.map((row) => fitRow(row, area.width, glyphs.ellipsis));
   return [...beside([left, framePanel(details, side, main.length, glyphs)]), ...lower];
 }
@@ -190,7 +199,7 @@ function drawLessonOverview(
   const upper = drawLessonSubject(state, page, { width, height }, glyphs);
 
   const fold = findLogFold(state);
-  const wanted = fold === null ? state.status.nodes.length + 3 : FOLDED_ROWS;
+  const wanted = fold === null ? state.status.nodes.length + LOG_EXTRA_ROWS : FOLDED_ROWS;
   const logs = height - upper.length >= wanted + MIN_PANEL_ROWS ? wanted : 0;
   const events = height - upper.length - logs;
 
@@ -222,7 +231,10 @@ function drawLessonSubject(
   const nodes = withKeys(
     drawCards(
       state,
-      { width, height: Math.min(height - MIN_PANEL_ROWS, height > 20 ? most : least) },
+      {
+        width,
+        height: Math.min(height - MIN_PANEL_ROWS, height > SHORT_LESSON_ROWS ? most : least),
+      },
       glyphs,
     ),
   );
@@ -327,10 +339,10 @@ function drawLogPanel(
   hint: Row = [],
 ): Rows {
   if (!doesClusterReportLogEntries(state.status)) {
-    return framePanel(renderDatabases(state, width - 2, glyphs), width, height, glyphs);
+    return framePanel(renderDatabases(state, width - FRAME_CELLS, glyphs), width, height, glyphs);
   }
 
-  const inner = { width: width - 2, height: height - 2 };
+  const inner = { width: width - FRAME_CELLS, height: height - FRAME_ROWS };
   const selected =
     state.marked.length === 0 ? [] : [span(`${state.marked.length} selected`, 'key')];
   const remark = [...filterRemark(filterOf(state, 'nodes')), ...selected];
@@ -376,7 +388,7 @@ function drawLists(state: State, { width, height }: Area, glyphs: Glyphs): Rows 
   const isSplit = planned.sides.length > 0;
   const panel = {
     ...planned,
-    steps: isSplit ? [] : drawFirstSteps(state, height - 2 - planned.keys.length, glyphs),
+    steps: isSplit ? [] : drawFirstSteps(state, height - FRAME_ROWS - planned.keys.length, glyphs),
   };
 
   if (state.lesson !== null || (width < SPLIT_FROM && !isSplit)) {
@@ -385,16 +397,17 @@ function drawLists(state: State, { width, height }: Area, glyphs: Glyphs): Rows 
 
   const forSteps = Math.min(
     width - MIN_EVENTS_CELLS,
-    Math.max(0, ...panel.steps.map(rowWidth)) + 3,
+    Math.max(0, ...panel.steps.map(rowWidth)) + STEPS_EXTRA_CELLS,
   );
+  const { narrow, wide, wideFrom } = SPARE_VALUE_CELLS;
   const keys = Math.max(
-    Math.floor(width * 0.4),
-    isSplit ? measureKeysPanel(panel) + (width >= 110 ? 14 : 4) : forSteps,
+    Math.floor(width * KEYS_SHARE),
+    isSplit ? measureKeysPanel(panel) + (width >= wideFrom ? wide : narrow) : forSteps,
   );
 
   const narrowKeys = Math.max(
     ELECTION.keysCells,
-    isSplit ? measureKeysPanel(panel) + 14 : forSteps,
+    isSplit ? measureKeysPanel(panel) + wide : forSteps,
   );
   const hasRoom =
     sizeClass(state.size) === 'L' &&
