@@ -71,7 +71,9 @@ export function interrupt(state: State): State {
 
   const running = state.transcript.filter(canStop).map(({ line }) => line.trim().split(/\s+/)[0]);
   if (running.length > 0) {
-    return emit(notify(state, `${running.join(', ')} stopped`, 'warn'), { type: 'cancel' });
+    // A command may finish all the same, as a restart does once it has begun.
+    const asked = notify(state, `asked ${running.join(', ')} to stop`, 'warn');
+    return emit(asked, { type: 'cancel' });
   }
   if (state.quitArmedUntil !== null) return emit(state, { type: 'quit', detach: false });
 

@@ -113,7 +113,9 @@ describe('a command that waits for a fault', () => {
   it('ends at Ctrl-C and is never sent, while the fault continues', async () => {
     const { session, finishFault } = await openWithSlowFault();
     await session.press(':put a 1', 'enter');
-    expect(await session.press('ctrl-c')).toMatch(/Stopped before it was sent.*\n put stopped/s);
+    expect(await session.press('ctrl-c')).toMatch(
+      /Stopped before it was sent.*\n asked put to stop/s,
+    );
     expect(await session.press('ctrl-c')).toContain('Ctrl-C again quits');
     finishFault();
     expect(await session.press(':put b 2', 'enter')).toContain('OK');
