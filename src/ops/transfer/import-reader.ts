@@ -28,7 +28,7 @@ import { type LineParser, readLines } from './formats/lines.ts';
 import { propertiesParser } from './formats/properties.ts';
 import { sampleTsv, tsvParser } from './formats/tsv.ts';
 import { readYaml } from './formats/yaml-worker.ts';
-import { chooseZeroCheck, refuseZeros } from './formats/zeros.ts';
+import { chooseZeroCheck, refuseZeros, withRemarksOnZeros } from './formats/zeros.ts';
 import { GzipError } from './gzip.ts';
 import { formatAdvice, unpackedName } from './import-advice.ts';
 import type { ImportByteSource } from './import-source.ts';
@@ -216,7 +216,7 @@ async function openParser(
       return {
         batches: readLines(
           toUtf8(withLineFeeds(text)),
-          format === 'env' ? envParser(options.raw) : propertiesParser,
+          withRemarksOnZeros(format === 'env' ? envParser(options.raw) : propertiesParser),
         ),
       };
     case 'tsv': {

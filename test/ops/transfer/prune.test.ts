@@ -271,6 +271,20 @@ describe('a run of zero bytes', () => {
     expect(await contents()).toBe(UNCHANGED);
   });
 
+  it.each([
+    ['env', `A=1\nB=ol${ZEROS}d\nC=3\n`],
+    ['env', `A=1\n# com${ZEROS}\nC=3\n`],
+    ['properties', `A=1\nB${ZEROS}=2\nC=3\n`],
+    ['tsv', `A\t1\nB\tol${ZEROS}d\nC\t3\n`],
+    ['csv', `key,value\nB,ol${ZEROS}d\nC,3\n`],
+  ])('gets a remark from a plain import of %s, which saves the rest', async (format, input) => {
+    const { run, contents } = await storeWith({});
+    const { exit, out } = await run(`import - --format ${format} --json`, input);
+    expect(exit).toBe(0);
+    expect(JSON.parse(out).remarks).toEqual([expect.objectContaining({ kind: 'zeros', line: 2 })]);
+    expect(await contents()).toContain('C=3');
+  });
+
   it('gets a warning within a table, where an export may have written it', async () => {
     const { prune } = await storeWith(OLD);
     const input = `A\t1\nB\t${ZEROS}\n`;

@@ -5,13 +5,21 @@
 
 import { LIMITS } from '../../../base/limits.ts';
 import { describeInvalid } from './decode.ts';
-import { fatal, type Item, MAX_RECORD_LENGTH, type Parsed, problem, type Sample } from './items.ts';
+import {
+  fatal,
+  type Item,
+  MAX_RECORD_LENGTH,
+  type Note,
+  type Parsed,
+  problem,
+  type Sample,
+} from './items.ts';
 
 export interface LineParser {
   /** Whether the record continues on the next line. `isFirst`: it begins on this one. */
   readonly continues?: (line: string, isFirst: boolean) => boolean;
   /** Gets the lines of one record, joined by LF. Null for a comment, a header or an empty line. */
-  readonly parse: (text: string) => Parsed | null;
+  readonly parse: (text: string) => Parsed | Note | null;
 }
 
 /** The complete lines of a sample, or its only one. */

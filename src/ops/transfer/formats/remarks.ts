@@ -34,6 +34,7 @@ export const REMARKS = {
   'first-row': 'the first row is read as a record; if it is a header, add --header-rows 1',
   header: 'the row above is read as a header; if it is a record, add --header-rows 0',
   'odd-row': 'a row that looks like a header, a comment or a total is read as a record',
+  zeros: 'the text has a run of zero bytes; if the file is damaged, records are missing there',
   empty: 'the file holds no records',
 } as const;
 

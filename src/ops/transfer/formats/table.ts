@@ -22,6 +22,7 @@ import {
 import { fatal, type Parsed, type Problem, problem } from './items.ts';
 import { type Remark, remarkIf } from './remarks.ts';
 import { looksProtected, MARK_COLUMN, unprotect } from './spreadsheet.ts';
+import { remarkOnZeros } from './zeros.ts';
 
 /**
  * Readers stop splitting a row after this many cells, since even empty ones take memory.
@@ -155,6 +156,7 @@ export class Table {
         'apostrophe',
         key,
       ),
+      ...remarkOnZeros(key, value),
       ...remarkIf(this.#mayFollowRecord(key), 'header'),
       ...remarkIf(mayBeHeader || isOdd, mayBeHeader ? 'first-row' : 'odd-row', key),
     ]);

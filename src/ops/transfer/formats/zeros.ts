@@ -4,6 +4,8 @@
  */
 import { countLineEnds } from './decode.ts';
 import { type ImportFormat, UnreadableError } from './items.ts';
+import type { LineParser } from './lines.ts';
+import { type Remark, remarkIf } from './remarks.ts';
 
 /** A single zero cannot hide a record. */
 export const ZERO_RUN = '\0\0';
@@ -24,6 +26,26 @@ export function chooseZeroCheck(format: ImportFormat, prunes: boolean): ZeroChec
 }
 
 export const isTable = (format: ImportFormat): boolean => format === 'csv' || format === 'tsv';
+
+export const remarkOnZeros = (...texts: readonly string[]): Remark[] =>
+  remarkIf(
+    texts.some((text) => text.includes(ZERO_RUN)),
+    'zeros',
+  );
+
+/** Also remarks on a comment, since zeros can join it with the records that follow. */
+export function withRemarksOnZeros(parser: LineParser): LineParser {
+  return {
+    ...parser,
+    parse: (text) => {
+      const parsed = parser.parse(text);
+      const remarks = remarkOnZeros(text);
+      if (remarks.length === 0 || parsed?.type === 'problem') return parsed;
+      if (parsed === null) return { type: 'note', remarks };
+      return { ...parsed, remarks: [...(parsed.remarks ?? []), ...remarks] };
+    },
+  };
+}
 
 /** Passes the text on, and throws an UnreadableError if it is damaged. */
 export async function* refuseZeros(
