@@ -11,7 +11,7 @@ import { THEME_NAMES } from '../../ops/commands/command.ts';
 import type { ConsoleFlags } from '../../ops/commands/programs/define.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { readUserSettings, shellHistoryPath } from '../../ops/terminal/settings-file.ts';
-import { stopAfterSaving } from '../../ops/terminal/unsaved-nodes.ts';
+import { printNotes, stopAfterSaving } from '../../ops/terminal/unsaved-nodes.ts';
 import { TrafficGenerator } from '../state/traffic-generator.ts';
 import type { ConsoleOptions } from '../terminal/options.ts';
 import { streamEvents } from './event-stream.ts';
@@ -178,7 +178,8 @@ async function closeDriver(
   }
 
   try {
-    const copies = await driver.saveLastCopies(null);
+    const onProgress = (line: string): void => printNotes(io, [line]);
+    const copies = await driver.saveLastCopies(null, { onProgress });
     if (
       await stopAfterSaving(copies, {
         io,

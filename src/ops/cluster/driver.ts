@@ -526,7 +526,7 @@ export interface ClusterDriver {
    * cluster of this store has it.
    */
   readonly saveLastCopies?:
-    | ((nodes: readonly NodeId[] | null, signal?: AbortSignal) => Promise<LastCopies>)
+    | ((nodes: readonly NodeId[] | null, options?: ActionOptions) => Promise<LastCopies>)
     | undefined;
   /** Makes the driver leave the nodes running when it closes. */
   readonly detach?: (() => void) | undefined;

@@ -112,7 +112,9 @@ export class NativeDriver implements ClusterDriver {
     this.checks = watch ? this.#checks : undefined;
     this.detach = local === null ? undefined : () => this.#detach(local);
     this.saveLastCopies =
-      local === null ? undefined : (nodes, signal) => saveLastCopies(local.dir, { nodes, signal });
+      local === null
+        ? undefined
+        : (nodes, options) => saveLastCopies(local.dir, { ...options, nodes });
     this.#handlers = local === null ? this.#remoteHandlers(remote) : this.#localHandlers(local);
     this.actionGroups = groupsOf(this.#handlers);
     this.#local = local;

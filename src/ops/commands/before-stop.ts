@@ -27,11 +27,11 @@ export const warnOfUnsaved = ({ failures }: LastCopies): readonly string[] =>
 function saveFor(
   driver: ClusterDriver,
   action: ClusterAction,
-  signal?: AbortSignal,
+  options?: ActionOptions,
 ): Promise<LastCopies> | undefined {
-  if (action.type === 'stop') return driver.saveLastCopies?.(null, signal);
+  if (action.type === 'stop') return driver.saveLastCopies?.(null, options);
   return action.type === 'restart' || action.type === 'rot'
-    ? driver.saveLastCopies?.(action.nodes, signal)
+    ? driver.saveLastCopies?.(action.nodes, options)
     : undefined;
 }
 
@@ -40,7 +40,7 @@ export function saveAndAct(
   action: ClusterAction,
   options?: StopOptions,
 ): Promise<ClusterActionResult> {
-  const saving = saveFor(driver, action, options?.signal);
+  const saving = saveFor(driver, action, options);
   return saving === undefined
     ? driver.act(action, options)
     : saving.then((copies) => actAfter(copies, driver, action, options));

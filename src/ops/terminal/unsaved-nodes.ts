@@ -50,6 +50,6 @@ async function mayStopAfter(copies: LastCopies, io: CliIo, mayAsk: boolean): Pro
   return true;
 }
 
-function printNotes(io: CliIo, lines: readonly string[]): void {
+export function printNotes(io: CliIo, lines: readonly string[]): void {
   for (const line of lines) io.err.write(`${escapeForTerminal(line)}\n`);
 }

@@ -26,6 +26,7 @@ interface Rescue {
   readonly dir: string;
   readonly config: ClusterConfig;
   readonly signal: AbortSignal;
+  readonly onProgress: StopRequest['onProgress'];
   /** Leaves the nodes that still run as they were. */
   readonly undo: () => Promise<void>;
 }
@@ -45,7 +46,7 @@ export async function saveLastCopies(dir: string, request: StopRequest): Promise
     client.close();
     await survey.pauseAgain().catch(() => {});
   };
-  const { signal = new AbortController().signal } = request;
+  const { onProgress, signal = new AbortController().signal } = request;
   try {
     const danger = await survey.findDanger(config);
     const finish = (): Promise<readonly string[]> => undo().then(() => []);
@@ -53,7 +54,7 @@ export async function saveLastCopies(dir: string, request: StopRequest): Promise
     if (!mayNeedRecovery(danger)) {
       return { ...NONE, failures: danger.silent.map(describeSilent), finish };
     }
-    return await saveEndangered({ client, dir, config, signal, undo }, danger);
+    return await saveEndangered({ client, dir, config, signal, onProgress, undo }, danger);
   } catch (error) {
     await undo();
     throw error;
@@ -101,14 +102,15 @@ async function saveEndangered(
 }
 
 async function saveEach(
-  { client, dir, signal }: Rescue,
+  { client, dir, onProgress, signal }: Rescue,
   members: readonly RunningMember[],
 ): Promise<{ readonly copies: readonly SavedNode[]; readonly failures: readonly string[] }> {
   const copies: SavedNode[] = [];
   const failures: string[] = [];
   for (const member of members) {
     try {
-      const { saveNodeAnywhere } = await import('./node-backup.ts');
+      const { SAVE_TIMEOUT_MS, saveNodeAnywhere } = await import('./node-backup.ts');
+      if (member.status === null) onProgress?.(describeWait(member, SAVE_TIMEOUT_MS));
       copies.push(await saveNodeAnywhere(client, dir, member.id, signal));
     } catch (error) {
       if (signal.aborted) break;
@@ -160,6 +162,9 @@ const describeDanger = (member: RunningMember): string =>
 function describeSaved(member: RunningMember, { file, keys, revision }: SavedCopy): string {
   return `${describeDanger(member)}, so its memory was saved: ${formatCountWithNoun(keys, 'key')} at revision ${revision} in ${file}`;
 }
+
+const describeWait = (member: RunningMember, timeoutMs: number): string =>
+  `${describeDanger(member)}, but does not answer; waiting up to ${timeoutMs / 1_000} s more to save its memory`;
 
 const describeSilent = ({ id }: RunningMember): string =>
   `${id} has not answered for ${BUSY_TIMEOUT_MS / 1_000} s, so it is unknown whether its disk has all that it has in memory`;

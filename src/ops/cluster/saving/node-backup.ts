@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import type { NodeId } from '../../../base/brand.ts';
 import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
+import { RpcError } from '../../../base/errors.ts';
 import { fsyncDir, rename } from '../../../base/file-system.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
 import type { MemberStatus } from '../../../store/replica/status.ts';
@@ -18,6 +19,8 @@ import { nameSavedFile, savedFilesFolder } from './saved-files.ts';
  * repeated.
  */
 const MAX_ATTEMPTS = 3;
+/** A node that does not answer is asked twice. */
+export const SAVE_TIMEOUT_MS = 2 * PAGE_DEADLINE_MS;
 
 export interface SavedNode {
   readonly copy: SavedCopy;
@@ -27,7 +30,10 @@ export interface SavedNode {
   readonly status: MemberStatus;
 }
 
-/** The second place is the temporary folder, which is often on another disk. */
+/**
+ * The second place is the temporary folder, which is often on another disk. It does not help if the
+ * node is the cause.
+ */
 export async function saveNodeAnywhere(
   client: ClusterClient,
   dir: string,
@@ -40,9 +46,16 @@ export async function saveNodeAnywhere(
     try {
       const created = await mkdir(folder, { recursive: true, mode: 0o700 });
       if (created !== undefined) await fsyncDir(dirname(created));
-      return await saveSettledNode(client, node, resolve(folder, name), signal);
+
+      const save = (): Promise<SavedNode> =>
+        saveSettledNode(client, node, resolve(folder, name), signal);
+      return await save().catch((error: unknown) => {
+        if (!(error instanceof RpcError) || signal.aborted) throw error;
+        return save();
+      });
     } catch (error) {
       signal.throwIfAborted();
+      if (error instanceof RpcError) throw error;
       reasons.push(`in ${folder}: ${errorMessageOf(error)}`);
     }
   }

@@ -42,6 +42,8 @@ export interface StopRequest {
    */
   readonly awaitsSilent?: boolean;
   readonly signal?: AbortSignal | undefined;
+  /** Gets a line before a long wait. */
+  readonly onProgress?: ((line: string) => void) | undefined;
 }
 
 export interface Danger {

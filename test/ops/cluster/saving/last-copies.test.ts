@@ -3,14 +3,20 @@
  * stop real ones.
  */
 import { rmSync } from 'node:fs';
-import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { dirname, join } from 'node:path';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
-import { clusterFilePaths } from '../../../../src/ops/cluster/files/directory.ts';
+import { RpcError } from '../../../../src/base/errors.ts';
+import {
+  clusterFilePaths,
+  writeClusterConfig,
+} from '../../../../src/ops/cluster/files/directory.ts';
 import { findCluster } from '../../../../src/ops/cluster/files/find-cluster.ts';
+import { findFreePorts } from '../../../../src/ops/cluster/files/ports.ts';
 import { createLocalClusterClient } from '../../../../src/ops/cluster/local-client.ts';
 import { saveLastCopies } from '../../../../src/ops/cluster/saving/last-copies.ts';
 import { prepareNextSteps } from '../../../../src/ops/cluster/saving/next-steps.ts';
+import { saveNodeAnywhere } from '../../../../src/ops/cluster/saving/node-backup.ts';
 import { WriteHold } from '../../../../src/ops/cluster/saving/write-hold.ts';
 import { embeddedCluster } from '../../../process/embedded-cluster.ts';
 
@@ -50,6 +56,31 @@ it('saves nothing once it is interrupted', async () => {
     signal: AbortSignal.abort(),
   });
   expect([copies, await finish()]).toEqual([{ saved: [], notes: [], failures: [] }, []]);
+});
+
+it('says that it keeps trying to save a silent node that has lost its log', async () => {
+  const { cluster, file } = await openSingleNode();
+  rmSync(join(clusterFilePaths.data(cluster.dir, 'n1'), 'wal', '00000001.log'));
+  const [unusedPort] = await findFreePorts(1);
+  const nodes = file.nodes.map((node) => ({ ...node, url: `ws://127.0.0.1:${unusedPort}` }));
+  await writeClusterConfig(cluster.dir, { ...file, nodes });
+
+  const interrupt = new AbortController();
+  const onProgress = vi.fn(() => interrupt.abort());
+  const request = { nodes: null, awaitsSilent: false, signal: interrupt.signal, onProgress };
+  await (await saveLastCopies(cluster.dir, request)).finish();
+  expect(onProgress.mock.calls).toEqual([
+    [expect.stringMatching(/^n1 has lost data on its disk, but does not answer.* 60 s/)],
+  ]);
+});
+
+it('keeps the backup of a node that answers late in .saved', async () => {
+  const { cluster, operator } = await openSingleNode();
+  vi.spyOn(operator, 'status').mockRejectedValueOnce(new RpcError('NO_QUORUM'));
+  const { signal } = new AbortController();
+  const { copy } = await saveNodeAnywhere(operator, cluster.dir, asNodeId('n1'), signal);
+  onTestFinished(() => rmSync(copy.file, { force: true }));
+  expect(dirname(copy.file)).toBe(join(cluster.home, '.saved'));
 });
 
 it('names the newest backup while a node runs, and only for a second cluster', async () => {
