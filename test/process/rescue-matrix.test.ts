@@ -336,8 +336,12 @@ describe('a cluster of init', () => {
       /WARNING: n1 and n2 may have intact entries.*recover disks --live/s,
     );
     expect((await site.run('recover', 'disks', '--live', '--yes')).err).toMatch(
-      /Nothing was changed: there is no \S+n1, /,
+      /Nothing was changed: there is no folder \S*disks\. Copy .* to \S+n1, /,
     );
+    expect(await site.run('recover', '', '--live', '--yes')).toMatchObject({
+      exit: 2,
+      err: expect.stringContaining('the name of the folder is empty'),
+    });
 
     const [recovered] = await follow(site, steps);
     expect(recovered?.err).toMatch(

@@ -2,7 +2,7 @@
  * For `recover FOLDER --live`: joins copies of the members' data folders, and compares the result
  * with the running members.
  */
-import { existsSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { joinWithConjunction as list } from '../../../base/text/wording.ts';
 import { clusterIdOf, type RecoveryState } from '../../../store/wire/recovery-methods.ts';
@@ -29,8 +29,10 @@ export async function chooseCopies(path: string, live: LivePlan): Promise<CopyCh
   const present = live.members.filter(({ id }) => existsSync(join(path, id)));
   if (present.length === 0) {
     const folders = live.members.map(({ id }) => join(path, id));
+    const isFolder = statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
+    const problem = isFolder ? `${path} has no folder of a member` : `there is no folder ${path}`;
     throw new Obstacle(
-      `there is no ${list(folders, 'or')}. Copy the data folder of each member to the folder with its name.`,
+      `${problem}. Copy the data folders of the members to ${list(folders, 'and')}.`,
     );
   }
 
