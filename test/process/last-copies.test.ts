@@ -106,6 +106,15 @@ it('saves it after its console was killed, and start then warns of deleted data 
     out: expect.stringContaining('started empty'),
     err: expect.stringContaining('the store is empty'),
   });
+
+  const [file = 'no file'] = listBackups(cluster);
+  await cli(cluster, 'stop');
+  const { err } = await cli(cluster, 'recover');
+  expect(err).toContain('needs no recovery');
+  expect(err).toContain(file);
+  expect(JSON.parse((await cli(cluster, `restore ${file} 1 --yes --json`)).out).kept).toEqual([
+    file,
+  ]);
 });
 
 it('saves a paused node, and both doctor and a failed start lead to a recovery from that memory', async () => {
@@ -136,6 +145,21 @@ it('lets doctor advise recover for stopped nodes of which most have lost their l
   expect((await cli(cluster, 'doctor')).out).toMatch(
     /-> raftkv-tui recover.*\n.*-> raftkv-tui start/,
   );
+});
+
+it('lets doctor keep the advice of a failed start after a stop', async () => {
+  const cluster = await testCluster({ nodes: 1 });
+  await cli(cluster, 'put key find-me');
+  await cli(cluster, 'put later value');
+  await cli(cluster, 'stop');
+  const log = join(clusterFilePaths.data(cluster.dir, 'n1'), 'wal', '00000001.log');
+  const bytes = readFileSync(log);
+  bytes.write('?', bytes.indexOf('find-me'));
+  writeFileSync(log, bytes);
+
+  expect((await cli(cluster, 'start --detach')).err).toContain('raftkv-tui recover');
+  await cli(cluster, 'stop');
+  expect((await cli(cluster, 'doctor')).out).toContain('-> raftkv-tui recover');
 });
 
 it('names a saved file only as a backup once the cluster has served again', async () => {

@@ -84,17 +84,18 @@ async function restoreHere(invocation: CliCommandInvocation<'restore'>): Promise
 
   warnOfExposedTokens(dir, io.err);
   warnOfLocalSettings(io, { dir, file });
+  const kept = former?.fate === 'deleted' ? listKeptPaths(dir) : [];
   const lines = [
     ...describe(restored, file.name),
     `  nodes:     ${count}`,
     ...describeFormerCluster(former, file.name, ifExists),
     `  start:     ${formatLine('argv', 'start', [], invocation.globals.clusterFlags)}`,
-    ...(former?.fate === 'deleted' ? describeKeptPaths(listKeptPaths(dir)) : []),
+    ...describeKeptPaths(kept),
   ];
 
   const cluster = { cluster: file.name, dir, clusterId: file.clusterId, nodes: file.nodes };
-  const kept = former?.fate === 'kept' && { keptIn: former.home };
-  await printLinesOrJson(io, globals, lines, { ...cluster, ...toJson(restored), ...kept });
+  const remains = former?.fate === 'kept' ? { keptIn: former.home } : kept.length > 0 && { kept };
+  await printLinesOrJson(io, globals, lines, { ...cluster, ...toJson(restored), ...remains });
   return 0;
 }
 

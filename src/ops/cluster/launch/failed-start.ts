@@ -65,10 +65,11 @@ export async function endFailedStart(
   if (config === null || config.engine !== undefined) return error;
 
   const isDown = await isClusterDown(dir, config).catch(() => false);
-  const hasMemory = memory.length > 0 && (await listAgain(dir, config, memory));
+  const isLost = error instanceof ClusterError && hasLostMajority(dir, config, error);
+  const isListed = (memory.length > 0 || isLost) && (await listAgain(dir, config, memory));
   if (!(error instanceof ClusterError)) return error;
 
-  const needsRecovery = hasMemory || hasLostMajority(dir, config, error);
+  const needsRecovery = isListed || isLost;
   const choices = error instanceof LostDataError ? error.otherChoices : [];
   const lines = [...notes, ...(needsRecovery ? adviseRecovery(dir, !isDown) : advice), ...choices];
   return lines.length === 0

@@ -87,7 +87,7 @@ export async function planFromFolders(
   const memory = local?.memory ?? [];
   const readings = await readFolders(dirs, members, memory);
   const nodes = readings.map(({ remains }) => remains);
-  const { plan, ...ofLogs } = await planUnlessIntact(readings);
+  const { plan, ...ofLogs } = await planUnlessIntact(readings, local?.savedFiles ?? []);
 
   const { chosen, reasons } = await chooseMemory(plan?.best ?? null, memory);
   if (chosen !== null) {
@@ -167,13 +167,21 @@ function planUpToDamage(readings: readonly FolderReading[]): RecoveryPlan {
   return planRecovery(disks, CONFLICT_ADVICE);
 }
 
-async function planUnlessIntact(readings: readonly FolderReading[]): Promise<LogChoice> {
+async function planUnlessIntact(
+  readings: readonly FolderReading[],
+  savedFiles: readonly string[],
+): Promise<LogChoice> {
   try {
     const plan = planUpToDamage(readings);
     if (!hasIntactQuorum(plan)) return await planFromReadings(readings);
-    throw new Obstacle(
+
+    const lines = [
       `a majority is intact (${idsOf(plan.intact).join(', ')}). The cluster needs no recovery: start it.`,
-    );
+      ...savedFiles.map(
+        (file) => `If it lacks keys, this backup of a node's memory may have them: ${file}`,
+      ),
+    ];
+    throw new Obstacle(lines.join('\n'));
   } catch (error) {
     throw error instanceof Obstacle
       ? new ClusterError(`Nothing was changed: ${error.message}`)

@@ -55,7 +55,10 @@ async function handOver(
     return saved.length === 0 ? [] : adviseStart(dir);
   }
 
-  if (memory.length > 0) await writeSavedMemory(dir, config, memory);
+  // An empty list is only a hint for `doctor`, so a full disk must not cost the advice.
+  await writeSavedMemory(dir, config, memory).catch((error: unknown) => {
+    if (memory.length > 0) throw error;
+  });
   return [...warnings, ...adviseRecovery(dir)];
 }
 
@@ -63,8 +66,9 @@ const listDataDirs = (dir: string, { nodes }: ClusterConfig): ReadonlyMap<string
   new Map(nodes.map(({ id }) => [id, clusterFilePaths.data(dir, id)]));
 
 /**
- * For `doctor`, while no node runs. After an orderly stop it reads the logs only if one is missing,
- * since that takes as long as a start.
+ * For `doctor`, while no node runs. Reading the logs takes as long as a start. So after an orderly
+ * stop, it does that only if one is missing, or if a command has advised a recovery since the last
+ * launch.
  */
 export async function needsRecovery(dir: string, isStopped: boolean): Promise<boolean> {
   const config = await readClusterConfig(dir);
@@ -77,7 +81,8 @@ export async function needsRecovery(dir: string, isStopped: boolean): Promise<bo
   if (withData.length === 0) {
     return config.nodes.every(({ id }) => !existsSync(clusterFilePaths.node(dir, id)));
   }
-  if (isStopped && [...dataDirs.values()].every(mayHoldLog)) return false;
+  const wasAdvised = existsSync(clusterFilePaths.savedMemory(dir));
+  if (isStopped && !wasAdvised && [...dataDirs.values()].every(mayHoldLog)) return false;
 
   return (await judgeMajority(dataDirs, [])) === 'lost';
 }

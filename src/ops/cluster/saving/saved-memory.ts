@@ -1,7 +1,8 @@
 /**
  * Tells `recover` which backups the last stop has saved from memory, and where each stands in the
  * log. The list lies in the cluster's folder, and the launch of any node deletes it. So it never
- * names a copy from before a restore, or from before a later write.
+ * names a copy from before a restore, or from before a later write. A command that advises a
+ * recovery writes it even without a copy, which makes `doctor` read the logs.
  */
 import { readFile } from 'node:fs/promises';
 import { z } from 'zod';
