@@ -14,6 +14,7 @@ import {
 import { findCluster } from '../../../../src/ops/cluster/files/find-cluster.ts';
 import { findFreePorts } from '../../../../src/ops/cluster/files/ports.ts';
 import { createLocalClusterClient } from '../../../../src/ops/cluster/local-client.ts';
+import { findNodeProcess } from '../../../../src/ops/cluster/processes/processes.ts';
 import { saveLastCopies } from '../../../../src/ops/cluster/saving/last-copies.ts';
 import { prepareNextSteps } from '../../../../src/ops/cluster/saving/next-steps.ts';
 import { saveNodeAnywhere } from '../../../../src/ops/cluster/saving/node-backup.ts';
@@ -38,9 +39,11 @@ it('holds the writes of programs and of commands until it is released, and keeps
 
   const hold = new WriteHold(operator, cluster.dir);
   const id = asNodeId('n1');
-  expect(
-    await hold.begin([{ id, pid: process.pid, status: null, isPaused: false, lacksLog: false }]),
-  ).toEqual([]);
+  // Without /proc, a node inside the test's process has no known pid.
+  const { pid } = await findNodeProcess(cluster.dir, id);
+  expect(await hold.begin([{ id, pid, status: null, isPaused: false, lacksLog: false }])).toEqual(
+    [],
+  );
   expect(await Promise.all([program, operator].map(isAcknowledged))).toEqual([false, false]);
 
   await hold.release();
