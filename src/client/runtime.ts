@@ -3,11 +3,13 @@
  * own.
  */
 import { type Clock, realClock } from '../base/clock.ts';
+import { CallMemory, limitForHeap } from './call-memory.ts';
 
 export interface Runtime {
   readonly clock: Clock;
   /** Uniform in [0, 1). */
   readonly random: () => number;
+  readonly callMemory: CallMemory;
   readonly warn: (
     message: string,
     options: { readonly code: string; readonly detail: string },
@@ -17,6 +19,10 @@ export interface Runtime {
 export const REAL_RUNTIME: Runtime = {
   clock: realClock,
   random: () => Math.random(),
+  // Few programs make a burst, and loading node:v8 would slow the start of every command.
+  callMemory: new CallMemory(() =>
+    limitForHeap(process.getBuiltinModule('node:v8').getHeapStatistics().heap_size_limit),
+  ),
   warn: (message, options) => process.emitWarning(message, options),
 };
 

@@ -185,7 +185,7 @@ const hasBounds: Check = (value) => {
   }
   return lost === undefined || (range.start != null && range.end != null)
     ? null
-    : `${lost} is undefined; leave it out for an open range`;
+    : `${lost} is undefined; pass null or leave it out for an open range`;
 };
 
 /** `{ key: undefined }` would watch all keys. */

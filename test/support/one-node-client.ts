@@ -7,7 +7,7 @@ import { asNodeId } from '../../src/base/brand.ts';
 import { realClock } from '../../src/base/clock.ts';
 import { RpcError } from '../../src/base/errors.ts';
 import { pause } from '../../src/base/wait.ts';
-import { ClusterClient } from '../../src/client/cluster-client.ts';
+import { type ClientOptions, ClusterClient } from '../../src/client/cluster-client.ts';
 import type { KvCommand } from '../../src/store/kv/commands.ts';
 import { createPublicRpcHandlers } from '../../src/store/net/api/client-api.ts';
 import type { AppliedCommandReply } from '../../src/store/net/api/service.ts';
@@ -40,7 +40,11 @@ class LoggingStore extends FakeService {
   }
 }
 
-export function connect(network: Network): {
+export function connect(
+  network: Network,
+  options: Partial<ClientOptions> = {},
+  reads: Network = (serve) => serve(),
+): {
   readonly kv: ClusterClient;
   readonly store: LoggingStore;
 } {
@@ -59,6 +63,7 @@ export function connect(network: Network): {
   const request = async (method: string, params: Record<string, unknown>): Promise<unknown> => {
     if (method === 'node.role') return { id: self, role: 'leader', term: 1, leader: self };
     const serve = async (): Promise<unknown> => handlers.get(method)?.(params, context);
+    if ('consistency' in params) return reads(serve, params);
     return 'session' in params ? network(serve, params) : serve();
   };
   const dial = async () => ({
@@ -70,6 +75,7 @@ export function connect(network: Network): {
     endpoints: [{ id: self, url: 'ws://127.0.0.1/n1' }],
     token: 'secret',
     dial,
+    ...options,
   });
   onTestFinished(() => {
     kv.close();

@@ -5,6 +5,7 @@ import type { CancelTimer } from '../../base/clock.ts';
 import { errorMessageOf, SerializableError } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { asDefinite } from '../call-errors.ts';
+import type { CallTiming } from '../call-timing.ts';
 import { checkCalls } from '../check-calls.ts';
 import { ClientDeadline, checkDuration, onAbort } from '../deadline.ts';
 import { type KeptLease, LeaseRenewer } from '../kept-leases.ts';
@@ -13,6 +14,7 @@ import { endingCall } from '../signatures.ts';
 import type { KvValueInput } from '../values.ts';
 import { warnOfClaimOutage } from '../watch/outage.ts';
 import {
+  CLAIM_STEP,
   type Claim,
   findPrevious,
   lossOf,
@@ -126,16 +128,17 @@ interface Wait {
 export class Locks {
   readonly #kv: KvClient;
   readonly #renewer: LeaseRenewer;
-  readonly #defaultDeadlineMs: number | undefined;
+  readonly #timing: CallTiming | undefined;
   readonly leaderWork = new LeaderWork();
 
   /**
-   * `defaultDeadlineMs` limits a call that does not join the queue. Without it, only each of its
-   * steps has a deadline.
+   * The default deadline of `timing` limits a call that does not join the queue. Without it, only
+   * each of its steps has a deadline.
+   * @internal
    */
-  constructor(kv: KvClient, defaultDeadlineMs?: number) {
+  constructor(kv: KvClient, timing?: CallTiming) {
     this.#kv = kv;
-    this.#defaultDeadlineMs = defaultDeadlineMs;
+    this.#timing = timing;
     this.#renewer = new LeaseRenewer(kv);
   }
 
@@ -190,21 +193,20 @@ export class Locks {
 
     const wait: Wait = { name, value, joinsQueue, signal: stop.signal, persist, isQueued: false };
     const timeout = new ClaimTimeoutError();
-    const defaultMs = persists ? undefined : this.#defaultDeadlineMs;
-    const calledAt = clock.now();
-    const stopAfter = (ms: number): CancelTimer =>
-      clock.after(calledAt + ms - clock.now(), () => stop.abort(timeout));
-    let cancelTimer = hasDeadline ? stopAfter(deadlineMs) : null;
+    const timeOut = (): void => stop.abort(timeout);
+    const defaultDeadline = persists ? undefined : this.#timing?.deadlineOf({});
+    let cancelTimer: CancelTimer | undefined;
+    if (hasDeadline) cancelTimer = clock.after(deadlineMs, timeOut);
     const stopListening = onAbort(signal, () => stop.abort(signal?.reason));
     try {
       for (;;) {
         isStarting &&= !wait.isQueued;
         wait.isQueued = false;
         const grant = (): Promise<KeptLease> =>
-          this.#renewer.grant(ttlMs, { signal: stop.signal, isBackground: true }, defaultMs);
+          this.#renewer.grant(ttlMs, { signal: stop.signal, ...CLAIM_STEP }, this.#timing);
         const lease = await persist(stop.signal, grant);
         // The first grant ends by the default deadline itself, with an error that names the cause.
-        if (defaultMs !== undefined) cancelTimer ??= stopAfter(defaultMs);
+        if (this.#timing) cancelTimer ??= defaultDeadline?.waitInQueue(this.#timing, timeOut);
         const result = await this.#claimWith(lease, wait);
         if (result !== 'again') return result;
       }
@@ -216,7 +218,7 @@ export class Locks {
       }
       if (!hasDeadline) {
         throw new RpcError('NO_QUORUM', {
-          detail: `'${name}' was not granted within ${defaultMs} ms.`,
+          detail: `'${name}' was not granted within ${this.#timing?.defaultMs} ms.`,
         });
       }
       if (wait.isQueued) {
@@ -279,9 +281,7 @@ export class Locks {
 
   /** If this fails, the lease expires later. */
   #revokeQuietly(lease: KeptLease, reason: string, cause?: unknown): Promise<void> {
-    return this.#renewer
-      .revoke(lease, reason, { isBackground: true }, cause)
-      .catch(() => undefined);
+    return this.#renewer.revoke(lease, reason, CLAIM_STEP, cause).catch(() => undefined);
   }
 
   /** Tells the holder or waiter when its claim is gone, or cannot be observed. */

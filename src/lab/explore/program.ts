@@ -304,12 +304,13 @@ export class Program implements ProgramContext, CallTracer {
       return tapped({ ...options, onNotification, onClose });
     };
 
+    const { defaultDeadlineMs } = this.#host;
     return this.#host.createClient({
       endpoints,
       token: SIM_TOKENS.client,
       clusterId: SIM_CLUSTER_ID,
       clientName: this.name,
-      defaultDeadlineMs: this.deadlineMs,
+      ...(defaultDeadlineMs !== undefined && { defaultDeadlineMs }),
       dial,
       runtime: { ...runtime, clock: { ...runtime.clock, after, inBackground: after } },
     });

@@ -5,6 +5,7 @@
 
 import { asNodeId } from '../../../src/base/brand.ts';
 import { createSeededRandom, type RandomSource } from '../../../src/base/random.ts';
+import { CallMemory } from '../../../src/client/call-memory.ts';
 import { ClusterClient } from '../../../src/client/cluster-client.ts';
 import type { NodeConnection } from '../../../src/client/connection.ts';
 import { createNodeDialer } from '../../../src/client/dial.ts';
@@ -117,7 +118,12 @@ export class World {
       endpoints: this.machines.map(({ id }) => simUrlOf(id)),
       token: SIM_TOKENS[role],
       dial: this.accessOf(program).dial,
-      runtime: { clock: program.clock, random: () => random.next(), warn: () => {} },
+      runtime: {
+        clock: program.clock,
+        random: () => random.next(),
+        callMemory: new CallMemory(),
+        warn: () => {},
+      },
     });
   }
 

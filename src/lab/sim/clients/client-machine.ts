@@ -1,6 +1,7 @@
 import { asNodeId } from '../../../base/brand.ts';
 import { RpcError } from '../../../base/errors.ts';
 import type { RandomSource } from '../../../base/random.ts';
+import { CallMemory } from '../../../client/call-memory.ts';
 import { type ClientOptions, ClusterClient } from '../../../client/cluster-client.ts';
 import type { NodeConnection, NodeDialer } from '../../../client/connection.ts';
 import { createNodeDialer } from '../../../client/dial.ts';
@@ -54,7 +55,12 @@ export class ClientMachine {
     this.#cluster = cluster;
     this.limitedToken = cluster.limitedTokens.find((token) => token.name === name);
     this.simProcess = new SimProcess(name, new SimClock(cluster.queue, 0), cluster.queue);
-    this.runtime = { clock: this.simProcess.clock, random: () => random.next(), warn: () => {} };
+    this.runtime = {
+      clock: this.simProcess.clock,
+      random: () => random.next(),
+      callMemory: new CallMemory(),
+      warn: () => {},
+    };
     const dial = createNodeDialer(cluster.network.ports.dialHostOf(this.simProcess));
     this.#dialDirectly = async (options) => {
       if (this.blockedNode !== null && options.url === simUrlOf(this.blockedNode)) {

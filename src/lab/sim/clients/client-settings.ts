@@ -22,6 +22,9 @@ interface ClientOptions {
  */
 export const CALLER_KEYS_END = 'l';
 
+/** The smallest burst has three writes. */
+const MAX_RUNNING_CALLS = 2;
+
 const READS_ALL: KeyRule = { right: 'read', prefix: '' };
 const writes = (...prefixes: readonly string[]): readonly KeyRule[] =>
   [...prefixes, LAST_WRITE_PREFIX].map((prefix) => ({ right: 'write', prefix }));
@@ -54,4 +57,15 @@ export function drawLimitedTokens(options: ClientOptions): readonly AccessToken[
 
 export function endsCallsBySignal(options: ClientOptions, client: string): boolean {
   return isChosen(options, `signals of ${client}`);
+}
+
+/**
+ * In a quarter of the runs, so few calls may run at once that a burst reaches the client's backlog.
+ * In the others, all its writes can be in flight together.
+ */
+export function drawMaxRunningCalls(options: ClientOptions, client: string): number | undefined {
+  const isLowered = ['backlog', 'short backlog'].every((choice) =>
+    isChosen(options, `${choice} of ${client}`),
+  );
+  return isLowered ? MAX_RUNNING_CALLS : undefined;
 }

@@ -34,6 +34,7 @@ export interface SharedClientOptions {
   /** Is added to all sequence numbers. */
   readonly sequenceBase: number;
   readonly sessionWindow?: number;
+  readonly maxRunningCalls?: number | undefined;
   readonly endsCallsBySignal: boolean;
   readonly plants: InjectedSimClientBugs;
 }
@@ -65,6 +66,7 @@ export class SharedClient {
     };
     this.kv = this.machine.connect((node, send) => answerFillers(node, tap(node, send)), {
       sessionWindow: options.sessionWindow,
+      maxRunningCalls: options.maxRunningCalls,
     });
   }
 

@@ -9,7 +9,7 @@ import type { SimCluster } from '../../machine/cluster.ts';
 import { drawMs, type MillisecondRange } from '../../machine/disk.ts';
 import type { SimNode } from '../../machine/node.ts';
 import type { SimOptions } from '../../options.ts';
-import { endsCallsBySignal } from '../client-settings.ts';
+import { drawMaxRunningCalls, endsCallsBySignal } from '../client-settings.ts';
 import { SIM_ALL_KEYS_QUERY } from '../history.ts';
 import { type AttemptObserver, OBSERVER, SharedClient } from '../shared-client.ts';
 import { callAction, type SimSuccess } from '../wire-calls.ts';
@@ -63,6 +63,7 @@ export class BurstLoad {
       sequenceBase: 0,
       // As in a real cluster, the client's window is half of the replies that its session keeps.
       sessionWindow: Math.ceil(sessionReplies / 2),
+      maxRunningCalls: drawMaxRunningCalls(options, 'b1'),
       endsCallsBySignal: endsCallsBySignal(options, 'b1'),
       plants: {},
     });

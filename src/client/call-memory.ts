@@ -1,0 +1,59 @@
+/** Bounds the memory of unfinished calls, so that lasting overload cannot exhaust the heap. */
+import { RpcError } from '../base/errors.ts';
+import { estimateJsonUnits } from '../base/json-size.ts';
+
+export const MAX_CALL_MEMORY_BYTES = 512 * 2 ** 20;
+/** Roughly what an unfinished call takes besides its keys and values. */
+export const BYTES_PER_CALL = 4_096;
+/** The default size of the young generation in Node 24. It is smaller in Node 22. */
+const MAX_YOUNG_BYTES = 192 * 2 ** 20;
+/** Room for 10,000 small calls. */
+const MIN_SHARE_BYTES = 44 * 2 ** 20;
+
+export function estimateCallBytes(params: unknown): number {
+  return BYTES_PER_CALL + estimateJsonUnits(params);
+}
+
+/**
+ * Counts the calls of all clients of a process, since they share its heap. Calls that run count
+ * too, but only a call that would have to wait is refused.
+ */
+export class CallMemory {
+  readonly #findLimit: () => number;
+  #limitBytes: number | undefined;
+  #usedBytes = 0;
+
+  /** `findLimit` is called when the first call has to wait. */
+  constructor(findLimit: () => number = () => MAX_CALL_MEMORY_BYTES) {
+    this.#findLimit = findLimit;
+  }
+
+  hasRoomFor(bytes: number): boolean {
+    this.#limitBytes ??= this.#findLimit();
+    return this.#usedBytes + bytes <= this.#limitBytes;
+  }
+
+  take(bytes: number): void {
+    this.#usedBytes += bytes;
+  }
+
+  free(bytes: number): void {
+    this.#usedBytes -= bytes;
+  }
+}
+
+/**
+ * A quarter of the heap in which calls can stay, since an update takes nearly twice what it counts
+ * for. V8's limit also includes the young generation, which is most of a small heap.
+ */
+export function limitForHeap(heapLimitBytes: number): number {
+  const share = Math.max(MIN_SHARE_BYTES, (heapLimitBytes - MAX_YOUNG_BYTES) / 4);
+  return Math.min(MAX_CALL_MEMORY_BYTES, heapLimitBytes / 4, share);
+}
+
+export function tooManyCallsError(): RpcError {
+  return new RpcError('OVERLOADED', {
+    detail:
+      'The unfinished calls of this program have reached their limit on memory, so this call was not sent. Await some calls before you make more.',
+  });
+}
