@@ -2,6 +2,7 @@
 export const BENCHMARKS: ReadonlyMap<string, string> = new Map([
   ['apply', 'apply.ts'],
   ['builds', 'builds.ts'],
+  ['bursts', 'bursts/run.ts'],
   ['catch-up', 'etcd/catch-up.ts'],
   ['check', 'check.ts'],
   ['commands', 'commands.ts'],
