@@ -97,7 +97,7 @@ export default defineConfig({
           ...SOURCE_TESTS,
           name: 'unit',
           include: [
-            'test/{base,store,client,check,lab,console,docs,museum,model,walks}/**/*.test.{ts,tsx}',
+            'test/{base,store,client,check,lab,console,docs,museum,model,released,walks}/**/*.test.{ts,tsx}',
             'test/*.test.ts',
           ],
           exclude: [...REAL_TIME_TESTS, ...LEFT_OUT],

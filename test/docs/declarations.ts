@@ -205,17 +205,22 @@ export function findDeclaration(name: string): Declaration | undefined {
   return found;
 }
 
-/** What an entry point declares comes first, and then what it exports from other files. */
-export function listExports(entry: string): readonly Declaration[] {
-  const source = parse(entry);
-  const names = source.statements.flatMap((statement) =>
+function reexportsOf(source: Source): readonly string[] {
+  return source.statements.flatMap((statement) =>
     statement.type === 'ExportNamedDeclaration'
       ? statement.specifiers.map(({ exported }) => textOf(source, exported))
       : [],
   );
-  return [...declarationsOf(source), ...names.flatMap((name) => findDeclaration(name) ?? [])].map(
-    resolveAlias,
-  );
+}
+
+/** The names that an entry point exports from other files, including those outside of FILES. */
+export const listReexports = (entry: string): readonly string[] => reexportsOf(parse(entry));
+
+/** What an entry point declares comes first, and then what it exports from other files. */
+export function listExports(entry: string): readonly Declaration[] {
+  const source = parse(entry);
+  const others = reexportsOf(source).flatMap((name) => findDeclaration(name) ?? []);
+  return [...declarationsOf(source), ...others].map(resolveAlias);
 }
 
 /** An alias such as `World = WorldOf<RaftKvClient>` gets the members of its interface. */

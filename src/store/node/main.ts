@@ -20,7 +20,7 @@ import { notifySystemd } from './process/systemd.ts';
 import { type RunningNode, startNodeInThisProcess } from './start-node.ts';
 
 /** Exit codes of a node process, after sysexits.h. The command `start` describes them as text. */
-const EXIT = { ok: 0, failed: 1, bug: 70, disk: 74, config: 78 } as const;
+export const EXIT = { ok: 0, failed: 1, bug: 70, disk: 74, config: 78 } as const;
 
 /** Runs one node in the foreground until SIGTERM or SIGINT; resolves with the exit code. */
 export async function runNodeUntilSignal(
