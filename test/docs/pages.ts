@@ -17,6 +17,9 @@ export const OPERATOR_PAGES: readonly string[] = [
   'recovery',
 ].map((name) => `docs/operate/${name}.md`);
 
+/** This page shows what a terminal prints. All others show what a pipe gets. */
+export const TUTORIAL_PAGE = 'docs/start/tutorial.md';
+
 export const readPage = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 
 /**

@@ -7,9 +7,9 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isInstalled } from '../support/programs.ts';
-import { PtyScreen } from '../support/pty-screen.ts';
+import type { PtyScreen } from '../support/pty-screen.ts';
 import { until } from './in-home.ts';
-import type { Shell } from './run-examples.ts';
+import { openTerminal, type Shell, TERMINAL_TIMEOUT_MS } from './run-examples.ts';
 
 type Table<T> = readonly (readonly [pattern: RegExp, value: T])[];
 
@@ -60,8 +60,6 @@ export const PAGES_NOT_RUN: Readonly<Record<string, string>> = {
 };
 
 const NEEDS_ETCD = /^etcdctl |--cluster real|--engine etcd/;
-/** A bound for what hangs, not for what is slow on a loaded machine. */
-const SIGN_TIMEOUT_MS = 90_000;
 const CONSOLE = /\? help|q quit|LIVE|PAUSED/;
 
 /**
@@ -153,14 +151,12 @@ async function saveRecording(screen: PtyScreen, cwd: string): Promise<void> {
   await until(() => globSync('raftkv-*.ndjson', { cwd }).some(hasFrame));
 }
 
-/** The terminal gets the variables of the shell, but keeps its own type, colours and language. */
 async function tryOnTerminal(shell: Shell, line: string, sign: RegExp): Promise<string | null> {
-  const { printed: exports } = await shell.run('(unset TERM NO_COLOR LANG LC_ALL CI; export -p)');
-  const screen = new PtyScreen([], shell.cwd, 100, 30, ['bash', '-c', `${exports}\nexec ${line}`]);
+  const screen = await openTerminal(shell, `exec ${line}`, 100, 30);
   try {
     const hasEnded = await Promise.race([
       screen.exited.then(() => true),
-      screen.until((text) => sign.test(text), SIGN_TIMEOUT_MS).then(() => false),
+      screen.until((text) => sign.test(text), TERMINAL_TIMEOUT_MS).then(() => false),
     ]);
     if (!hasEnded && line.endsWith(' attach')) await saveRecording(screen, shell.cwd);
     return hasEnded || screen.text.includes('raftkv-tui: ')

@@ -10,7 +10,7 @@ import { GUIDE_PAGES, readPage } from '../docs/pages.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { canRun, tryLine } from './example-lines.ts';
 import { freshHome } from './in-home.ts';
-import { findMismatch, openShell, prepareFolder } from './run-examples.ts';
+import { findMismatch, openShell, prepareFolder, shellForPage } from './run-examples.ts';
 
 const home = freshHome();
 
@@ -41,7 +41,7 @@ it.runIf(RUNS_FULL_SEARCHES)(
         }
         for (const example of parseExamples(part)) {
           if ('name' in example) await writeFile(join(shell.cwd, example.name), example.text);
-          else report(await findMismatch(shell, example));
+          else report(await findMismatch(shellForPage(name, shell), example));
         }
       }
     }

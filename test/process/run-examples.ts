@@ -10,8 +10,9 @@ import { delimiter, dirname, join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { expect, onTestFinished } from 'vitest';
 import { type ExampleCommand, insertSetups, isAsShown, parseExamples } from '../docs/examples.ts';
-import { ROOT, readPage } from '../docs/pages.ts';
+import { ROOT, readPage, TUTORIAL_PAGE } from '../docs/pages.ts';
 import { SETUPS } from '../docs/setups.ts';
+import { PtyScreen } from '../support/pty-screen.ts';
 
 /**
  * These describe a cluster that may still be settling, so they are repeated until they print what
@@ -19,6 +20,10 @@ import { SETUPS } from '../docs/setups.ts';
  */
 const REPORTS = /^raftkv-tui (?:status|why|doctor|member ls|can-stop)\b|^curl |\bjournalctl /;
 const SETTLE_MS = 15_000;
+/** A bound for what hangs, not for what is slow on a loaded machine. */
+export const TERMINAL_TIMEOUT_MS = 90_000;
+const QUESTION = /y\/N\s*$/;
+const EXIT_LINE = /^\[exit code (\d+)\]$/m;
 
 interface Result {
   readonly printed: string;
@@ -91,6 +96,44 @@ export function openShell({ enter, env, cwd, outputFile }: ShellSetting): Shell 
   };
 }
 
+/** The terminal gets the variables of the shell, but keeps its own type, colours and language. */
+export async function openTerminal(
+  shell: Shell,
+  script: string,
+  columns: number,
+  rows: number,
+): Promise<PtyScreen> {
+  const { printed: exports } = await shell.run('(unset TERM NO_COLOR LANG LC_ALL CI; export -p)');
+  return new PtyScreen([], shell.cwd, columns, rows, ['bash', '-c', `${exports}\n${script}`]);
+}
+
+/** Runs a line on a terminal that is too wide to wrap its output, and answers a question with y. */
+async function runOnTerminal(shell: Shell, line: string): Promise<Result> {
+  // `read` keeps the terminal open, because output can be lost when it closes.
+  const screen = await openTerminal(shell, `${line}\necho "[exit code $?]"; read`, 400, 60);
+  const hasEnded = (text: string): boolean => EXIT_LINE.test(text);
+
+  try {
+    const first = await screen.until(
+      (text) => hasEnded(text) || QUESTION.test(text),
+      TERMINAL_TIMEOUT_MS,
+    );
+    if (!hasEnded(first)) screen.keys('y\r');
+
+    const text = await screen.until(hasEnded, TERMINAL_TIMEOUT_MS);
+    const [printed = '', exitCode] = text.split(EXIT_LINE);
+    return { printed, exitCode: Number(exitCode) };
+  } finally {
+    await screen.close();
+  }
+}
+
+/** The shell whose output `page` shows. */
+export function shellForPage(page: string, shell: Shell): Shell {
+  if (page !== TUTORIAL_PAGE) return shell;
+  return { cwd: shell.cwd, run: (line) => runOnTerminal(shell, line) };
+}
+
 /** Resolves with a description of the difference from the page, or with null. */
 export async function findMismatch(shell: Shell, command: ExampleCommand): Promise<string | null> {
   const deadline = performance.now() + SETTLE_MS;
@@ -110,7 +153,7 @@ export async function findMismatch(shell: Shell, command: ExampleCommand): Promi
 export async function expectExamples(page: string, home: string, program?: string): Promise<void> {
   const examples = parseExamples(readPage(page));
   expect(examples, `the examples of ${page}`).not.toEqual([]);
-  const shell = openShell(await prepareFolder(home, program));
+  const shell = shellForPage(page, openShell(await prepareFolder(home, program)));
   const mismatches: (string | null)[] = [];
   for (const example of examples) {
     if ('name' in example) await writeFile(join(shell.cwd, example.name), example.text);
