@@ -10,6 +10,7 @@ import { OVERLOADS } from '../../src/base/overloads.ts';
 import { LESSONS } from '../../src/lab/lesson/lessons.ts';
 import { SCENARIO_CONDITION_HELP } from '../../src/lab/scenario/condition.ts';
 import { SCENARIO_VERBS } from '../../src/lab/scenario/statement.ts';
+import { FINDING_MEANINGS } from '../../src/ops/explain/finding.ts';
 import { clientSections } from './client-reference.ts';
 import { commandSections, globalFlagTable } from './command-reference.ts';
 import { headlineTable } from './headlines.ts';
@@ -56,6 +57,14 @@ const overloadTable = (): string =>
     ]),
   );
 
+const findingTable = (): string =>
+  table(
+    ['kind', 'meaning'],
+    Object.entries(FINDING_MEANINGS)
+      .map(([kind, meaning]) => [code(kind), meaning])
+      .toSorted(),
+  );
+
 type Part = readonly [page: string, name: string, generate: () => string];
 
 const screensOf = (page: string): readonly Part[] =>
@@ -76,6 +85,7 @@ const PARTS: readonly Part[] = [
   ['guides/lessons.md', 'lessons', lessonTable],
   ['reference/limits.md', 'limits', limitSections],
   ['reference/limits.md', 'overloads', overloadTable],
+  ['reference/monitoring.md', 'findings', findingTable],
   ['reference/node-json.md', 'settings', settingsTable],
   ['reference/protocol.md', 'methods', () => renderProtocolMarkdown().trimEnd()],
   ['reference/scenarios.md', 'verbs', verbTable],
