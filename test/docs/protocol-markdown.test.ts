@@ -11,4 +11,11 @@ describe('the protocol reference', () => {
     expect(reference).not.toContain('undefined');
     expect(reference).not.toContain('[object');
   });
+
+  it('shows `after` where it is not the common field of writes', () => {
+    const reference = renderProtocolMarkdown();
+
+    expect(reference).toContain('`view.leases(after)`');
+    expect(reference).not.toMatch(/`kv\.put\([^)]*after/);
+  });
 });
