@@ -13,7 +13,7 @@ export interface MemberCondition {
    * operator steps in.
    */
   readonly halt: Halt | null;
-  /** A peer's verdict on its disk or its process. A refill ends it. */
+  /** A peer's verdict on its disk or its process. */
   readonly suspension: Halt | null;
   readonly divergence: StateDivergence | null;
   readonly isStopping: boolean;
