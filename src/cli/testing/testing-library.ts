@@ -2,7 +2,9 @@
  * The entry point of `raftkv-tui/testing`: clusters of real processes, and the search for failures,
  * for users' tests.
  */
+
 import { ClusterError } from '../../base/cluster-error.ts';
+import { propertiesOf } from '../../base/properties.ts';
 import { poll } from '../../base/wait.ts';
 import { checkCalls, oneOf, optional, type Signature, text } from '../../client/check-calls.ts';
 import { withoutArguments } from '../../client/signatures.ts';
@@ -292,7 +294,7 @@ class RunningCluster implements TestCluster {
     // A restart empties the nodes' lists of clients.
     await this.#forgetSeenClients();
     const output = await this.run(`fault ${line}`);
-    const { fault: id, notes } = Object(output.json);
+    const { fault: id, notes } = propertiesOf(output.json);
     if (notes === undefined) return output;
 
     const action = (await readActiveFaults(this.dir)).find((fault) => fault.id === id)?.action;

@@ -1,6 +1,8 @@
 /** Describes the calls of programs and their results in a few words. */
+
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
+import { propertiesOf } from '../../base/properties.ts';
 import { quoteWordIfNeeded } from '../../base/text/quote.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import type {
@@ -8,7 +10,22 @@ import type {
   TransactionRequest,
   TransactionStep,
 } from '../../client/transaction.ts';
-import type { KeyValue } from '../../store/kv/commands.ts';
+import type { KeyValue, RangeResult } from '../../store/kv/commands.ts';
+
+/** What the text shows of the results of the client's calls. One field tells each from the rest. */
+type CallResult = { readonly revision?: number } & (
+  | { readonly type: string; readonly key?: string; readonly kv?: KeyValue | null }
+  | { readonly fence: unknown; readonly token: number }
+  | { readonly kv: KeyValue | null }
+  | RangeResult
+  | KeyValue
+  | { readonly swapped: boolean; readonly current: unknown }
+  | { readonly succeeded: boolean }
+  | { readonly deleted: number | boolean }
+  | { readonly value: unknown }
+  | { readonly id: number; readonly ttlMs: number }
+  | { readonly revision: number }
+);
 
 const MAX_VALUE_LENGTH = 32;
 const MAX_LISTED = 3;
@@ -28,7 +45,7 @@ function list(items: readonly string[]): string {
 
 function describeKeys(query: unknown): string {
   if (typeof query !== 'object') return word(query);
-  const { key, prefix, start = '', end = '', fromRevision } = Object(query);
+  const { key, prefix, start = '', end = '', fromRevision } = propertiesOf(query);
   const range = start === '' && end === '' ? `${prefix ?? ''}*` : `${start}..${end}`;
   return `${key === undefined ? range : word(key)}${fromRevision === undefined ? '' : ` from revision ${fromRevision}`}`;
 }
@@ -101,7 +118,7 @@ export function describeResult(result: unknown): string {
   if (result === undefined) return 'ok';
   if (typeof result !== 'object' || ArrayBuffer.isView(result)) return word(result);
 
-  const fields = Object(result);
+  const fields = result as CallResult;
   const at = fields.revision === undefined ? '' : `, revision ${fields.revision}`;
   if ('type' in fields) {
     return `${fields.kv ? `put ${describeKey(fields.kv)}` : `delete ${word(fields.key)}`}${at}`;
@@ -121,8 +138,8 @@ export function describeResult(result: unknown): string {
 
 export function describeError(error: unknown): string {
   if (error instanceof RpcError) return error.kind;
-  if (Object(error).name === 'SuppressedError') return describeError(Object(error).suppressed);
-  const { name, message = errorMessageOf(error) } = Object(error);
+  const { name, message = errorMessageOf(error), suppressed } = propertiesOf(error);
+  if (name === 'SuppressedError') return describeError(suppressed);
   return `${name === undefined ? '' : `${name}: `}${String(message).split('\n', 1)[0]}`;
 }
 

@@ -1,4 +1,5 @@
 import { asNodeId } from '../../base/brand.ts';
+import { propertiesOf } from '../../base/properties.ts';
 import { createSeededRandom } from '../../base/random.ts';
 import { formatDuration } from '../../base/text/duration.ts';
 import { toKeyBounds } from '../../client/range-pages.ts';
@@ -270,7 +271,7 @@ export class FaultInjector implements ProgramFaults {
    * instead would have to begin before the read is known.
    */
   #findLaggingRevision({ method, node, origin, params }: SentRequest): number | null {
-    const { consistency, key, revision: pinned } = Object(params);
+    const { consistency, key, revision: pinned } = propertiesOf(params);
     if (
       !['kv.get', 'kv.range'].includes(method) ||
       consistency !== 'stale' ||

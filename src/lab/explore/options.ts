@@ -2,6 +2,7 @@
  * Checks the arguments of `explore`, since a mistyped option would silently change what is
  * searched.
  */
+import { propertiesOf } from '../../base/properties.ts';
 import { didYouMean } from '../../base/text/suggest.ts';
 import type { ExploreOptions } from './api.ts';
 import { type Fault, FIRST_RELEASE, kindsOf, parseFaults } from './faults.ts';
@@ -30,7 +31,10 @@ const RULES: Readonly<Record<keyof ExploreOptions, Rule>> = {
   combinations: integerFrom(0),
   seed: integerFrom(0),
   budgetMs: integerFrom(1),
-  signal: ['an AbortSignal', (value) => typeof Object(value).throwIfAborted === 'function'],
+  signal: [
+    'an AbortSignal',
+    (value) => typeof propertiesOf(value)['throwIfAborted'] === 'function',
+  ],
   maxRuns: integerFrom(2),
   timeoutMs: integerFrom(1),
   outageMs: integerFrom(1),

@@ -1,5 +1,6 @@
 import { AsyncResource } from 'node:async_hooks';
 import { type Clock, createClock } from '@sinonjs/fake-timers';
+import { isObjectLike } from '../../base/properties.ts';
 import type { SimProcess } from '../sim/machine/sim-process.ts';
 
 /** Node treats a longer delay as 1 ms. */
@@ -111,10 +112,9 @@ export class ProgramTimers {
 
   /** Returns false if the timer is not a virtual one. */
   clear(handle: unknown): boolean {
-    const cancel =
-      typeof handle === 'object'
-        ? cancellers.get(Object(handle))
-        : this.#pending.get(Number(handle));
+    const cancel = isObjectLike(handle)
+      ? cancellers.get(handle)
+      : this.#pending.get(Number(handle));
     cancel?.();
     return cancel !== undefined;
   }

@@ -1,6 +1,7 @@
 import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks';
 import { DelayQueue } from '../../base/delay-queue.ts';
 import { LIMITS } from '../../base/limits.ts';
+import { propertiesOf } from '../../base/properties.ts';
 import type { RandomSource } from '../../base/random.ts';
 import type { ClientOptions, ClusterClient } from '../../client/cluster-client.ts';
 import type { NodeDialer } from '../../client/connection.ts';
@@ -316,8 +317,8 @@ export class Program implements ProgramContext, CallTracer {
   }
 
   readonly #tap: RequestTap = (node, send) => (method, params, timeoutMs) => {
-    const { key, ttlMs } = Object(params);
-    if (method === 'lease.grant') this.leaseTtlsMs.add(ttlMs);
+    const { key, ttlMs } = propertiesOf(params);
+    if (method === 'lease.grant' && typeof ttlMs === 'number') this.leaseTtlsMs.add(ttlMs);
     const decides = [...this.#undecided].filter(
       (call) => call.requests.includes(method) && (key ?? call.key) === (call.key ?? key),
     );

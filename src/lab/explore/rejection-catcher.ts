@@ -1,5 +1,6 @@
 import { promiseHooks } from 'node:v8';
 import { runInThisContext } from 'node:vm';
+import { isObjectLike, propertiesOf } from '../../base/properties.ts';
 import { currentProgram, type ProgramContext, replaceProperty } from './globals.ts';
 
 /** jest gives each test file a copy of `process`, on which Node emits nothing. */
@@ -63,9 +64,9 @@ export class RejectionCatcher {
   #takes([event, subject, detail]: readonly unknown[]): boolean {
     switch (event) {
       case 'unhandledRejection':
-        return this.#takesRejection(subject, Object(detail));
+        return this.#takesRejection(subject, propertiesOf(detail));
       case 'rejectionHandled':
-        return this.#owners.has(Object(subject));
+        return isObjectLike(subject) && this.#owners.has(subject);
       // With --unhandled-rejections=strict or warn, Node also reports each rejection in one of
       // these ways.
       case 'uncaughtException':
@@ -75,7 +76,7 @@ export class RejectionCatcher {
           (detail === 'unhandledRejection' && currentProgram.getStore() !== undefined)
         );
       case 'warning':
-        return Object(subject).name === 'UnhandledPromiseRejectionWarning';
+        return propertiesOf(subject)['name'] === 'UnhandledPromiseRejectionWarning';
       default:
         return false;
     }

@@ -1,4 +1,5 @@
 /** The text of a failed search. */
+import { propertiesOf } from '../../base/properties.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { alignTextColumns } from '../../base/text/columns.ts';
 import { formatDuration } from '../../base/text/duration.ts';
@@ -25,8 +26,8 @@ export function describeFailure(failure: RunFailure): readonly string[] {
   }
 
   const { advice, error, program } = failure;
-  const { name, message = String(error) } = Object(error);
-  const place = sourceLineOf(Object(error));
+  const { name, message = String(error) } = propertiesOf(error);
+  const place = sourceLineOf(propertiesOf(error));
   const thrower = program === TEST ? 'the test' : program;
   return [
     `${name === undefined ? '' : `${name}: `}${String(message).trimEnd()}`,

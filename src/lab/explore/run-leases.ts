@@ -1,3 +1,4 @@
+import { propertiesOf } from '../../base/properties.ts';
 import { MAX_FAULT_MS } from './faults.ts';
 
 /**
@@ -26,14 +27,14 @@ export class RunLeases {
   }
 
   noteRequest(method: string, params: object, response: Promise<unknown>): void {
-    const { leases, ttlMs } = Object(params);
+    const { leases, ttlMs } = propertiesOf(params);
     if (method === 'lease.keepAlive' && Array.isArray(leases)) {
       for (const id of leases) this.#renewedTtls.add(this.#ttlsById.get(id));
     }
-    if (method !== 'lease.grant') return;
+    if (method !== 'lease.grant' || typeof ttlMs !== 'number') return;
     if (ttlMs <= MAX_FAULT_MS.test) this.longestWaitMs = Math.max(this.longestWaitMs, ttlMs);
     response.then(
-      (granted) => this.#ttlsById.set(Object(granted).lease, ttlMs),
+      (granted) => this.#ttlsById.set(Number(propertiesOf(granted)['lease']), ttlMs),
       () => {},
     );
   }

@@ -2,6 +2,7 @@
  * Seeded forms of the functions from which programs take their ids. Each first calls the original,
  * which checks the arguments.
  */
+import { propertiesOf } from '../../base/properties.ts';
 import type { RandomSource } from '../../base/random.ts';
 import type { ProgramTimers } from './program-timers.ts';
 
@@ -29,7 +30,7 @@ function overwrite(
   const all = ArrayBuffer.isView(target)
     ? new Uint8Array(target.buffer, target.byteOffset, target.byteLength)
     : new Uint8Array(target as ArrayBuffer);
-  const unit: number = Object(target).BYTES_PER_ELEMENT ?? 1;
+  const unit = Number(propertiesOf(target)['BYTES_PER_ELEMENT'] ?? 1);
   const bytes = all
     .subarray(Number(offset) * unit)
     .subarray(0, size === undefined ? undefined : Number(size) * unit);

@@ -1,6 +1,8 @@
 /** Tells the errors with which a program may end after a fault from its own bugs. */
+
 import { ClusterError } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
+import { isObjectLike, propertiesOf } from '../../base/properties.ts';
 import { LeaseLostError } from '../../client/kept-leases.ts';
 import { ClaimTimeoutError } from '../../client/lock/locks.ts';
 
@@ -13,7 +15,9 @@ const abortReasons = new WeakSet<object>();
  * deadline.
  */
 export function noteIfAborted(error: unknown, signal: AbortSignal | undefined): void {
-  if (signal?.aborted === true && error === signal.reason) abortReasons.add(Object(error));
+  if (signal?.aborted === true && error === signal.reason && isObjectLike(error)) {
+    abortReasons.add(error);
+  }
 }
 
 /**
@@ -22,7 +26,7 @@ export function noteIfAborted(error: unknown, signal: AbortSignal | undefined): 
  */
 export function isErrorOfStore(error: unknown, depth = 0): boolean {
   if (error instanceof RpcError) return error.kind !== 'INVALID_PARAMS';
-  if (abortReasons.has(Object(error))) return true;
+  if (isObjectLike(error) && abortReasons.has(error)) return true;
   if (
     error instanceof LeaseLostError ||
     error instanceof ClaimTimeoutError ||
@@ -33,7 +37,7 @@ export function isErrorOfStore(error: unknown, depth = 0): boolean {
 
   // `await using` joins two errors in a SuppressedError, and `Promise.any` several in an
   // AggregateError.
-  const { cause, error: last, errors, name, suppressed } = Object(error);
+  const { cause, error: last, errors, name, suppressed } = propertiesOf(error);
   const joined = name === 'SuppressedError' ? [last, suppressed] : errors;
   const parts: readonly unknown[] = Array.isArray(joined) && joined.length > 0 ? joined : [cause];
   return depth < MAX_CAUSES && parts.every((part) => isErrorOfStore(part, depth + 1));

@@ -3,7 +3,9 @@
  * returns, so that each of the program's own calls passes through its tracer. The calls that the
  * client makes for itself do not.
  */
+
 import { RpcError } from '../../base/errors.ts';
+import { propertiesOf } from '../../base/properties.ts';
 import { setRetry } from '../../client/call-errors.ts';
 import { KeptLease } from '../../client/kept-leases.ts';
 import { DEFAULT_LOCK_TTL_MS, OwnedName } from '../../client/lock/locks.ts';
@@ -144,11 +146,12 @@ function traceMethod(
     const text = describeCall(name, [...subject, ...args]);
     const [first] = args;
     if (name === 'watch' || name === 'observe') {
-      tracer.noteWatch(name === 'watch' && !Object(first).key && !Object(first).prefix);
+      const { key, prefix } = propertiesOf(first);
+      tracer.noteWatch(name === 'watch' && !key && !prefix);
     }
 
     if (name === 'mirror') tracer.noteWatch(first === '');
-    const { node, signal, ttlMs = DEFAULT_LOCK_TTL_MS } = Object(args.at(-1));
+    const { node, signal, ttlMs = DEFAULT_LOCK_TTL_MS } = optionsIn(args);
     if (WITH_KEPT_LEASE.includes(name)) tracer.noteKeptLease(ttlMs);
     const origin = { text, site, node, signal, deadlineMs: deadlineIn(args) };
     if (name === 'watch') {
@@ -182,8 +185,18 @@ function traceMethod(
   };
 }
 
+/** The options are not checked yet, but the client refuses a call with invalid ones. */
+function optionsIn(
+  args: readonly unknown[],
+): Pick<CallOrigin, 'node' | 'signal'> & { readonly ttlMs?: number } {
+  return propertiesOf(args.at(-1));
+}
+
+const isOptionalCallback = (value: unknown): value is Method | undefined =>
+  value === undefined || typeof value === 'function';
+
 function deadlineIn(args: readonly unknown[]): number | undefined {
-  const { deadlineMs } = Object(args.at(-1));
+  const { deadlineMs } = propertiesOf(args.at(-1));
   return typeof deadlineMs === 'number' ? deadlineMs : undefined;
 }
 
@@ -228,13 +241,9 @@ function traceChanges(
   tracer: CallTracer,
   options: unknown = {},
 ): unknown {
-  const { onChange } = Object(options);
+  const { onChange } = propertiesOf(options);
   // The client refuses these options.
-  if (
-    typeof options !== 'object' ||
-    options === null ||
-    !['function', 'undefined'].includes(typeof onChange)
-  ) {
+  if (typeof options !== 'object' || options === null || !isOptionalCallback(onChange)) {
     return options;
   }
 
@@ -253,9 +262,9 @@ function traceWatch(
   args: readonly unknown[],
 ): unknown {
   const [query, options = {}, ...rest] = args;
-  const { onStart } = Object(options);
+  const { onStart } = propertiesOf(options);
   // The client refuses these arguments.
-  if (typeof options !== 'object' || !['function', 'undefined'].includes(typeof onStart)) {
+  if (typeof options !== 'object' || !isOptionalCallback(onStart)) {
     return watch(...args);
   }
 

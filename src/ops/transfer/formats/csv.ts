@@ -1,6 +1,7 @@
 /** Reads CSV files for an import with csv-parse, after detecting their separator and header. */
 import { type CsvError, type Options, parse } from 'csv-parse';
 import { parse as parseWhole } from 'csv-parse/sync';
+import { propertiesOf } from '../../../base/properties.ts';
 import { countLineEnds } from './decode.ts';
 import {
   type Cells,
@@ -162,7 +163,7 @@ function parseRows(
   } catch (error) {
     // The rows before a syntax error are enough; the import reports it in its place. A cut cell may
     // end after the sample.
-    return { rows, isInvalid: !isCut || Object(error).code !== 'CSV_QUOTE_NOT_CLOSED' };
+    return { rows, isInvalid: !isCut || propertiesOf(error)['code'] !== 'CSV_QUOTE_NOT_CLOSED' };
   }
 }
 

@@ -1,8 +1,23 @@
 /** Describes a call of the JSON-RPC port for the client fault `hold`. */
+import { propertiesOf } from '../../../base/properties.ts';
 import { parseRpcParams } from '../../wire/check.ts';
 import type { ClientRequest } from '../../wire/hold-methods.ts';
 import { isWriteMethod, type RpcMethodName } from '../../wire/methods.ts';
 import { toClientWrite } from './client-write.ts';
+
+interface Step {
+  readonly type?: string;
+  readonly lease?: number;
+}
+
+/** The parameters that a description reads. Each method has only some of them. */
+interface RequestParams extends Step {
+  readonly success?: readonly Step[];
+  readonly failure?: readonly Step[];
+  readonly leases?: readonly number[];
+  readonly revision?: number;
+  readonly ttlMs?: number;
+}
 
 const READS: Readonly<Record<string, string>> = {
   'kv.get': 'get',
@@ -23,15 +38,11 @@ export function toClientRequest(method: string, params: object): ClientRequest |
   const isWrite = isWriteMethod(method);
   if (!isWrite && !Object.hasOwn(READS, method)) return null;
 
-  const checked = Object(parseRpcParams(method as RpcMethodName, params));
+  const checked = parseRpcParams(method as RpcMethodName, params) as RequestParams;
   const { success = [], failure = [], leases = [], revision, ttlMs = 0 } = checked;
-  const steps: readonly { readonly type?: string; readonly lease?: number }[] = [
-    checked,
-    ...success,
-    ...failure,
-  ];
+  const steps: readonly Step[] = [checked, ...success, ...failure];
 
-  const named = toClientWrite({ method, params: Object(params) });
+  const named = toClientWrite({ method, params: propertiesOf(params) });
   return {
     method: READS[method] ?? named.method,
     keys: named.keys,
