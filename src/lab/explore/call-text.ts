@@ -8,7 +8,7 @@ import type {
   TransactionRequest,
   TransactionStep,
 } from '../../client/transaction.ts';
-import type { KeyValue } from '../../store/kv/commands.ts';
+import type { KeyValue, RangeResult } from '../../store/kv/commands.ts';
 
 const MAX_VALUE_LENGTH = 32;
 const MAX_LISTED = 3;
@@ -96,6 +96,12 @@ export function describeCall(method: string, args: readonly unknown[]): string {
 
 const describeKey = ({ key, value }: KeyValue): string => `${word(key)} = ${word(value)}`;
 
+/** The result of `countOnly` has a count, but lists no key. */
+function describeRange({ count, kvs }: RangeResult): string {
+  if (kvs.length > 0) return list(kvs.map(describeKey));
+  return count > 0 ? formatCountWithNoun(count, 'key') : 'no keys';
+}
+
 export function describeResult(result: unknown): string {
   if (result === null) return 'null';
   if (result === undefined) return 'ok';
@@ -108,7 +114,8 @@ export function describeResult(result: unknown): string {
   }
   if ('fence' in fields) return `acquired, token ${fields.token}`;
   if ('kv' in fields) return fields.kv === null ? 'not found' : word(fields.kv.value);
-  if ('kvs' in fields) return `${list(fields.kvs.map(describeKey)) || 'no keys'}${at}`;
+  if ('kvs' in fields) return `${describeRange(fields)}${at}`;
+  if ('modRevision' in fields) return describeKey(fields);
   if ('swapped' in fields) {
     return fields.swapped ? `swapped${at}` : `not swapped, is ${word(fields.current)}`;
   }

@@ -222,6 +222,22 @@ describe('the faults', () => {
   });
 });
 
+it('reports the count of a range, and the key of each entry', async () => {
+  const { message } = await failureOf(async (world) => {
+    for (const key of ['seat/a', 'seat/b']) await world.client().put(key, 'free');
+    await world.spawn('desk', async (client) => {
+      await client.range({ prefix: 'seat/', countOnly: true });
+      await client.range({ prefix: 'table/', countOnly: true });
+      await Array.fromAsync(client.entries('seat/'));
+    });
+    throw new Error('Show the report.');
+  });
+
+  expect(message).toMatch(/desk#1 +range seat\/\* +2 keys, revision 2/);
+  expect(message).toMatch(/desk#2 +range table\/\* +no keys, revision 2/);
+  expect(message).toMatch(/desk#4 +entries seat\/ +seat\/b = free/);
+});
+
 describe('its limits', () => {
   it('shows where two runs differ', async () => {
     let runs = 0;
