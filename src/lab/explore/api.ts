@@ -16,12 +16,16 @@ export type ExploreFaultKind =
   | 'cut-off'
   | 'lose-request'
   | 'late-request'
-  | 'kill-leader';
+  | 'kill-leader'
+  | 'conflict';
 
 export interface ExploreOptions {
   /** Repeats only the run with these faults. A failure prints the text. */
   readonly replay?: string | undefined;
-  /** The kinds of fault to try, or '0.5.0' for only the faults of that release. Default: all. */
+  /**
+   * The kinds of fault to try, or '0.5.0' for only the faults of that release. Default: all except
+   * `conflict`.
+   */
   readonly faults?: readonly ExploreFaultKind[] | '0.5.0';
   /** The number of runs with several faults, after all single faults. Default 100. */
   readonly combinations?: number;

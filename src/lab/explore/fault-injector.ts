@@ -10,6 +10,7 @@ import { SIM_TOKENS } from '../sim/machine/host.ts';
 import { simUrlOf } from '../sim/machine/node-settings.ts';
 import { compactHistory } from './compact-history.ts';
 import {
+  conflictLength,
   type FaultLength,
   holdLength,
   LATE_MS,
@@ -189,6 +190,17 @@ export class FaultInjector implements ProgramFaults {
     }
 
     offer(target, number, place, subject);
+  }
+
+  afterRead(program: Program, call: NumberedCall): number {
+    const moments = { 'read-of-update': true };
+    const [fault] = this.#due(moments, program.name, call.number, placeOf(program, call));
+    if (fault === undefined) return 0;
+
+    const ms = this.#begin(fault, program, conflictLength(program, call, this.#options));
+    const text = `is held for ${formatDuration(ms)} between the read and the write of ${call.text}`;
+    this.#hit(fault, program, text, call.site);
+    return ms;
   }
 
   afterResult(program: Program, number: number, origin: CallOrigin): void {

@@ -39,6 +39,8 @@ const LONGEST_USUAL_DEADLINE_MS = 30_000;
 /** Outlasts ten attempts with the default deadline, and the pauses between them. */
 const OUTAGE = { usualMs: 90_000, deadlines: 18 };
 const WATCH_LAG_MS = 2_000;
+/** The rest of the deadline lets the update start again. */
+const CONFLICT = { usualMs: 4_000, shareOfDeadline: 0.8 };
 
 /**
  * A late request arrives this long after its connection has broken, when the program has already
@@ -112,6 +114,19 @@ export function outageLength(
 
 export function lagLength({ longestWaitMs }: LengthContext): FaultLength {
   return { usualMs: WATCH_LAG_MS, neededMs: () => longestWaitMs() + PAST_TIMER_MS };
+}
+
+/** An update is held within its deadline. The other writer may first wait for a timer. */
+export function conflictLength(
+  program: Program,
+  call: Call,
+  { longestWaitMs }: LengthContext,
+): FaultLength {
+  const maxMs = Math.floor(CONFLICT.shareOfDeadline * (call.deadlineMs ?? program.deadlineMs));
+  return {
+    usualMs: Math.min(CONFLICT.usualMs, maxMs),
+    neededMs: () => Math.min(longestWaitMs() + PAST_TIMER_MS, maxMs),
+  };
 }
 
 const finite = (ms: number): number => (Number.isFinite(ms) ? ms : 0);

@@ -31,6 +31,7 @@ const MOMENTS = {
   lag: { test: 'use-of-follower', command: null },
   'kill-leader': { test: 'store-request', command: null },
   outage: { test: 'store-request', command: null },
+  conflict: { test: 'read-of-update', command: null },
 } as const satisfies Record<FaultKind, Record<Form, string | null>>;
 
 export type Moment<F extends Form> = NonNullable<(typeof MOMENTS)[FaultKind][F]>;
@@ -73,6 +74,7 @@ const KINDS_WITH_LENGTH: Readonly<Record<Form, readonly FaultKind[]>> = {
     'cut-off',
     'lag',
     'outage',
+    'conflict',
   ],
   command: ['delay', 'pause', 'cut-off'],
 };

@@ -38,6 +38,8 @@ export interface SentRequest {
 export interface ProgramFaults {
   beforeCall(program: Program, call: NumberedCall): void;
   beforeRequest(program: Program, request: SentRequest): void;
+  /** Returns how many milliseconds an update has to wait before it writes. */
+  afterRead(program: Program, call: NumberedCall): number;
   afterResult(program: Program, number: number, origin: CallOrigin): void;
 }
 
@@ -65,7 +67,7 @@ interface Wait {
   readonly input?: string;
 }
 
-const currentCall = new AsyncLocalStorage<CallOrigin>();
+const currentCall = new AsyncLocalStorage<CallOrigin | NumberedCall>();
 
 /**
  * One process of a user's application, from its start to its crash: a simulated machine, the
@@ -236,6 +238,16 @@ export class Program implements ProgramContext, CallTracer {
       this.#noteResult({ text, site }, result, () => this.#host.nextNumber());
     }
     return this.#whenRunning(async () => callback());
+  }
+
+  holdUpdate(next: unknown): unknown {
+    const call = currentCall.getStore();
+    if (!this.isAlive || call === undefined || !('number' in call)) return next;
+    const ms = this.#host.faults?.afterRead(this, call) ?? 0;
+    if (ms === 0) return next;
+
+    const held = new Promise<void>((resolve) => this.#process.clock.after(ms, resolve));
+    return Promise.all([next, held]).then(([value]) => value);
   }
 
   /** Calls `run` now, or after the pause. It keeps the caller's AsyncLocalStorage either way. */

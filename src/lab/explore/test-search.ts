@@ -51,6 +51,8 @@ const DEFAULTS = {
  */
 const MAX_RESIZED_MS = 3 * 3_600_000;
 const KINDS_AFTER_FIRST_RELEASE: readonly FaultKind[] = ['crash-before', 'lag', 'outage'];
+/** A search tries these only if the option `faults` names them. */
+const OPTIONAL_KINDS: readonly FaultKind[] = ['conflict'];
 
 const NOT_DETERMINISTIC = [
   'Create all state inside the test function, since it runs many times.',
@@ -301,14 +303,13 @@ export class TestSearch {
   #allows(fault: Fault): boolean {
     const { faults } = this.#options;
     if (this.#resized.virtualMs + resizedMsOf(fault) > MAX_RESIZED_MS) return false;
-    if (faults === FIRST_RELEASE) {
-      return (
-        isAtCall(fault) &&
-        resizedMsOf(fault) === 0 &&
-        !KINDS_AFTER_FIRST_RELEASE.includes(fault.kind)
-      );
-    }
-    return faults?.some((kind) => kind === fault.kind) ?? true;
+    if (Array.isArray(faults)) return faults.includes(fault.kind);
+    if (OPTIONAL_KINDS.includes(fault.kind)) return false;
+    if (faults !== FIRST_RELEASE) return true;
+
+    return (
+      isAtCall(fault) && resizedMsOf(fault) === 0 && !KINDS_AFTER_FIRST_RELEASE.includes(fault.kind)
+    );
   }
 
   #triesCrashes(): boolean {

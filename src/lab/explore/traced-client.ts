@@ -58,6 +58,11 @@ export interface CallTracer {
     results: readonly string[],
     callback: () => unknown,
   ): Promise<unknown>;
+  /**
+   * Gets the result of an update's function. Returns it as it is, or as a promise if a fault holds
+   * the update.
+   */
+  holdUpdate(next: unknown): unknown;
   noteWatch(coversAllKeys: boolean): void;
   noteMirror(mirror: Mirror, origin: CallOrigin): void;
   noteKeptLease(ttlMs: number): void;
@@ -159,6 +164,7 @@ function traceMethod(
 
     const [, work] = args;
     if (name === 'mirror') args[1] = traceChanges(text, site, tracer, args[1]);
+    if (name === 'update') args[1] = traceUpdate(tracer, work);
     if (name === 'lead' && typeof work === 'function') {
       args[1] = async (leadership: unknown) =>
         work(await tracer.receive(text, site, Promise.resolve(leadership), describeResult));
@@ -216,6 +222,22 @@ async function traceCall(
     }
     throw error;
   }
+}
+
+/**
+ * Only the first attempt of an update can be held. The function runs before the hold, since the
+ * client never calls it after the update has timed out.
+ */
+function traceUpdate(tracer: CallTracer, change: unknown): unknown {
+  // The client refuses this argument.
+  if (typeof change !== 'function') return change;
+
+  let attempts = 0;
+  return (...args: unknown[]): unknown => {
+    attempts += 1;
+    const next: unknown = change(...args);
+    return attempts === 1 && next !== undefined ? tracer.holdUpdate(next) : next;
+  };
 }
 
 /**
