@@ -9,6 +9,7 @@ const BY_SEEDS = {
 const JOIN_TESTS = 'ops/cluster/recovery/join/join-disks.test.ts';
 const MEMORY_TESTS = 'ops/cluster/recovery/memory.test.ts';
 const HOLD_TESTS = 'ops/cluster/saving/last-copies.test.ts';
+const LATE_WRITE_TESTS = 'ops/cluster/saving/late-writes.test.ts';
 
 export const RECOVERY_BUGS: readonly Bug[] = [
   {
@@ -165,6 +166,49 @@ export const RECOVERY_BUGS: readonly Bug[] = [
       { file: 'ops/cluster/saving/write-hold.ts', find: 'hang: true', replace: 'hang: false' },
     ],
     caught: { by: 'test', file: HOLD_TESTS, name: 'holds the writes of programs and of commands' },
+  },
+  {
+    name: 'hold-ends-at-its-renewal',
+    title: 'A node whose backup takes long acknowledges writes again while it is being saved',
+    source: 'decision 13: saved memory',
+    edits: [
+      {
+        file: 'ops/cluster/saving/write-hold.ts',
+        find: 'this.#push(member, true)',
+        replace: 'this.#push(member, false)',
+      },
+    ],
+    caught: { by: 'test', file: LATE_WRITE_TESTS, name: 'still holds writes' },
+  },
+  {
+    name: 'saved-memory-lacks-a-late-write',
+    title: 'The saved memory lacks a write that the disk had begun before the hold',
+    source: 'decision 13: saved memory',
+    edits: [
+      {
+        file: 'ops/cluster/saving/node-backup.ts',
+        find: 'status.appliedIndex === saved.status.appliedIndex',
+        replace: 'status.appliedIndex >= saved.status.appliedIndex',
+      },
+    ],
+    caught: { by: 'test', file: LATE_WRITE_TESTS, name: 'saves a node again' },
+  },
+  {
+    name: 'joined-copies-beat-a-longer-memory',
+    title: 'A recovery starts from joined copies, although a running member has more in memory',
+    source: 'decision 13: over the network',
+    edits: [
+      {
+        file: 'ops/cluster/recovery/copied-disks.ts',
+        find: 'isBetter ? plan : null',
+        replace: 'isBetter || plan.isJoined ? plan : null',
+      },
+    ],
+    caught: {
+      by: 'test',
+      file: 'ops/cluster/recovery/copied-disks.test.ts',
+      name: 'uses joined copies only if',
+    },
   },
   {
     name: 'old-log-joins-recovered-cluster',
