@@ -2,9 +2,9 @@
  * Chooses the folder for compiled code. That code runs with this user's rights, so no other user
  * may be able to change it.
  */
-const { mkdirSync, realpathSync, statSync } = process.getBuiltinModule('node:fs');
+const { existsSync, mkdirSync, realpathSync, statSync } = process.getBuiltinModule('node:fs');
 const { homedir } = process.getBuiltinModule('node:os');
-const { dirname, join, sep } = process.getBuiltinModule('node:path');
+const { basename, dirname, join, resolve, sep } = process.getBuiltinModule('node:path');
 
 const GROUP_OR_OTHERS = 0o077;
 const WRITABLE_BY_OTHERS = 0o022;
@@ -18,11 +18,17 @@ const ROOT_UID = 0;
 const HAS_OWNERS = process.getuid !== undefined;
 
 /**
- * Creates the folder `names` below `base`, and returns its real path. Null if `base` is missing or
- * the folder is not private.
+ * Creates the folder `names` below `base`, and returns its real path. A missing `base` is created
+ * too, as the XDG specification asks. Null if the folder is not private, or would be in a home that
+ * is missing.
  */
 export function openCodeCache(base: string, names: readonly string[]): string | null {
   try {
+    if (!existsSync(base)) {
+      const isLast = resolve(base) === resolve(homedir()) || dirname(base) === base;
+      return isLast ? null : openCodeCache(dirname(base), [basename(base), ...names]);
+    }
+
     let dir = realpathSync.native(base);
     for (const name of names) {
       if (!isProtected(dir)) return null;

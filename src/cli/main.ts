@@ -12,6 +12,7 @@ import {
   runProgramFromBundle,
   runProxyFromBundle,
 } from './script-bundle.ts';
+import { CACHE_FOLDER } from './unused-code.ts';
 
 // An import statement would read every export of these modules, which loads further ones.
 const { enableCompileCache } = process.getBuiltinModule('node:module');
@@ -97,7 +98,7 @@ function hasHome(): boolean {
 function findCacheDir(): string | null {
   const { NODE_DISABLE_COMPILE_CACHE, XDG_CACHE_HOME = '' } = process.env;
   if (NODE_DISABLE_COMPILE_CACHE) return null;
-  const names = ['raftkv-tui', 'compiled'];
+  const names = ['raftkv-tui', CACHE_FOLDER];
   return isAbsolute(XDG_CACHE_HOME)
     ? openCodeCache(XDG_CACHE_HOME, names)
     : openCodeCache(homedir(), ['.cache', ...names]);

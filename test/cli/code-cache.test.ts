@@ -6,11 +6,12 @@ import {
   mkdtempSync,
   realpathSync,
   rmSync,
+  statSync,
   symlinkSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { openCodeCache } from '../../src/cli/code-cache.ts';
 import { needsRoot } from '../support/programs.ts';
 
@@ -45,9 +46,27 @@ it("creates nothing in another user's home, which sudo may leave in HOME", needs
   expect([open(), existsSync(join(home, 'cache'))]).toEqual([null, false]);
 });
 
-it('does not create a home that is missing', () => {
-  expect([
-    openCodeCache(join(home, 'missing'), ['code']),
-    existsSync(join(home, 'missing')),
-  ]).toEqual([null, false]);
+it.each(['missing', 'missing/', 'missing/.cache'])(
+  'does not create a home that is missing for the base %s',
+  (base) => {
+    vi.stubEnv('HOME', join(home, 'missing'));
+    onTestFinished(() => void vi.unstubAllEnvs());
+
+    expect(openCodeCache(join(home, base), ['code'])).toBeNull();
+    expect(existsSync(join(home, 'missing'))).toBe(false);
+  },
+);
+
+it('creates a missing base and its parents as private folders', () => {
+  expect(openCodeCache(join(home, 'new/cache'), ['code'])).toBe(join(home, 'new/cache/code'));
+
+  const modes = ['new', 'new/cache'].map((name) => statSync(join(home, name)).mode & 0o777);
+  expect(modes).toEqual([0o700, 0o700]);
+});
+
+it('creates no base in a folder that others can write', () => {
+  chmodSync(home, 0o777);
+
+  expect(openCodeCache(join(home, 'cache'), ['code'])).toBeNull();
+  expect(existsSync(join(home, 'cache'))).toBe(false);
 });

@@ -3,7 +3,17 @@
  * use.
  */
 import { execFile } from 'node:child_process';
-import { mkdtemp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises';
+import {
+  mkdtemp,
+  readdir,
+  readFile,
+  rename,
+  rm,
+  stat,
+  truncate,
+  utimes,
+  writeFile,
+} from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
@@ -100,6 +110,26 @@ it('keeps the compiled code of a one-shot command, and does without it if it is 
   await help(cache);
   expect((await stat(file)).size).toBeGreaterThan(size / 2);
   await help(file);
+});
+
+it('creates its cache, and removes the unused code of another installation from it', async () => {
+  const parent = await mkdtemp(join(tmpdir(), 'raftkv-cache-'));
+  onTestFinished(() => rm(parent, { recursive: true, force: true }));
+  const env = { ...process.env, XDG_CACHE_HOME: join(parent, 'missing') };
+  const start = () => run(process.execPath, ['bin/raftkv-tui.js', '--version'], { cwd: ROOT, env });
+  const folder = join(env.XDG_CACHE_HOME, 'raftkv-tui/compiled');
+
+  await start();
+  const names = await readdir(folder);
+  expect(names).toContainEqual(expect.stringMatching(/-main-js$/));
+  for (const name of names) {
+    const moved = join(folder, name.replace('-dist-', '-removed-dist-'));
+    await rename(join(folder, name), moved);
+    await utimes(moved, 0, 0);
+  }
+
+  await start();
+  expect(await readdir(folder)).toEqual(names);
 });
 
 it('keeps the compiled code of a command with a process of its own', async () => {
