@@ -1,7 +1,9 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
+import { InvariantViolation } from '../../src/base/assert.ts';
 import { isNonUtf8ByteText, textToBytes } from '../../src/base/byte-text.ts';
+import { ClusterError } from '../../src/base/cluster-error.ts';
 import { RpcError } from '../../src/base/errors.ts';
 import { GLOBAL_FLAGS } from '../../src/cli/global-flags.ts';
 import { flagHelp } from '../../src/cli/help.ts';
@@ -11,7 +13,7 @@ import { listFlags } from '../../src/ops/commands/flag.ts';
 import { listAvailableCommands } from '../../src/ops/commands/registry.ts';
 import type { CliDriverOptions, ClusterTarget } from '../../src/ops/terminal/io.ts';
 import { clusterStatusOf, fakeCluster, faultOf } from '../ops/commands/fake-cluster.ts';
-import { cli } from './fake-io.ts';
+import { cli, type Run } from './fake-io.ts';
 
 const visible = [
   'fault',
@@ -255,6 +257,26 @@ describe('invalid arguments', () => {
   it('shows a stack trace only in debug mode', async () => {
     const run = await cli(['attach', 'a', 'b'], { env: { RAFTKV_DEBUG: '1' } });
     expect(run.err).toContain('    at ');
+  });
+
+  it.each([
+    [new TypeError('x is not a function'), true],
+    [new InvariantViolation('unreachable'), true],
+    [new ClusterError('The cluster is stopped.'), false],
+  ])('names RAFTKV_DEBUG only if it may be a bug: %s', async (error, isBug) => {
+    const get = (env: Record<string, string>): Promise<Run> => {
+      const cluster = fakeCluster();
+      vi.spyOn(cluster.kv, 'get').mockRejectedValue(error);
+      return cli(['get', 'k'], { cluster, env });
+    };
+
+    const plain = await get({});
+    expect(plain).toMatchObject({ exit: 1, out: '', err: expect.stringContaining(error.message) });
+    expect(plain.err.includes('RAFTKV_DEBUG=1')).toBe(isBug);
+    expect(plain.err).not.toContain('    at ');
+
+    const debug = await get({ RAFTKV_DEBUG: '1' });
+    expect([debug.exit, debug.err.includes('    at ')]).toEqual([1, isBug]);
   });
 });
 

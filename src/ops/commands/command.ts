@@ -221,6 +221,8 @@ export interface CommandResult extends JournalUpdate {
   /** Whether `lines` of the command's result are sentences, which may be wrapped between words. */
   readonly prose?: boolean;
   readonly table?: CommandResultTable;
+  /** The stack of the command's error, which the command line prints with RAFTKV_DEBUG=1. */
+  readonly stack?: string | undefined;
 
   /** Asks the console to open its editor. `kv` is null for a new key. */
   readonly toEdit?: {

@@ -67,6 +67,17 @@ const READ_FIRST = 'read the key before you repeat the write';
 const READ_OR_RETRY = `${READ_FIRST}; in a shell, retry sends it again and never applies it twice`;
 const CHECK_MEMBERS = 'see member ls, and repeat the command';
 
+/** JavaScript and assertions throw these. An expected failure has another class. */
+const BUG_NAMES = [
+  'TypeError',
+  'RangeError',
+  'ReferenceError',
+  'SyntaxError',
+  'InvariantViolation',
+];
+const REPORT_BUG =
+  'this may be a bug; on the command line, RAFTKV_DEBUG=1 prints the stack for your report';
+
 /**
  * Converts the error of a failed command to its result. `changes`: whether the command could change
  * anything; if not, its outcome is never reported as unknown. `diagnosis` replaces the general
@@ -83,6 +94,10 @@ export function commandResultFromError(
       ...refused,
       lines: refused.lines.toSpliced(1, 0, ...error.details.map((line) => `  ${line}`)),
     };
+  }
+  if (error instanceof Error && BUG_NAMES.includes(error.name)) {
+    const failed = failedResult('FAILED', 'definite', errorMessageOf(error), REPORT_BUG, 1);
+    return { ...failed, stack: error.stack };
   }
   if (!(error instanceof RpcError)) {
     return failedResult('FAILED', 'definite', errorMessageOf(error), null, 1);

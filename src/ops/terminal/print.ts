@@ -23,6 +23,10 @@ export async function printCommandResult(
   style: Style,
   result: CommandResult,
 ): Promise<number> {
+  if (result.stack !== undefined && io.env['RAFTKV_DEBUG'] === '1') {
+    io.err.write(`${result.stack.split('\n').map(escapeForTerminal).join('\n')}\n`);
+  }
+
   // An empty result means that the command printed its lines while it ran.
   if (result.json === null && result.lines.length === 0 && result.exit === 0) {
     return result.programExit ?? 0;
@@ -101,14 +105,9 @@ export async function printCommandError(
   error: unknown,
   argv: readonly string[] = [],
 ): Promise<number> {
-  if (io.env['RAFTKV_DEBUG'] === '1' && error instanceof Error) {
-    io.err.write(`${error.stack ?? error.message}\n`);
-  }
-  return printCommandResult(
-    io,
-    style,
-    withFullWidthAdvice(commandResultFromError(error, false), argv),
-  );
+  const result = withFullWidthAdvice(commandResultFromError(error, false), argv);
+  const stack = error instanceof Error ? error.stack : undefined;
+  return printCommandResult(io, style, { ...result, stack });
 }
 
 function printFailure(io: CliIo, result: CommandResult): void {
