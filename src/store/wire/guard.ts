@@ -133,6 +133,10 @@ function isObject(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
+function isEmptyList(value: unknown): boolean {
+  return Array.isArray(value) && value.length === 0;
+}
+
 function isJsonRpcId(value: unknown): value is JsonRpcId {
   if (typeof value === 'string') {
     return value.length <= LIMITS.requestIdLength && value.isWellFormed();
@@ -146,6 +150,9 @@ function guardCalls(items: readonly unknown[], batch: boolean): ParsedRpcFrame {
   const calls: JsonRpcRequest[] = [];
   const problems: InvalidJsonRpcRequest[] = [];
   for (const item of items) {
+    // Many clients send an empty list when a call has no parameters.
+    if (isObject(item) && isEmptyList(item['params'])) item['params'] = {};
+
     const problem = callProblem(item);
     if (problem === null) {
       calls.push(item as JsonRpcRequest);

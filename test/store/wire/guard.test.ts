@@ -17,6 +17,14 @@ describe('a frame', () => {
     expect(guard('{"jsonrpc":"2.0","method":"m"}')).toMatchObject({ type: 'calls' });
   });
 
+  it('passes with an empty list as params, also in a batch', () => {
+    const call = { jsonrpc: '2.0', id: 1, method: 'm', params: [] };
+    const calls = [{ ...call, params: {} }];
+
+    expect(guard(JSON.stringify(call))).toEqual({ type: 'calls', batch: false, calls });
+    expect(guard(JSON.stringify([call]))).toEqual({ type: 'calls', batch: true, calls });
+  });
+
   it('passes as a batch, notifications among the calls', () => {
     const batch = [
       { jsonrpc: '2.0', id: 1, method: 'a' },
@@ -49,7 +57,7 @@ describe('a frame', () => {
   });
 
   it('is answered under its own id where that can be read', () => {
-    expect(guard('{"jsonrpc":"2.0","id":"q","method":"m","params":[]}')).toMatchObject({
+    expect(guard('{"jsonrpc":"2.0","id":"q","method":"m","params":[1]}')).toMatchObject({
       id: 'q',
       kind: 'INVALID_PARAMS',
     });
