@@ -4,6 +4,9 @@ import { findEscapeProblem, problem, record } from './items.ts';
 import type { LineParser } from './lines.ts';
 import { PLACEHOLDER, remarkIf } from './remarks.ts';
 
+/** Java reads this line as a comment, but Spring begins another document there. */
+const DOCUMENT_SEPARATOR = /^[#!]---\s*$/;
+
 export const propertiesParser: LineParser = {
   continues: (line, isFirst) => {
     let backslashes = 0;
@@ -11,6 +14,10 @@ export const propertiesParser: LineParser = {
     return backslashes % 2 === 1 && !(isFirst && /^[ \t\f]*[#!]/.test(line));
   },
   parse: (text) => {
+    if (DOCUMENT_SEPARATOR.test(text)) {
+      return { type: 'note', remarks: [{ kind: 'documents', names: [] }] };
+    }
+
     const refusal = findEscapeProblem(text);
     if (refusal !== null) return refusal;
 

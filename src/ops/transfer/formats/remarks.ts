@@ -21,6 +21,8 @@ export const REMARKS = {
   'new-lease':
     'the key gets a new lease with the same time to live: it expires unless its owner writes it again',
   duplicate: 'a duplicate key: its last value is kept',
+  documents:
+    'Spring separates profiles with such a line, but the import merges them; give each profile its own file',
   dropped: 'extra fields or columns are ignored',
   partial: 'the dump says that it is partial; run etcdctl get without --limit and --count-only',
   base64: 'all values look like base64 and are stored as written; --format consul decodes them',
