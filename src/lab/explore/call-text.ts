@@ -113,6 +113,12 @@ export function describeCall(method: string, args: readonly unknown[]): string {
 
 const describeKey = ({ key, value }: KeyValue): string => `${word(key)} = ${word(value)}`;
 
+/** The result of `countOnly` has a count, but lists no key. */
+function describeRange({ count, kvs }: RangeResult): string {
+  if (kvs.length > 0) return list(kvs.map(describeKey));
+  return count > 0 ? formatCountWithNoun(count, 'key') : 'no keys';
+}
+
 export function describeResult(result: unknown): string {
   if (result === null) return 'null';
   if (result === undefined) return 'ok';
@@ -125,7 +131,8 @@ export function describeResult(result: unknown): string {
   }
   if ('fence' in fields) return `acquired, token ${fields.token}`;
   if ('kv' in fields) return fields.kv === null ? 'not found' : word(fields.kv.value);
-  if ('kvs' in fields) return `${list(fields.kvs.map(describeKey)) || 'no keys'}${at}`;
+  if ('kvs' in fields) return `${describeRange(fields)}${at}`;
+  if ('modRevision' in fields) return describeKey(fields);
   if ('swapped' in fields) {
     return fields.swapped ? `swapped${at}` : `not swapped, is ${word(fields.current)}`;
   }
