@@ -11,7 +11,7 @@ import { StorageError } from './storage-error.ts';
 
 export const FORMAT_FILE = 'format.json';
 /** The newest format that this release reads; see the table in docs/internals/formats.md. */
-const STORED_FORMAT = 6;
+export const STORED_FORMAT = 6;
 const BATCH_FORMAT = 5;
 export const ANY_KEYS_FORMAT = 6;
 export const RECOVERY_FORMAT = 6;

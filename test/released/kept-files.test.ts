@@ -1,0 +1,120 @@
+/**
+ * The other files that users keep, as releases have written them. The sample of a recording is in
+ * test/support/recorded-elections.ts.
+ */
+import { readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { loadBackupFile } from '../../src/ops/backup/backup-file.ts';
+import { readDeployment } from '../../src/ops/cluster/deployment/deployment.ts';
+import { readLedger } from '../../src/ops/cluster/faults/ledger.ts';
+import { readClusterConfig } from '../../src/ops/cluster/files/directory.ts';
+import { readConnectionConfig } from '../../src/ops/cluster/files/operator-folder.ts';
+import { readUserSettings } from '../../src/ops/terminal/settings-file.ts';
+import { readImportCheckpoint } from '../../src/ops/transfer/checkpoint.ts';
+import { openReader, type ReadOptions } from '../../src/ops/transfer/import-reader.ts';
+import { openImportSource, statImportFile } from '../../src/ops/transfer/import-source.ts';
+import { bytesOf } from '../../src/store/kv/memory/value-bytes.ts';
+import { rangeQueryOf } from '../../src/store/kv/range.ts';
+import { NodeConfig } from '../../src/store/node/config/config.ts';
+import { EXPORT_FORMATS, type ExpectedFiles, IMPORTED_ROWS } from './record-files.ts';
+import { listSamples, readSample, unpackFiles } from './sample.ts';
+
+const WITHOUT_FLAGS: ReadOptions = {
+  format: null,
+  encoding: null,
+  separator: null,
+  raw: false,
+  flatten: false,
+  document: null,
+  prunes: false,
+  prefix: '',
+  columns: { key: null, value: null },
+  headerRows: null,
+  skipBad: false,
+};
+
+/** Reads a file as `import` does. */
+async function importFile(path: string) {
+  const { signal } = new AbortController();
+  const source = await openImportSource(path, statImportFile(path), Readable.from([]), signal);
+  const reader = await openReader(path, source, WITHOUT_FLAGS);
+  const items = (await Array.fromAsync(reader.items(false, undefined))).flat();
+  return { settings: reader.settings, records: items.filter((item) => item.type === 'record') };
+}
+
+describe.each(listSamples('files'))('the sample %s', (name) => {
+  const sample = readSample<ExpectedFiles>(name);
+  const { kvs, texts } = sample.expected;
+
+  function unpack(path: string): string {
+    const folder = unpackFiles(sample);
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    return join(folder, path);
+  }
+
+  const readJson = (path: string): object => JSON.parse(readFileSync(unpack(path), 'utf8'));
+
+  it('has a backup with the same keys, versions and leases', async () => {
+    const streams = { input: Readable.from([]), err: process.stderr };
+    const { machine } = await loadBackupFile(unpack('keys.backup'), streams);
+
+    const restored = machine.range(rangeQueryOf({})).kvs.map(({ value, ...kv }) => ({
+      ...kv,
+      ...(typeof value === 'string'
+        ? { value }
+        : { value: '', base64: Buffer.from(bytesOf(value)).toString('base64') }),
+    }));
+    expect(restored).toEqual(kvs);
+    expect([...machine.leases.values()]).toMatchObject([{ ttlMs: 86_400_000 }]);
+  });
+
+  it.each(EXPORT_FORMATS)('has an export as %s that imports as it was', async (format) => {
+    const { records } = await importFile(unpack(`export.${format}`));
+    expect(Object.fromEntries(records.map(({ key, value }) => [key, value]))).toEqual(texts);
+  });
+
+  it('has a checkpoint from which its import can resume', async () => {
+    const { records, settings } = await importFile(unpack('import.tsv'));
+    const last = records.at(-1);
+
+    expect(readImportCheckpoint(unpack('checkpoint.json'))).toEqual({
+      offset: last?.end,
+      line: last?.line,
+      records: IMPORTED_ROWS,
+      witness: { key: expect.stringMatching(/^row\//), revision: expect.any(Number) },
+      reading: settings,
+    });
+  });
+
+  it('has preferences that still apply', () => {
+    const settings = readUserSettings({ XDG_CONFIG_HOME: unpack('config') });
+
+    expect(settings).toMatchObject({ theme: 'mono', isColonRequired: true });
+    expect(settings.keys.get('undo')).toBe('z');
+    expect(['prod', 'default'].map((cluster) => settings.readOnly?.(cluster))).toEqual([
+      true,
+      false,
+    ]);
+  });
+
+  it('has the files of a local cluster, with its active fault', async () => {
+    const folder = unpack('home/default');
+
+    expect(await readClusterConfig(folder)).toMatchObject(readJson('home/default/cluster.json'));
+    expect(await readLedger(folder)).toMatchObject(readJson('home/default/faults.json'));
+  });
+
+  it('has the files of a deployment', async () => {
+    const folder = unpack('prod');
+
+    expect(await readConnectionConfig(folder)).toMatchObject(readJson('prod/access.json'));
+    expect(await readDeployment(folder)).toMatchObject({ platform: 'systemd' });
+  });
+
+  it.each(['home/default', 'prod'])('has a valid node.json in %s', (folder) => {
+    const config = readJson(`${folder}/n1/node.json`);
+    expect(NodeConfig.parse(config)).toMatchObject(config);
+  });
+});

@@ -1,0 +1,77 @@
+/** Records one of each other kind of file that users keep. */
+import assert from 'node:assert/strict';
+import { globSync, renameSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { ReleasedCluster } from './released-cluster.ts';
+import { packFiles, type Sample } from './sample.ts';
+
+export const EXPORT_FORMATS = ['ndjson', 'json', 'tsv', 'csv'];
+export const PREFERENCES = {
+  theme: 'mono',
+  'read-only': 'prod',
+  colon: 'required',
+  'keys.undo': 'z',
+};
+export const IMPORTED_ROWS = 3;
+
+const TEXTS = {
+  'db/host': 'ä 漢 😀',
+  'db/port': '01234',
+  'odd, "key"': 'tab\tand\nline\\',
+  empty: '',
+};
+
+export interface ExpectedFiles {
+  /** What the exports have. */
+  readonly texts: Readonly<Record<string, string>>;
+  /** The keys of the backup, as `kv.range` has returned them. */
+  readonly kvs: readonly { readonly key: string; readonly base64?: string }[];
+}
+
+function interruptImport(cluster: ReleasedCluster): void {
+  const rows = Array.from({ length: IMPORTED_ROWS }, (_, at) => `row/${at}\tvalue\n`);
+  writeFileSync(join(cluster.root, 'import.tsv'), `${rows.join('')}a line without a value\n`);
+  cluster.run('import import.tsv', 1);
+
+  const [checkpoint] = globSync('import-*.json', { cwd: cluster.folder });
+  assert(checkpoint !== undefined, 'The import has left no checkpoint.');
+  renameSync(join(cluster.folder, checkpoint), join(cluster.root, 'checkpoint.json'));
+}
+
+export async function recordFiles(program: string): Promise<Sample<ExpectedFiles>> {
+  using cluster = new ReleasedCluster(program);
+  cluster.run('start 2 --detach --lease-reads');
+
+  // A connection would not answer the node's pings while a command runs.
+  const call = async <Result>(method: string, params: object): Promise<Result> => {
+    using wire = await cluster.connect();
+    return await wire.call<Result>(method, { ...params, forward: true });
+  };
+
+  for (const [key, value] of Object.entries(TEXTS)) await call('kv.put', { key, value });
+  for (const format of EXPORT_FORMATS) cluster.run(`export export.${format}`);
+
+  const { lease } = await call<{ lease: number }>('lease.grant', { ttlMs: 86_400_000 });
+  await call('kv.put', { key: 'db/port', base64: '/wA=', lease });
+  const { kvs } = await call<Pick<ExpectedFiles, 'kvs'>>('kv.range', {});
+  cluster.run('backup keys.backup');
+
+  interruptImport(cluster);
+  cluster.run('fault link n1 n2 --delay 20ms');
+  cluster.run('init --for systemd --node n1=host1:7000 --node n2=host2:7000 --out prod');
+  for (const [name, value] of Object.entries(PREFERENCES)) {
+    cluster.run(`config set ${name} ${value}`);
+  }
+
+  const patterns = [
+    '{export.*,import.tsv,checkpoint.json,keys.backup}',
+    'config/**/*.json',
+    'home/default/{cluster.json,faults.json,n1/node.json}',
+    'prod/{access.json,deployment.json,n1/node.json}',
+  ];
+  return {
+    release: cluster.run('--version'),
+    files: packFiles(cluster.root, globSync(patterns, { cwd: cluster.root }), cluster.secrets),
+    expected: { texts: TEXTS, kvs },
+  };
+}
