@@ -4,6 +4,7 @@
  */
 
 import { LIMITS } from '../base/limits.ts';
+import { propertiesOf } from '../base/properties.ts';
 import { CLIENT_NAME } from '../store/net/clients/client-name.ts';
 import {
   type Advice,
@@ -56,7 +57,7 @@ const WRITE_ADVICE: readonly Advice[] = [
 ];
 
 const isSignal = (value: unknown): boolean =>
-  'aborted' in Object(value) && 'addEventListener' in Object(value);
+  'aborted' in propertiesOf(value) && 'addEventListener' in propertiesOf(value);
 const milliseconds = (what: string): Check =>
   must(what, 'a number of milliseconds', (value) => typeof value === 'number');
 
@@ -80,7 +81,7 @@ function options(
   return (value) => {
     if (value === undefined) return null;
     if (isSignal(value)) return 'A signal is passed as { signal }';
-    if (Symbol.asyncDispose in Object(value)) {
+    if (Symbol.asyncDispose in propertiesOf(value)) {
       return 'A lease is passed as { lease }, and a lock as lock.fence in a transaction';
     }
     return check(value);
@@ -166,38 +167,43 @@ function keys(what: string, ...advice: readonly Advice[]): Check {
     [[/^(rangeend|to)$/, 'use end'], [/^(fromkey|from)$/, 'use start'], ...advice],
   );
   // In etcd, the end "\0" means all further keys, and an empty one the start alone.
-  const isEtcdEnd: Check = (value) =>
-    ['', '\0'].includes(Object(value).end) && Object(value).start
+  const isEtcdEnd: Check = (value) => {
+    const { start, end } = propertiesOf(value);
+    return (end === '' || end === '\0') && start
       ? 'No key sorts before this end; omit end to include all remaining keys'
       : null;
+  };
   return all(query(what), fields, isEtcdEnd);
 }
 
 /** A bound that is undefined by mistake would widen a delete to the first or last key. */
 const hasBounds: Check = (value) => {
-  const range = Object(value);
-  if ((range.key ?? range.prefix ?? null) !== null) return null;
+  const range = propertiesOf(value);
+  const { key, prefix, start, end } = range;
+  if ((key ?? prefix ?? null) !== null) return null;
   const lost = ['prefix', 'start', 'end'].find(
     (name) => name in range && range[name] === undefined,
   );
-  if ((range.start ?? range.end ?? null) === null) {
+  if ((start ?? end ?? null) === null) {
     return "The range selects no keys; use { prefix: '' } for all keys";
   }
-  return lost === undefined || (range.start != null && range.end != null)
+  return lost === undefined || (start != null && end != null)
     ? null
     : `${lost} is undefined; pass null or leave it out for an open range`;
 };
 
 /** `{ key: undefined }` would watch all keys. */
 const hasKeys: Check = (value) => {
-  const { key, prefix, start, end } = Object(value);
+  const { key, prefix, start, end } = propertiesOf(value);
   const isLost =
-    'key' in Object(value) && [key, prefix, start, end].every((bound) => bound === undefined);
+    'key' in propertiesOf(value) && [key, prefix, start, end].every((bound) => bound === undefined);
   return isLost ? 'The key is undefined' : null;
 };
 
 const listener = (name: string): Check =>
-  all(must('The listener', 'an object', isRecord), (value) => callback(name)(Object(value)[name]));
+  all(must('The listener', 'an object', isRecord), (value) =>
+    callback(name)(propertiesOf(value)[name]),
+  );
 
 const isMember = (value: unknown): boolean => isRecord(value) && typeof value['url'] === 'string';
 
@@ -327,7 +333,7 @@ export const CLIENT_SIGNATURES = {
         [LIFETIMES, 'use ttlMs'],
         [/^(auto)?(keepalive|renew)$/, 'grantLease(ttlMs) grants a lease that is not renewed'],
       ]),
-      (value) => TTL(Object(value).ttlMs),
+      (value) => TTL(propertiesOf(value)['ttlMs']),
     ),
   ),
   grantLease: call(
@@ -341,7 +347,7 @@ export const CLIENT_SIGNATURES = {
     must(
       'The leases',
       'an array of ids',
-      (value) => typeof value === 'object' && Symbol.iterator in Object(value),
+      (value) => typeof value === 'object' && Symbol.iterator in propertiesOf(value),
     ),
     CALL,
   ),
@@ -396,7 +402,7 @@ export const CLIENT_SIGNATURES = {
   replaceMembers: syncCall(
     'replaceMembers([{ id, url }, …])',
     all(must('The members', 'an array', Array.isArray), (value) =>
-      Object(value).every(isMember) ? null : 'Each member needs an id and a url',
+      (value as readonly unknown[]).every(isMember) ? null : 'Each member needs an id and a url',
     ),
   ),
   close: { ...withoutArguments('close()'), isSync: true },
@@ -453,8 +459,8 @@ export const CONSTRUCTOR_SIGNATURE = call(
   "new RaftKvClient({ endpoints: ['ws://HOST:PORT'], token }), or await RaftKvClient.local()",
   all(
     record('The options', CLIENT_FIELDS, CLIENT_ADVICE),
-    (value) => CLIENT_FIELDS.endpoints(Object(value).endpoints),
-    (value) => CLIENT_FIELDS.token(Object(value).token),
+    (value) => CLIENT_FIELDS.endpoints(propertiesOf(value)['endpoints']),
+    (value) => CLIENT_FIELDS.token(propertiesOf(value)['token']),
   ),
 );
 
