@@ -22,7 +22,7 @@ export const NOT_RUN: Table<string> = [
   [/^np[mx] /, 'It builds or installs the program. install.test.ts and the tours do that.'],
   [/^sudo install /, 'It installs the executable. The tests in test/executable do that.'],
   [
-    /^mkdir -p disks /,
+    /^rm -rf disks\//,
     'It copies a folder from another machine. copy-lines.test.ts compares it with the advice of doctor.',
   ],
   [

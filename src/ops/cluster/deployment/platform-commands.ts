@@ -40,10 +40,15 @@ interface OperatorPlace {
 /** The folder that advice gives to `recover --live`. */
 export const COPIES_FOLDER = 'disks';
 
-const makeCopyFolder = (id: string): string =>
-  `mkdir -p ${COPIES_FOLDER} && mkdir -m 700 ${COPIES_FOLDER}/${id}`;
-const copyWithTar = (id: string, remoteShell: string): string =>
-  `${makeCopyFolder(id)} && ${remoteShell} tar -c -C ${DATA_DIR} . | tar -x -C ${COPIES_FOLDER}/${id}`;
+/**
+ * The folder gets its name only once the copy is whole, so a line that has failed can be repeated.
+ * Without gzip, tar does not notice a stream that is cut at a header.
+ */
+function copyWithTar(id: string, remoteShell: string): string {
+  const part = `${COPIES_FOLDER}/.part/${id}`;
+  const copy = `${remoteShell} tar -cz -C ${DATA_DIR} . | tar -xz -C ${part}`;
+  return `rm -rf ${part} && mkdir -p -m 700 ${part} && ${copy} && mv ${part} ${COPIES_FOLDER}`;
+}
 
 const MOVE_ASIDE = `-T --backup=numbered ${DATA_DIR} ${DATA_DIR}.old`;
 const checkIn = (folder: string): string => `node --config ${folder}/node.json --check`;

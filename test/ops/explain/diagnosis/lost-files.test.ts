@@ -80,12 +80,9 @@ it('has a silent machine started before the recovery', () => {
 });
 
 it.each([
-  [
-    { platform: 'systemd' },
-    /ssh \S+ sudo tar -c -C \/var\/lib\/raftkv\/data \. \| tar -x -C disks\/n1/,
-  ],
-  [{ platform: 'compose' }, /docker compose --project-directory \.\/prod exec -T n1 tar -c /],
-  [{ platform: 'kubernetes', namespace: 'shop' }, /kubectl -n shop exec n1 -- tar -c /],
+  [{ platform: 'systemd' }, /ssh \S+ sudo tar -cz -C \/var\/lib\/raftkv\/data \. \| tar -xz /],
+  [{ platform: 'compose' }, /docker compose --project-directory \.\/prod exec -T n1 tar -cz /],
+  [{ platform: 'kubernetes', namespace: 'shop' }, /kubectl -n shop exec n1 -- tar -cz /],
 ])(
   'gives the line that copies a damaged log on %o, but copies no halted node',
   (deployment, line) => {
