@@ -13,10 +13,13 @@ import {
   writeSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import { ClusterError } from '../../src/base/cluster-error.ts';
+import { RaftKvClient } from '../../src/cli/client-library.ts';
 import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
+import { auditCluster } from '../../src/ops/cluster/audit.ts';
 import { cleanUpClusterAfterConsole } from '../../src/ops/cluster/faults/guard-work.ts';
 import { clusterFilePaths, writeClusterConfig } from '../../src/ops/cluster/files/directory.ts';
 import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
@@ -25,6 +28,7 @@ import { STORE_ENGINE } from '../../src/ops/cluster/launch/engine.ts';
 import { startCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { findNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
 import { saveLastCopies } from '../../src/ops/cluster/saving/last-copies.ts';
+import { fakeClusterStatus, withNode } from '../support/fake-picture.ts';
 import { embeddedCluster } from './embedded-cluster.ts';
 import { ids, testCluster, until } from './in-home.ts';
 import { runCommand } from './run-command.ts';
@@ -37,6 +41,9 @@ const deleteLog = ({ dir }: Folders, id: string) =>
   rmSync(join(clusterFilePaths.data(dir, id), 'wal', '00000001.log'));
 const listBackups = ({ home }: Folders) =>
   readdirSync(join(home, '.saved')).map((name) => join(home, '.saved', name));
+
+const readList = ({ dir }: Folders) =>
+  JSON.parse(readFileSync(clusterFilePaths.savedMemory(dir), 'utf8'));
 
 /** Writes a file with the name that the backup will get. */
 function occupyFirstPlace({ home }: Folders, secondPlace: string) {
@@ -126,7 +133,17 @@ it('saves a paused node, and both doctor and a failed start lead to a recovery f
     /-> raftkv-tui recover.*\n.*-> raftkv-tui start/,
   );
 
+  for (const line of ['status', 'get key', 'why leader']) {
+    const { err, out } = await cli(cluster, line);
+    expect(out + err, line).not.toContain('raftkv-tui start');
+    expect(out + err, line).toContain('raftkv-tui doctor');
+  }
+  await expect(RaftKvClient.local({ home: cluster.home })).rejects.toThrow('raftkv-tui doctor');
+  expect((await cli(cluster, 'start 3 --detach')).err).toContain('raftkv-tui recover');
+  expect(readList(cluster).copies).toMatchObject([{ file, appliedTime: expect.any(Number) }]);
+
   const { err } = await cli(cluster, 'start --detach');
+  expect(readList(cluster)).toMatchObject({ copies: [], earlierCopies: [{ file }] });
   expect(await cli(cluster, 'recover')).toMatchObject({
     exit: 2,
     err: expect.stringContaining(`Z in ${file}`),
@@ -147,7 +164,7 @@ it('lets doctor advise recover for stopped nodes of which most have lost their l
   );
 });
 
-it('lets doctor keep the advice of a failed start after a stop', async () => {
+it('lets doctor find a damaged log after a stop, as a start does', async () => {
   const cluster = await testCluster({ nodes: 1 });
   await cli(cluster, 'put key find-me');
   await cli(cluster, 'put later value');
@@ -157,9 +174,39 @@ it('lets doctor keep the advice of a failed start after a stop', async () => {
   bytes.write('?', bytes.indexOf('find-me'));
   writeFileSync(log, bytes);
 
-  expect((await cli(cluster, 'start --detach')).err).toContain('raftkv-tui recover');
-  await cli(cluster, 'stop');
   expect((await cli(cluster, 'doctor')).out).toContain('-> raftkv-tui recover');
+  expect((await cli(cluster, 'start --detach')).err).toContain('raftkv-tui recover');
+});
+
+it('says which log doctor reads once that has taken long', async () => {
+  const cluster = await embeddedCluster({ nodes: 1 });
+  await cluster.stop();
+  const status = { ...fakeClusterStatus(1), dir: cluster.dir };
+  const stopped = withNode(status, 'n1', { state: 'down' });
+  const client = await cluster.client();
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+
+  const onProgress = vi.fn();
+  const audit = auditCluster(client, stopped, 1_000, undefined, onProgress);
+  while (!(await Promise.race([audit, setImmediate(false)]))) vi.advanceTimersByTime(1_000);
+  expect(onProgress.mock.calls).toEqual([['reading the log of n1']]);
+});
+
+it('offers no second cluster after a harmless restart, and the next stop ends the list', async () => {
+  const cluster = await testCluster({ nodes: 1 });
+  await cli(cluster, 'put key kept');
+  const vote = openSync(join(clusterFilePaths.data(cluster.dir, 'n1'), 'meta-a'), 'r+');
+  writeSync(vote, '?', 20);
+  closeSync(vote);
+  await until(async () => (await cli(cluster, 'status')).out.includes('damaged file'));
+
+  const { err, out } = await cli(cluster, 'fault restart n1 --yes');
+  expect(out + err).toContain('its memory was saved');
+  expect(out + err).not.toMatch(/restore|doctor/);
+
+  expect((await cli(cluster, 'stop')).err).toBe('');
+  expect((await cli(cluster, 'status')).out).toContain('Start it with');
 });
 
 it('names a saved file only as a backup once the cluster has served again', async () => {
@@ -238,7 +285,7 @@ it('leaves a node that serves from memory as it was if the stop is given up, and
   const { finish } = await saveLastCopies(cluster.dir, { nodes: null });
   expect((await cli(cluster, 'put during 1 --deadline 500ms')).exit).not.toBe(0);
   await finish();
-  expect(existsSync(clusterFilePaths.savedMemory(cluster.dir))).toBe(false);
+  expect(readList(cluster)).toMatchObject({ copies: [], earlierCopies: [{ keys: 2 }] });
   const hearing = await cluster.client();
   const deaf = await cluster.client({ clientName: 'deaf' });
   await hearing.put('later', 'acknowledged');
@@ -298,12 +345,14 @@ it('warns of entries that no saved node has applied', async () => {
   const leader = asNodeId(await cluster.leader());
   const client = await cluster.client();
   const { lastIndex } = await client.status(leader);
-  await cli(cluster, `fault disk ${ids(3).filter((id) => id !== leader)} --hang`);
+  await cli(cluster, 'fault disk all --hang');
   void client.put('pending', '1').catch(() => {});
-  await until(async () => (await client.status(leader)).lastIndex > lastIndex);
+  for (const id of ids(3)) await until(async () => (await client.status(id)).lastIndex > lastIndex);
   for (const id of ids(3)) deleteLog(cluster, id);
   await until(async () => (await client.status(leader)).halted !== undefined);
-  expect((await cli(cluster, 'stop')).err).toContain(`that ${leader} had not applied`);
+  expect((await cli(cluster, 'stop')).err.match(/that .* had not applied/g)).toEqual([
+    'that n1, n2 and n3 had not applied',
+  ]);
 });
 
 it('saves a node that loses its log during a start that fails', async () => {

@@ -169,6 +169,9 @@ async function askDoctor({ run }: Site): Promise<readonly Step[]> {
 const wordsOf = (line: string) =>
   line.replace(/^raftkv-tui | --(cluster|home) \S+/g, '').split(' ');
 
+const advisedLines = (text: string) =>
+  [...text.matchAll(/^ +(raftkv-tui .*)/gm)].map(([, line = '']) => line);
+
 async function type({ run }: Site, line: string) {
   const words = wordsOf(line);
   const result = await run(...words, ...(words[0] === 'recover' ? ['--yes'] : []));
@@ -218,7 +221,7 @@ describe('a local cluster', () => {
 
     const { err } = await site.run('stop');
     await writers.stop();
-    const lines = [...err.matchAll(/^ +(raftkv-tui .*)/gm)].map(([, line = '']) => line);
+    const lines = advisedLines(err);
     expect(
       lines.map((line) => wordsOf(line)[0]),
       err,
@@ -226,6 +229,45 @@ describe('a local cluster', () => {
     if (isHarmless) expect(err).not.toMatch(/lost/);
 
     for (const line of lines) await type(site, line);
+    await expectKeys(site, [...early, ...writers.acknowledged]);
+  });
+
+  /** The nodes then serve what their disks still have, and a write would make the memory stale. */
+  const servesOlderData = ([name, hit, size]: Cell) =>
+    name === 'an older log' || (name === 'a deleted folder' && hit === size);
+
+  it.each(
+    chooseCells([
+      ['damage in one place', 3, 3],
+      ['a deleted folder', 1, 1],
+    ]),
+  )('keeps every write after %s on %i of %i nodes, and a restart', async (...cell) => {
+    const site = await createSite(cell[2]);
+    const { early, writers } = await causeUnderWrites(site, cell);
+    if (servesOlderData(cell)) await writers.stop();
+
+    const restarted = await site.run('fault', 'restart', 'all', '--yes');
+    if (cell[0] === 'a damaged vote') expect(restarted.err).not.toContain('restore');
+
+    const advised = advisedLines((await site.run('stop')).err);
+    await writers.stop();
+    for (const line of advised.length > 0 ? advised : ['start --detach']) await type(site, line);
+    await expectKeys(site, [...early, ...writers.acknowledged]);
+  });
+
+  it.each(
+    chooseCells([['a deleted log', 1, 1]]).filter(
+      (cell) => cell[0] !== 'a damaged vote' && !servesOlderData(cell),
+    ),
+  )('keeps every write after %s on %i of %i nodes, and a failed start', async (...cell) => {
+    const site = await createSite(cell[2]);
+    const { early, writers } = await causeUnderWrites(site, cell);
+    await site.run('stop');
+    await writers.stop();
+
+    const started = await site.run('start', '--detach');
+    expect(started.exit).toBe(1);
+    for (const line of advisedLines(started.err)) await type(site, line);
     await expectKeys(site, [...early, ...writers.acknowledged]);
   });
 });

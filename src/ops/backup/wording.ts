@@ -61,11 +61,14 @@ export function describeChoice(plan: AnyPlan): readonly string[] {
   ];
 }
 
-function describeMemory({ applied, file, keys, node, savedAt }: SavedMemory): readonly string[] {
+function describeMemory(copy: SavedMemory): readonly string[] {
+  const { applied, file, hasRunSince, keys, node, savedAt } = copy;
   return [
     `The memory of ${node} has more than any disk: ${formatCountWithNoun(keys, 'key')}, up to entry ${applied.index} of term ${applied.term}.`,
     `It was saved at ${new Date(savedAt).toISOString()} in ${file}`,
-    'If there were later entries, they are lost.',
+    hasRunSince === true
+      ? 'Nodes have run since then. No later write was found, but if they have acknowledged any, those are lost.'
+      : 'If there were later entries, they are lost.',
     DROPPED_BY_BACKUP,
   ];
 }

@@ -29,12 +29,15 @@ import { findMissingConfig } from './launch/lost-files.ts';
 
 /** On a busy machine, the first connection with the admin token may not open in time. */
 const MAX_ATTEMPTS = 4;
+/** Logs that are read within this time need no line of progress. */
+const QUIET_MS = 1_000;
 
 export async function auditCluster(
   admin: ClusterClient,
   cluster: ClusterStatus,
   timeoutMs: number,
   ownNode?: OwnNode,
+  onProgress?: (line: string) => void,
 ): Promise<ClusterAudit> {
   const answering = cluster.nodes.filter(
     ({ silence, state, unknown }) => state === 'up' && (silence ?? unknown) === undefined,
@@ -83,7 +86,7 @@ export async function auditCluster(
     names: await resolving,
     blockedEtcdPorts: (await dialling).flat(),
   };
-  if (await awaitsRecovery(cluster)) return { ...found, needsRecovery: true };
+  if (await awaitsRecovery(cluster, onProgress)) return { ...found, needsRecovery: true };
 
   const dir = cluster.operatorDir;
   if (dir === undefined) return found;
@@ -105,12 +108,23 @@ export async function auditCluster(
   return { ...found, hostNames, folder };
 }
 
-async function awaitsRecovery({ dir, nodes }: ClusterStatus): Promise<boolean> {
+async function awaitsRecovery(
+  { dir, nodes }: ClusterStatus,
+  onProgress?: (line: string) => void,
+): Promise<boolean> {
   if (dir === null || nodes.some(({ state }) => state !== 'down')) return false;
 
   const { needsRecovery } = await import('./saving/next-steps.ts');
-  const isStopped = nodes.every((node) => node.isStopped === true);
-  return needsRecovery(dir, isStopped).catch(() => false);
+  const quietUntil = performance.now() + QUIET_MS;
+  let timer: NodeJS.Timeout | undefined;
+  const announce = (id: string): void => {
+    clearTimeout(timer);
+    const delayMs = Math.max(0, quietUntil - performance.now());
+    timer = setTimeout(() => onProgress?.(`reading the log of ${id}`), delayMs);
+  };
+  return needsRecovery(dir, announce)
+    .catch(() => false)
+    .finally(() => clearTimeout(timer));
 }
 
 /**

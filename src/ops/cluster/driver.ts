@@ -238,6 +238,8 @@ export interface ClusterStatus {
    * follow it.
    */
   readonly isReplaced?: boolean;
+  /** Whether no local node runs, and a stop has advised a recovery or left saved memory for one. */
+  readonly mayNeedRecovery?: boolean;
   /** Whether the user has turned off the verification of the nodes' certificates. */
   readonly isUnverified?: boolean;
 }
@@ -506,8 +508,14 @@ export interface ClusterDriver {
    */
   readonly replay?: Replay;
   readonly clients?: () => Promise<ClientList>;
-  /** Asks each node that answers for its credentials, with the admin token. */
-  readonly audit?: (timeoutMs: number) => Promise<ClusterAudit>;
+  /**
+   * Asks each node that answers for its credentials, with the admin token. If no node of a local
+   * cluster runs, it reads their logs, and `onProgress` gets lines if that takes long.
+   */
+  readonly audit?: (
+    timeoutMs: number,
+    onProgress?: (line: string) => void,
+  ) => Promise<ClusterAudit>;
   /**
    * Compares the data of the running nodes, and puts the result into the status. It is absent if
    * the nodes compare it.

@@ -210,7 +210,10 @@ export class NativeDriver implements ClusterDriver {
     );
   }
 
-  readonly audit = async (timeoutMs: number): Promise<ClusterAudit> => {
+  readonly audit = async (
+    timeoutMs: number,
+    onProgress?: (line: string) => void,
+  ): Promise<ClusterAudit> => {
     const { auditCluster } = await import('./audit.ts');
     await this.#watch.awaitAnswers('all');
     const audit = await auditCluster(
@@ -218,6 +221,7 @@ export class NativeDriver implements ClusterDriver {
       this.#statuses.status,
       timeoutMs,
       this.#remote?.ownNode,
+      onProgress,
     );
     return { ...audit, replacedNodes: await this.#remote?.findReplacedNodes?.() };
   };

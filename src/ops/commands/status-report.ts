@@ -6,7 +6,7 @@
 import { alignTextColumns } from '../../base/text/columns.ts';
 import { whyNotServing } from '../../store/replica/status.ts';
 import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
-import { cliCommandForCluster } from '../cluster/files/home.ts';
+import { adviseOnStopped } from '../cluster/files/home.ts';
 import { isServing } from '../explain/connectivity.ts';
 import { foreignEngineOf } from '../explain/diagnosis/foreign-engine.ts';
 import { findNamedLeader, isReporting } from '../explain/diagnosis/reports.ts';
@@ -182,7 +182,7 @@ export function formatClusterStatus(cluster: ClusterStatus): readonly string[] {
     ...problems.map((problem) => `! ${describeFinding(problem)}`),
     ...(problems.length === 0 ? [] : ['doctor shows the evidence and the remedies.']),
     ...(isStopped(cluster) && cluster.dir !== null
-      ? [`The cluster is stopped. Start it with: ${cliCommandForCluster(cluster.dir, 'start')}`]
+      ? [`The cluster is stopped. ${adviseOnStopped(cluster.dir, cluster.mayNeedRecovery)}`]
       : []),
   ];
 }

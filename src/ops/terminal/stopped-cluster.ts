@@ -1,8 +1,8 @@
 /** What a command says if no node of its local cluster runs. */
 import { RpcError } from '../../base/errors.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
-import type { ClusterDriver } from '../cluster/driver.ts';
-import { cliCommandForCluster } from '../cluster/files/home.ts';
+import type { ClusterDriver, ClusterStatus } from '../cluster/driver.ts';
+import { adviseOnStopped } from '../cluster/files/home.ts';
 import type { CliCommandInvocation } from './io.ts';
 
 /** Whether the nodes are processes of this machine, and none of them runs. */
@@ -19,9 +19,9 @@ export function isStopped(driver: ClusterDriver): boolean {
  */
 export function refuseStopped(driver: ClusterDriver): void {
   if (!isStopped(driver)) return;
-  const { name, dir } = driver.status();
+  const cluster = driver.status();
   throw new RpcError('NO_QUORUM', {
-    detail: `No node of '${name}' runs; nothing was sent. Start it with: ${startLine(dir)}`,
+    detail: `No node of '${cluster.name}' runs; nothing was sent. ${advise(cluster)}`,
     reason: 'cluster-stopped',
   });
 }
@@ -32,10 +32,10 @@ export function warnIfStopped(
   driver: ClusterDriver,
 ): void {
   if (globals.quiet || globals.json || !isStopped(driver)) return;
-  const { name, dir } = driver.status();
-  const text = `No node of '${name}' runs, so this command waits for a while. Start the cluster with: ${startLine(dir)}`;
+  const cluster = driver.status();
+  const text = `No node of '${cluster.name}' runs, so this command waits for a while. ${advise(cluster)}`;
   io.err.write(`${escapeForTerminal(text)}\n`);
 }
 
-const startLine = (dir: string | null): string =>
-  dir === null ? 'raftkv-tui start' : cliCommandForCluster(dir, 'start');
+const advise = ({ dir, mayNeedRecovery }: ClusterStatus): string =>
+  dir === null ? 'Start it with: raftkv-tui start' : adviseOnStopped(dir, mayNeedRecovery);

@@ -73,3 +73,9 @@ export function clusterFlagsOfFolder(dir: string): TypedFlags {
   }
   return { cluster, home };
 }
+
+/** For a cluster of which no node runs. A start could serve without the saved keys. */
+export const adviseOnStopped = (dir: string, mayNeedRecovery = false): string =>
+  mayNeedRecovery
+    ? `It may need a recovery before it starts. Check with: ${cliCommandForCluster(dir, 'doctor')}`
+    : `Start it with: ${cliCommandForCluster(dir, 'start')}`;

@@ -30,8 +30,9 @@ import {
 import { clusterDirPath, defaultClustersHome } from '../files/home.ts';
 import { removeNodeProcessRecord, stopNode } from '../processes/processes.ts';
 import { syncProxy } from '../proxy/proxy-control.ts';
+import { endMemoryList } from '../saving/memory-list.ts';
 import { STORE_ENGINE } from './engine.ts';
-import { endFailedStart, NOTHING_SAVED, readCurrentMemory, saveAndStop } from './failed-start.ts';
+import { endFailedStart, NOTHING_SAVED, saveAndStop } from './failed-start.ts';
 import { withNodeDataLocked } from './idle-data.ts';
 import {
   type ClusterLaunchResult,
@@ -129,11 +130,10 @@ export async function startCluster(
 ): Promise<StartedCluster> {
   const startedAt = performance.now();
   const { dir, created } = await createOrFind(options);
-  const memory = created === null ? await readCurrentMemory(dir) : [];
   const launched = await withClusterFolderLock(dir, () =>
     launchClusterNodes(dir, options, created, onProgress),
   ).catch(async (error: unknown) => {
-    throw await endFailedStart(dir, error, memory, NOTHING_SAVED);
+    throw await endFailedStart(dir, error, NOTHING_SAVED);
   });
 
   const { file, hold, wasEmptied } = launched;
@@ -152,6 +152,8 @@ export async function startCluster(
       ),
     ]);
     const { leader, term, revision, problems, warning } = serving;
+    // If the list stays, the next stop ends it.
+    await endMemoryList(dir).catch(() => {});
     onProgress({ type: 'leader', node: leader, term });
     const tookMs = performance.now() - startedAt;
     return {
@@ -178,7 +180,7 @@ export async function startCluster(
       ? await saveAndStop(dir, launched.launched, stop)
       : await stop().then(() => NOTHING_SAVED);
     hold?.guard.release();
-    throw await endFailedStart(dir, error, memory, outcome);
+    throw await endFailedStart(dir, error, outcome);
   }
 }
 

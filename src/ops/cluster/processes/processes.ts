@@ -15,6 +15,7 @@ import type { NodeProcessState } from '../driver.ts';
 import { clusterFilePaths } from '../files/directory.ts';
 import type { NodeProcessRecord } from '../files/file-schemas.ts';
 import { readPrivateFile, replacePrivateFile } from '../files/private-files.ts';
+import { hasMemoryList } from '../saving/memory-list.ts';
 import { findNodeDataLockHolder } from './data-holder.ts';
 import { FILE_CONTROL } from './file-control.ts';
 import type { ProcessControl, ProcessRequest } from './process-control.ts';
@@ -119,8 +120,11 @@ export async function spawnNodeProcess(
   }
 
   await forgetOldOperations(dir, id);
-  // The node may acknowledge writes that the saved memory lacks.
-  await removeFile(clusterFilePaths.savedMemory(dir));
+  if (hasMemoryList(dir)) {
+    const { noteLaunch } = await import('../saving/saved-memory.ts');
+    await noteLaunch(dir);
+  }
+
   const settings = {
     logFile: clusterFilePaths.log(dir, id),
     // The node's folder is the working directory of its process, which is recognised by it, even

@@ -5,12 +5,15 @@
  */
 import { createReadStream } from 'node:fs';
 import { errorMessageOf } from '../../../base/cluster-error.ts';
+import { lazyValue } from '../../../base/once.ts';
 import type { KvMachine } from '../../../store/kv/machine.ts';
 import { BackupLoader } from '../../../store/storage/snapshots/backup-format.ts';
+import { salvageEntries } from '../../../store/storage/wal/salvage.ts';
 import type { SavedMemory } from '../saving/saved-memory.ts';
-import type { FolderReading } from './folder-facts.ts';
+import type { FolderReading, ReadableFolder } from './folder-facts.ts';
+import { LogFiles } from './join/log-files.ts';
 import type { SkipReason } from './join/unused-records.ts';
-import { type DiskFacts, planRecovery } from './plan.ts';
+import { type DiskFacts, mayHaveKeys, planRecovery } from './plan.ts';
 
 export interface ChosenMemory {
   readonly copy: SavedMemory;
@@ -22,6 +25,49 @@ export interface MemoryChoice {
   /** Null if a disk has as much, or if no copy can be used. */
   readonly chosen: ChosenMemory | null;
   readonly reasons: readonly SkipReason[];
+}
+
+/**
+ * A copy is stale if an entry was written after it was saved. Only times show that, since a node
+ * that starts from an older folder uses indexes and terms again. The first entry of a leader has
+ * the time of the one before it, so an election alone makes no copy stale.
+ */
+export function findStaleCopies(
+  memory: readonly SavedMemory[],
+  readings: readonly FolderReading[],
+): readonly SavedMemory[] {
+  const folders = readings.flatMap(({ folder }) => folder ?? []);
+  const inLogs = Math.max(0, ...folders.map(({ facts }) => facts.lastTime ?? 0));
+  const onDisks = lazyValue(() => Math.max(inLogs, ...folders.map(findLastTimeAfterDamage)));
+  const inCopies = Math.max(0, ...memory.map(({ appliedTime = 0 }) => appliedTime));
+
+  return memory.filter(({ appliedTime = 0, hasRunSince, savedAt }) => {
+    // The leader's clock may have been ahead of this machine's.
+    const ownTime = Math.max(savedAt, appliedTime);
+    // If no node has run, what lies after damage or in another copy can only continue this one.
+    if (hasRunSince !== true) return inLogs > ownTime;
+
+    // Times in a log never fall, so a later write could hide behind a clock that was ahead.
+    return onDisks() > savedAt || inCopies > ownTime;
+  });
+}
+
+function findLastTimeAfterDamage({
+  dir,
+  hasLostEntries,
+  owner,
+  repairFrom,
+  snapshot,
+}: ReadableFolder): number {
+  if (!hasLostEntries) return 0;
+
+  let lastTime = 0;
+  for (const segments of new LogFiles(dir).versions(repairFrom)) {
+    for (const { record } of salvageEntries(segments, owner, snapshot, () => {})) {
+      lastTime = Math.max(lastTime, record?.time ?? 0);
+    }
+  }
+  return lastTime;
 }
 
 /**
@@ -53,9 +99,8 @@ export async function chooseMemory(
 ): Promise<MemoryChoice> {
   const reasons: SkipReason[] = [];
   for (const copy of memory.toSorted((a, b) => b.applied.index - a.applied.index)) {
-    const objection = disk === null ? null : findObjection(copy, disk);
-    if (objection !== null) {
-      reasons.push({ kind: objection, path: copy.file });
+    if (disk !== null && holdsOtherStore(disk, copy)) {
+      reasons.push({ kind: 'foreign-memory', path: copy.file });
       continue;
     }
 
@@ -71,16 +116,9 @@ export async function chooseMemory(
   return { chosen: null, reasons };
 }
 
-function findObjection(
-  { applied, life, savedAt }: SavedMemory,
-  disk: DiskFacts,
-): 'foreign-memory' | 'stale-memory' | null {
-  if (life !== undefined && disk.life !== undefined && life !== disk.life) return 'foreign-memory';
-
-  // A start that has failed may still have had a leader for a moment.
-  const hasLaterLeader = disk.last.term > applied.term && (disk.lastTime ?? 0) > savedAt;
-  return hasLaterLeader ? 'stale-memory' : null;
-}
+/** Nodes that restart without any data begin another life, which has nothing to lose. */
+const holdsOtherStore = (disk: DiskFacts, { life }: SavedMemory): boolean =>
+  life !== undefined && disk.life !== undefined && life !== disk.life && mayHaveKeys(disk);
 
 function describeAsDisk(
   { applied, keys, life, node, savedAt }: SavedMemory,

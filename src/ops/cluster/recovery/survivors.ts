@@ -16,8 +16,12 @@ import {
   type SurvivingNodeData,
 } from './folder-facts.ts';
 import { improveByJoins } from './join/joined-plan.ts';
-import { describeUnusedRecords, type UnusedRecords } from './join/unused-records.ts';
-import { type ChosenMemory, chooseMemory, markOlderCopy } from './memory.ts';
+import {
+  describeUnusedRecords,
+  type SkipReason,
+  type UnusedRecords,
+} from './join/unused-records.ts';
+import { type ChosenMemory, chooseMemory, findStaleCopies, markOlderCopy } from './memory.ts';
 import { markMutualRefusals } from './mutual-refusals.ts';
 import {
   type DiskFacts,
@@ -56,7 +60,7 @@ export interface LocalSources {
   readonly clusterFlags: TypedFlags;
   /** All backups that stops have saved. */
   readonly savedFiles: readonly string[];
-  /** Those of them that are known to be current. */
+  /** Those of them that were saved since the last start that succeeded. */
   readonly memory: readonly SavedMemory[];
 }
 
@@ -84,12 +88,15 @@ export async function planFromFolders(
   members: readonly string[],
   local?: LocalSources,
 ): Promise<FolderPlan> {
-  const memory = local?.memory ?? [];
-  const readings = await readFolders(dirs, members, memory);
+  const { current, readings, stale } = await readSources(dirs, members, local?.memory ?? []);
   const nodes = readings.map(({ remains }) => remains);
   const { plan, ...ofLogs } = await planUnlessIntact(readings, local?.savedFiles ?? []);
 
-  const { chosen, reasons } = await chooseMemory(plan?.best ?? null, memory);
+  const { chosen, reasons: ofCurrent } = await chooseMemory(plan?.best ?? null, current);
+  const reasons = [
+    ...stale.map(({ file }): SkipReason => ({ kind: 'stale-memory', path: file })),
+    ...ofCurrent,
+  ];
   if (chosen !== null) {
     return {
       best: chosen.facts,
@@ -119,8 +126,9 @@ export async function planFromFolders(
 export async function judgeMajority(
   dirs: ReadonlyMap<string, string>,
   memory: readonly SavedMemory[],
+  onRead?: (id: string) => void,
 ): Promise<'intact' | 'unreadable' | 'lost'> {
-  const readings = await readFolders(dirs, [...dirs.keys()], memory);
+  const { readings } = await readSources(dirs, [...dirs.keys()], memory, onRead);
   try {
     if (hasIntactQuorum(planUpToDamage(readings))) return 'intact';
   } catch (error) {
@@ -151,15 +159,29 @@ export async function planFromReadings(readings: readonly FolderReading[]): Prom
   };
 }
 
-async function readFolders(
+interface Sources {
+  readonly readings: readonly FolderReading[];
+  readonly current: readonly SavedMemory[];
+  readonly stale: readonly SavedMemory[];
+}
+
+async function readSources(
   dirs: ReadonlyMap<string, string>,
   members: readonly string[],
   memory: readonly SavedMemory[],
-): Promise<readonly FolderReading[]> {
-  const readings: FolderReading[] = [];
+  onRead?: (id: string) => void,
+): Promise<Sources> {
+  const found: FolderReading[] = [];
   // Only one folder is in memory at a time, since each may need as much as a node.
-  for (const [id, dir] of dirs) readings.push(await readFolder(id, dir, members));
-  return markMutualRefusals(readings).map((reading) => markOlderCopy(reading, memory));
+  for (const [id, dir] of dirs) {
+    onRead?.(id);
+    found.push(await readFolder(id, dir, members));
+  }
+
+  const stale = findStaleCopies(memory, found);
+  const current = memory.filter((copy) => !stale.includes(copy));
+  const readings = markMutualRefusals(found).map((reading) => markOlderCopy(reading, current));
+  return { readings, current, stale };
 }
 
 function planUpToDamage(readings: readonly FolderReading[]): RecoveryPlan {

@@ -1,13 +1,18 @@
 /** Saves the nodes whose memory may be the last copy of the data, before a command stops them. */
 import type { NodeId } from '../../../base/brand.ts';
 import { errorMessageOf } from '../../../base/cluster-error.ts';
-import { formatCountWithNoun } from '../../../base/text/wording.ts';
+import { formatCountWithNoun, joinWithConjunction } from '../../../base/text/wording.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
-import { type MemberStatus, whyNotServing } from '../../../store/replica/status.ts';
+import {
+  hasHarmfulDamage,
+  type MemberStatus,
+  whyNotServing,
+} from '../../../store/replica/status.ts';
 import type { LastCopies, SavedCopy } from '../driver.ts';
 import { readUncheckedClusterConfig } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { createLocalClusterClient } from '../local-client.ts';
+import { hasMemoryList } from './memory-list.ts';
 import type { SavedNode } from './node-backup.ts';
 import type { SavedMemory } from './saved-memory.ts';
 import {
@@ -49,7 +54,7 @@ export async function saveLastCopies(dir: string, request: StopRequest): Promise
   const { onProgress, signal = new AbortController().signal } = request;
   try {
     const danger = await survey.findDanger(config);
-    const finish = (): Promise<readonly string[]> => undo().then(() => []);
+    const finish = (): Promise<readonly string[]> => undo().then(() => reviewList(dir, config));
     if (danger === null || signal.aborted) return { ...NONE, finish };
     if (!mayNeedRecovery(danger)) {
       return { ...NONE, failures: danger.silent.map(describeSilent), finish };
@@ -61,6 +66,15 @@ export async function saveLastCopies(dir: string, request: StopRequest): Promise
   }
 }
 
+/** An earlier command may have saved the memory that the nodes no longer have. */
+async function reviewList(dir: string, config: ClusterConfig): Promise<readonly string[]> {
+  if (!hasMemoryList(dir)) return [];
+
+  const { prepareNextSteps } = await import('./next-steps.ts');
+  const none = { saved: [], memory: [], warnings: [], lastRuns: [], isHarmless: true };
+  return prepareNextSteps(dir, config, none);
+}
+
 const mayNeedRecovery = ({ endangered, members }: Danger): boolean =>
   endangered.length > 0 ||
   members.some(({ status }) => status !== null && whyNotServing(status) !== null);
@@ -70,9 +84,10 @@ async function saveEndangered(
   { endangered, members, silent }: Danger,
 ): Promise<LastCopies> {
   const { client, config, dir } = rescue;
-  const [{ WriteHold }, { prepareNextSteps }] = await Promise.all([
+  const [{ WriteHold }, { prepareNextSteps }, { readLastRuns }] = await Promise.all([
     import('./write-hold.ts'),
     import('./next-steps.ts'),
+    import('./saved-memory.ts'),
   ]);
 
   // Any node that has not halted can acknowledge a write, since a follower forwards it.
@@ -85,8 +100,10 @@ async function saveEndangered(
   const { copies, failures } = await saveEach(rescue, endangered);
 
   const saved = copies.map(({ copy }) => copy);
-  const memory = copies.flatMap(placeInLog);
+  const memory = (await Promise.all(copies.map((copy) => placeInLog(rescue, copy)))).flat();
   const warnings = members.some(isLeader) ? [] : warnOfUnapplied(copies);
+  const lastRuns = readLastRuns(dir, config);
+  const isHarmless = !endangered.some((each) => hasLostData(each) || hasHarmfulDamage(each.status));
   return {
     saved,
     notes: endangered.flatMap((member) =>
@@ -96,7 +113,7 @@ async function saveEndangered(
     finish: async () => {
       await hold.release();
       await rescue.undo();
-      return prepareNextSteps(dir, config, { saved, memory, warnings });
+      return prepareNextSteps(dir, config, { saved, memory, warnings, lastRuns, isHarmless });
     },
   };
 }
@@ -124,13 +141,21 @@ async function saveEach(
 }
 
 /** Empty if the state of the node is not known to be committed. */
-function placeInLog({ copy, savedAt, status }: SavedNode): readonly SavedMemory[] {
+async function placeInLog(
+  { client, signal }: Rescue,
+  { copy, savedAt, status }: SavedNode,
+): Promise<readonly SavedMemory[]> {
   const { appliedIndex: index, divergence, durableIndex, halted, life } = status;
   const term = findAppliedTerm(status);
   if (term === undefined || divergence?.stopped === true || halted?.cause === 'log-conflict') {
     return [];
   }
-  return [{ ...copy, savedAt, life, applied: { index, term }, durableIndex }];
+
+  // The entry may be compacted.
+  const options = { deadlineMs: BUSY_TIMEOUT_MS, retry: false, signal };
+  const [entry] = await client.logRows(copy.node, index, 1, options).catch(() => []);
+  const applied = { index, term };
+  return [{ ...copy, savedAt, life, applied, appliedTime: entry?.time, durableIndex }];
 }
 
 const findAppliedTerm = ({
@@ -148,12 +173,15 @@ const isLeader = ({ status }: RunningMember): boolean =>
 /** A follower applies a write only after its leader has acknowledged it. */
 function warnOfUnapplied(copies: readonly SavedNode[]): readonly string[] {
   const lastSaved = Math.max(...copies.map(({ status }) => status.appliedIndex));
-  return copies
-    .filter(({ status }) => status.lastIndex > lastSaved)
-    .map(({ status: { id, lastIndex } }) => {
-      const entries = formatCountWithNoun(lastIndex - lastSaved, 'log entry', 'log entries');
-      return `warning: the saved memory lacks ${entries} that ${id} had not applied. An acknowledged write among them is lost, unless a disk has it.`;
-    });
+  const ahead = copies.map(({ status }) => status).filter(({ lastIndex }) => lastIndex > lastSaved);
+  if (ahead.length === 0) return [];
+
+  const count = Math.max(...ahead.map(({ lastIndex }) => lastIndex)) - lastSaved;
+  const entries = formatCountWithNoun(count, 'log entry', 'log entries');
+  const nodes = joinWithConjunction(ahead.map(({ id }) => id));
+  return [
+    `warning: the saved memory lacks ${entries} that ${nodes} had not applied. An acknowledged write among them is lost, unless a disk has it.`,
+  ];
 }
 
 const describeDanger = (member: RunningMember): string =>

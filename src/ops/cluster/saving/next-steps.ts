@@ -6,14 +6,21 @@ import { existsSync } from 'node:fs';
 import { errorMessageOf } from '../../../base/cluster-error.ts';
 import type { SavedCopy } from '../driver.ts';
 import { withClusterFolderLock } from '../files/control-lock.ts';
-import { mayHoldData, mayHoldLog } from '../files/data-files.ts';
+import { mayHoldData } from '../files/data-files.ts';
 import { clusterFilePaths, readClusterConfig } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { isClusterDown } from '../files/find-cluster.ts';
 import { cliCommandForCluster, findUnusedClusterDir } from '../files/home.ts';
 import { judgeMajority } from '../recovery/survivors.ts';
+import { endMemoryList } from './memory-list.ts';
 import { adviseRecovery, listRestoreSteps } from './saved-files.ts';
-import { readSavedMemory, type SavedMemory, writeSavedMemory } from './saved-memory.ts';
+import {
+  hasStartedSince,
+  markRunSince,
+  readSavedMemory,
+  type SavedMemory,
+  writeSavedMemory,
+} from './saved-memory.ts';
 
 export interface SavedNodes {
   readonly saved: readonly SavedCopy[];
@@ -21,24 +28,33 @@ export interface SavedNodes {
   readonly memory: readonly SavedMemory[];
   /** They matter only if the disks cannot continue. */
   readonly warnings: readonly string[];
+  /** The last start of each disk when the nodes were saved. */
+  readonly lastRuns: readonly string[];
+  /** Whether a start repairs all their damage. */
+  readonly isHarmless: boolean;
 }
 
 /**
- * If the whole cluster is down, it also leaves the saved memory for `recover`. The lock keeps a
- * start from coming between.
+ * Also leaves the saved memory for `recover`, unless the whole cluster is down and needs only a
+ * start. The lock keeps a start from coming between.
  */
 export async function prepareNextSteps(
   dir: string,
   config: ClusterConfig,
   nodes: SavedNodes,
 ): Promise<readonly string[]> {
-  const { saved, warnings } = nodes;
+  const { isHarmless, saved, warnings } = nodes;
   const asBackup =
-    saved.length === 0 ? [] : [...warnings, ...adviseSecondCluster(dir, config, saved)];
+    saved.length === 0 || isHarmless
+      ? []
+      : [...warnings, ...adviseSecondCluster(dir, config, saved)];
   try {
-    return await withClusterFolderLock(dir, async () =>
-      (await isClusterDown(dir, config)) ? handOver(dir, config, nodes) : asBackup,
-    );
+    return await withClusterFolderLock(dir, async () => {
+      if (await isClusterDown(dir, config)) return handOver(dir, config, nodes);
+
+      await addWhileRunning(dir, config, nodes.memory);
+      return asBackup.length === 0 ? [] : [adviseDoctor(dir), ...asBackup];
+    });
   } catch (error) {
     return saved.length === 0
       ? []
@@ -46,18 +62,33 @@ export async function prepareNextSteps(
   }
 }
 
+async function addWhileRunning(
+  dir: string,
+  config: ClusterConfig,
+  added: readonly SavedMemory[],
+): Promise<void> {
+  if (added.length === 0) return;
+
+  const memory = [...(await readSavedMemory(dir, config)), ...added];
+  await writeSavedMemory(dir, config, memory.map(markRunSince));
+}
+
 async function handOver(
   dir: string,
   config: ClusterConfig,
-  { memory, saved, warnings }: SavedNodes,
+  { lastRuns, memory: latest, saved, warnings }: SavedNodes,
 ): Promise<readonly string[]> {
+  // A restarted node may have ended again.
+  const added = hasStartedSince(dir, config, lastRuns) ? latest.map(markRunSince) : latest;
+  const memory = [...(await readSavedMemory(dir, config)), ...added];
   if ((await judgeMajority(listDataDirs(dir, config), memory)) === 'intact') {
+    await endMemoryList(dir);
     return saved.length === 0 ? [] : adviseStart(dir);
   }
 
-  // An empty list is only a hint for `doctor`, so a full disk must not cost the advice.
+  // Unless the list gains a copy, a full disk must not cost the advice.
   await writeSavedMemory(dir, config, memory).catch((error: unknown) => {
-    if (memory.length > 0) throw error;
+    if (added.length > 0) throw error;
   });
   return [...warnings, ...adviseRecovery(dir)];
 }
@@ -66,33 +97,33 @@ const listDataDirs = (dir: string, { nodes }: ClusterConfig): ReadonlyMap<string
   new Map(nodes.map(({ id }) => [id, clusterFilePaths.data(dir, id)]));
 
 /**
- * For `doctor`, while no node runs. Reading the logs takes as long as a start. So after an orderly
- * stop, it does that only if one is missing, or if a command has advised a recovery since the last
- * launch.
+ * Call it while no node runs. Reading the logs takes as long as a start, so `onRead` gets each node
+ * before its files are read.
  */
-export async function needsRecovery(dir: string, isStopped: boolean): Promise<boolean> {
+export async function needsRecovery(dir: string, onRead?: (id: string) => void): Promise<boolean> {
   const config = await readClusterConfig(dir);
   if (config === null || config.engine !== undefined) return false;
-  if ((await readSavedMemory(dir, config)).length > 0) return true;
 
+  const memory = await readSavedMemory(dir, config);
   const dataDirs = listDataDirs(dir, config);
-  const withData = [...dataDirs.values()].filter(mayHoldData);
   // Nodes without any data start an empty store, unless their own folders are gone too.
-  if (withData.length === 0) {
+  if (memory.length === 0 && ![...dataDirs.values()].some(mayHoldData)) {
     return config.nodes.every(({ id }) => !existsSync(clusterFilePaths.node(dir, id)));
   }
-  const wasAdvised = existsSync(clusterFilePaths.savedMemory(dir));
-  if (isStopped && !wasAdvised && [...dataDirs.values()].every(mayHoldLog)) return false;
 
-  return (await judgeMajority(dataDirs, [])) === 'lost';
+  const verdict = await judgeMajority(dataDirs, memory, onRead);
+  return verdict === 'lost' || (verdict === 'unreadable' && memory.length > 0);
 }
+
+const adviseDoctor = (dir: string): string =>
+  `If the cluster does not serve again, run: ${cliCommandForCluster(dir, 'doctor')}`;
 
 const adviseStart = (dir: string): readonly string[] => [
   'The cluster needs no recovery, since its disks have all that a start needs. To continue, run:',
   `  ${cliCommandForCluster(dir, 'start --detach')}`,
 ];
 
-/** A node that runs may write, after which saved memory is only a backup. */
+/** Once a running node has written, `recover` does not use the saved memory. */
 function adviseSecondCluster(
   dir: string,
   config: ClusterConfig,

@@ -1,10 +1,11 @@
 /**
- * Tells `recover` which backups the last stop has saved from memory, and where each stands in the
- * log. The list lies in the cluster's folder, and the launch of any node deletes it. So it never
- * names a copy from before a restore, or from before a later write. A command that advises a
- * recovery writes it even without a copy, which makes `doctor` read the logs.
+ * Tells `recover` which backups have been saved from memory, and where each stands in the log. The
+ * list lies in the cluster's folder until a start or a recovery succeeds, or a stop finds that the
+ * disks need no recovery.
  */
+import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
+import { basename, join } from 'node:path';
 import { z } from 'zod';
 import {
   type Inferred,
@@ -18,6 +19,7 @@ import { realFiles } from '../../../store/node/data/file-reader.ts';
 import { clusterFilePaths } from '../files/directory.ts';
 import { type ClusterConfig, parseJsonFileTextOrNull } from '../files/file-schemas.ts';
 import { replacePrivateFile } from '../files/private-files.ts';
+import { savedFilesFolder } from './saved-files.ts';
 
 const memorySchema = lazyValue(() =>
   z.object({
@@ -30,10 +32,18 @@ const memorySchema = lazyValue(() =>
       .describe('The time in the backup, which tells it from another file of that name.'),
     life: z.string().optional(),
     applied: z.object({ index: logIndexSchema, term: raftTermSchema }),
+    appliedTime: z
+      .number()
+      .optional()
+      .describe("The time in the applied entry, which is by its leader's clock."),
     durableIndex: logIndexSchema.describe('The last entry that the node has written to its log.'),
   }),
 );
-export type SavedMemory = Inferred<typeof memorySchema>;
+
+export interface SavedMemory extends Readonly<Inferred<typeof memorySchema>> {
+  /** Whether a node has run since the copy was saved, and so may have acknowledged more writes. */
+  readonly hasRunSince?: boolean;
+}
 
 const listSchema = lazyValue(() =>
   z.object({
@@ -42,47 +52,83 @@ const listSchema = lazyValue(() =>
       .array(z.string())
       .readonly()
       .describe('The last start of each disk that remembers one.'),
-    copies: z.array(memorySchema()).readonly(),
+    copies: z
+      .array(memorySchema())
+      .readonly()
+      .describe('No node has run since these were saved. Release 0.12.0 relies on that.'),
+    earlierCopies: z
+      .array(memorySchema())
+      .readonly()
+      .default([])
+      .describe('A node has run since these were saved. Release 0.12.0 ignores them.'),
   }),
 );
+type MemoryList = Inferred<typeof listSchema>;
 
-/** Empty unless the copies are known to be current. The files are ordinary backups then. */
 export async function readSavedMemory(
   dir: string,
   config: ClusterConfig,
 ): Promise<readonly SavedMemory[]> {
-  const text = await readFile(clusterFilePaths.savedMemory(dir), 'utf8').catch(() => null);
-  const list = text === null ? null : parseJsonFileTextOrNull(listSchema(), text);
+  const list = await readList(dir);
   if (list?.clusterId !== config.clusterId) return [];
 
-  // A start by hand, or by release 0.11.0, leaves the list in place. But every start is noted in
-  // disk.json.
-  const hasStartedSince = readLastRuns(dir, config).some((run) => !list.lastRuns.includes(run));
-  return hasStartedSince ? [] : list.copies;
+  const { copies, earlierCopies, lastRuns } = list;
+  const latest = hasStartedSince(dir, config, lastRuns) ? copies.map(markRunSince) : copies;
+  return [...earlierCopies.map(markRunSince), ...latest].map((copy) => relocate(dir, copy));
 }
 
-/**
- * Call it while all nodes are down, and only if no write has been acknowledged since the copies
- * were saved.
- */
-export async function writeSavedMemory(
+export function writeSavedMemory(
   dir: string,
   config: ClusterConfig,
-  copies: readonly SavedMemory[],
+  memory: readonly SavedMemory[],
 ): Promise<void> {
-  const list: Inferred<typeof listSchema> = {
+  const select = (hasRun: boolean): MemoryList['copies'] =>
+    memory.flatMap(({ hasRunSince = false, ...copy }) => (hasRunSince === hasRun ? copy : []));
+  return writeList(dir, {
     clusterId: config.clusterId,
     lastRuns: readLastRuns(dir, config),
-    copies,
-  };
-  await replacePrivateFile(clusterFilePaths.savedMemory(dir), `${JSON.stringify(list)}\n`, {
-    durable: true,
+    copies: select(false),
+    earlierCopies: select(true),
   });
 }
 
-function readLastRuns(dir: string, { nodes }: ClusterConfig): readonly string[] {
+/** Call it before a node is launched, since its disk.json may be lost with its later writes. */
+export async function noteLaunch(dir: string): Promise<void> {
+  const list = await readList(dir);
+  if (list === null || list.copies.length === 0) return;
+
+  const earlierCopies = [...list.earlierCopies, ...list.copies];
+  await writeList(dir, { ...list, copies: [], earlierCopies });
+}
+
+export const markRunSince = (copy: SavedMemory): SavedMemory => ({ ...copy, hasRunSince: true });
+
+/** Every start is noted in disk.json, even one by hand or by an older release. */
+export const hasStartedSince = (
+  dir: string,
+  config: ClusterConfig,
+  lastRuns: readonly string[],
+): boolean => readLastRuns(dir, config).some((run) => !lastRuns.includes(run));
+
+export function readLastRuns(dir: string, { nodes }: ClusterConfig): readonly string[] {
   return nodes.flatMap(
     ({ id }) =>
       readOwnDisk(realFiles, clusterFilePaths.data(dir, id))?.history.runs.at(-1)?.id ?? [],
   );
 }
+
+/** The home may have been moved since the copy was saved. */
+function relocate(dir: string, copy: SavedMemory): SavedMemory {
+  const file = join(savedFilesFolder(dir), basename(copy.file));
+  return existsSync(file) ? { ...copy, file } : copy;
+}
+
+async function readList(dir: string): Promise<MemoryList | null> {
+  const text = await readFile(clusterFilePaths.savedMemory(dir), 'utf8').catch(() => null);
+  return text === null ? null : parseJsonFileTextOrNull(listSchema(), text);
+}
+
+const writeList = (dir: string, list: MemoryList): Promise<void> =>
+  replacePrivateFile(clusterFilePaths.savedMemory(dir), `${JSON.stringify(list)}\n`, {
+    durable: true,
+  });

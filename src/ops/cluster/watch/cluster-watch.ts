@@ -16,6 +16,7 @@ import { readActiveFaults, readEndedFaults } from '../faults/ledger.ts';
 import { isUntried } from '../member-routes.ts';
 import { findNodeExitError, hasNodeStoppedInOrder } from '../processes/node-log-file.ts';
 import { findNodeProcess } from '../processes/processes.ts';
+import { hasMemoryList } from '../saving/memory-list.ts';
 import { dateHeal, describeRunChange } from './change-events.ts';
 import { EventFormatter } from './event-formatter.ts';
 import { FolderWatch } from './folder-watch.ts';
@@ -287,6 +288,7 @@ export class ClusterWatch {
     // The cluster status is updated with faults before processes: faults explain why a process has
     // ended.
     statuses.updateFaults(active, ended);
+    statuses.updateRecoveryNeed(found.every(({ state }) => state === 'down') && hasMemoryList(dir));
     for (const { id, state, pid, isStopped = false } of found) {
       const old = statuses.node(id);
       if (old === null) continue;

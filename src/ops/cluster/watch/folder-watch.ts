@@ -1,5 +1,5 @@
 /**
- * Watches the files of a local cluster that change when members, faults or node processes change.
+ * Watches the files of a local cluster that hold its members, faults, processes and saved memory.
  */
 import { type FSWatcher, watch } from 'node:fs';
 import { basename } from 'node:path';
@@ -10,7 +10,7 @@ export class FolderWatch {
   readonly #watchers: FSWatcher[] = [];
   #works = CAN_MOVE_OPEN_FOLDERS;
 
-  /** Calls `onChange` for each change of members, faults or processes, sometimes more than once. */
+  /** Calls `onChange` for each change of those files, sometimes more than once. */
   constructor(dir: string, ids: readonly string[], onChange: () => void) {
     // A watcher must not keep `rm` from removing the cluster.
     if (!CAN_MOVE_OPEN_FOLDERS) return;
@@ -18,6 +18,7 @@ export class FolderWatch {
       { folder: dir, file: clusterFilePaths.faults(dir) },
       { folder: dir, file: clusterFilePaths.endedFaults(dir) },
       { folder: dir, file: clusterFilePaths.cluster(dir) },
+      { folder: dir, file: clusterFilePaths.savedMemory(dir) },
       ...ids.map((id) => ({
         folder: clusterFilePaths.node(dir, id),
         file: clusterFilePaths.process(dir, id),

@@ -99,6 +99,12 @@ export class ClusterStatusStore {
     });
   }
 
+  updateRecoveryNeed(mayNeedRecovery: boolean): void {
+    if (mayNeedRecovery === (this.#status.mayNeedRecovery ?? false)) return;
+    this.#status = { ...this.#status, mayNeedRecovery };
+    this.#announce();
+  }
+
   updateFaults(faults: readonly ActiveFault[], endedFaults: readonly EndedFault[] = []): void {
     // That list only grows at its end, or is cleared.
     if (JSON.stringify(endedFaults.at(-1)) !== JSON.stringify(this.#ledgerEnded.at(-1))) {

@@ -40,7 +40,9 @@ export const DOCTOR_COMMAND = defineCommand({
   diagnoses: true,
   run: async (context, { flags }) => {
     await context.driver.refresh(REFRESH_MS);
-    const audit = await context.driver.audit?.(3 * REFRESH_MS);
+    const onProgress = (notice: string): void =>
+      void context.emit?.({ lines: [notice], json: null, raw: '', notice });
+    const audit = await context.driver.audit?.(3 * REFRESH_MS, onProgress);
     await context.driver.compareData?.(context.signal);
     const problems = listProblems({ ...readDiagnosisContext(context.driver, context.wall), audit });
     const status = context.driver.status();

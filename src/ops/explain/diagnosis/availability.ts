@@ -72,6 +72,18 @@ const AWAITS_RECOVERY: Symptom = {
   remedy: [runCommand('recover'), runCommand('start', '--detach')],
 };
 
+const MAY_NEED_RECOVERY: Symptom = {
+  ...AWAITS_RECOVERY,
+  evidence: ['The cluster may need a recovery before it starts.'],
+  remedy: [runCommand('doctor')],
+};
+
+/** Only an audit reads the logs, and so knows whether a start is enough. */
+function findRecoverySymptom(cluster: ClusterStatus, audit?: ClusterAudit): Symptom | null {
+  if (audit !== undefined) return audit.needsRecovery === true ? AWAITS_RECOVERY : null;
+  return cluster.mayNeedRecovery === true ? MAY_NEED_RECOVERY : null;
+}
+
 /**
  * Returns why writes fail, with the remedies of its likely causes among `others`, which are ranked;
  * null if nothing says so.
@@ -81,7 +93,7 @@ export function findOutage(
   others: readonly Finding[],
   audit?: ClusterAudit,
 ): Finding | null {
-  const symptom = audit?.needsRecovery === true ? AWAITS_RECOVERY : findSymptom(cluster);
+  const symptom = findRecoverySymptom(cluster, audit) ?? findSymptom(cluster);
   if (symptom === null) return null;
 
   const {

@@ -1,5 +1,5 @@
 /** When `recover` uses the memory that a stop has saved. */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -15,13 +15,15 @@ import {
 } from '../../../../src/ops/cluster/recovery/survivors.ts';
 import { listKeptPaths, listSavedFiles } from '../../../../src/ops/cluster/saving/saved-files.ts';
 import {
+  markRunSince,
+  noteLaunch,
   readSavedMemory,
   type SavedMemory,
   writeSavedMemory,
 } from '../../../../src/ops/cluster/saving/saved-memory.ts';
 import { KvMachine } from '../../../../src/store/kv/machine.ts';
 import { DISK_FILE, encodeChecked } from '../../../../src/store/node/data/disk-files.ts';
-import { CLUSTER_ID, entriesOf, writeNode } from './written-node.ts';
+import { CLUSTER_ID, entriesOf, startAndStopNode, writeNode } from './written-node.ts';
 
 const IDS = ['n1', 'n2', 'n3'];
 const LIFE = 'a'.repeat(16);
@@ -135,9 +137,73 @@ describe('saved memory', () => {
     expect(await recover(save('n2', [1, 1, 1]))).toEqual(['disk of n1', 1, 'foreign-memory']);
   });
 
-  it('is not used if a leader has written since', async () => {
-    await writeNode(data('n1'), 'n1', [1], entriesOf([1, 2]));
+  it('is preferred to another life that has no keys', async () => {
+    const election = entriesOf([1]).map((entry) => ({ ...entry, kind: 'noop' as const, data: '' }));
+    await writeNode(data('n1'), 'n1', [1], election);
+    noteStart('n1', '1', OTHER_LIFE);
+    expect(await recover(save('n2', [1, 1, 1]))).toEqual(['memory of n2', 3]);
+  });
+
+  it('is used after nodes have run without writing, and recover says so', async () => {
+    await writeNode(data('n1'), 'n1', [1, 1]);
+    const copy = save('n2', [1, 1, 1]);
+    const said = async (each: SavedMemory) => describeChoice(await plan(each)).join('\n');
+    expect(await said(markRunSince(copy))).toMatch(/The memory of n2 .*Nodes have run since/s);
+    expect(await said(copy)).not.toContain('Nodes have run since');
+  });
+
+  it.each([
+    ['a later term', [1, 2]],
+    ['the same term', [1, 1]],
+  ])('is not used if a shorter log has a later entry of %s', async (_, terms) => {
+    await writeNode(data('n1'), 'n1', [1], entriesOf(terms));
     expect(await recover(save('n2', [1, 1, 1], 1_500))).toEqual(['disk of n1', 2, 'stale-memory']);
+  });
+
+  it('is not used if a disk other than the best has a later entry', async () => {
+    await writeNode(data('n1'), 'n1', [2]);
+    await writeNode(data('n2'), 'n2', [1], entriesOf([1, 1]));
+    rmSync(join(data('n2'), 'meta-a'));
+    rmSync(join(data('n2'), 'meta-b'));
+    expect(await recover(save('n3', [2, 2, 2], 1_500))).toEqual(['disk of n1', 1, 'stale-memory']);
+  });
+
+  it('does not make a disk look old once it is stale', async () => {
+    for (const id of IDS) await writeNode(data(id), id, [1, 1]);
+    const memory = IDS.map((id) => save(id, [1, 1, 1], 1_500));
+    expect(await judgeMajority(dirs(), memory)).toBe('intact');
+  });
+
+  it('is not used if nodes have written an entry that lies after damage', async () => {
+    await writeNode(data('n1'), 'n1', [1, 1, 1, 1]);
+    const log = join(data('n1'), 'wal', '00000001.log');
+    const bytes = readFileSync(log);
+    bytes.write('?', bytes.indexOf('k2'));
+    writeFileSync(log, bytes);
+    const copy = save('n2', [1, 1, 1], 3_500);
+    expect(await recover(copy)).toEqual(['memory of n2', 3]);
+    expect(await recover(markRunSince(copy))).toEqual(['disk of n1', 1, 'stale-memory']);
+
+    await startAndStopNode(data('n1'), 'n1');
+    expect(await recover(markRunSince(copy))).toEqual(['disk of n1', 1, 'stale-memory']);
+  });
+
+  it('gives way to a shorter copy only if that has a later entry', async () => {
+    const earlier = markRunSince(save('n1', [1, 1, 1]));
+    const later = save('n2', [1, 2], 90_000);
+    expect(await recover(earlier, { ...later, appliedTime: 2_000 })).toEqual(['memory of n1', 3]);
+    expect(await recover(earlier, { ...later, appliedTime: 80_000 })).toEqual([
+      'memory of n2',
+      2,
+      'stale-memory',
+    ]);
+  });
+
+  it("is used although its leader's clock was ahead, unless that could hide a write", async () => {
+    await writeNode(data('n1'), 'n1', [1, 1]);
+    const copy = { ...save('n2', [1, 1, 1], 500), appliedTime: 3_000 };
+    expect(await recover(copy)).toEqual(['memory of n2', 3]);
+    expect(await recover(markRunSince(copy))).toEqual(['disk of n1', 2, 'stale-memory']);
   });
 });
 
@@ -146,8 +212,11 @@ describe('the list of saved memory', () => {
     clusterId: CLUSTER_ID,
     nodes: IDS.map((id) => ({ id })),
   } as unknown as ClusterConfig;
+  const listFile = () => join(dir, 'saved-memory.json');
+  /** Release 0.12.0 trusts these copies, and reads no others. */
+  const readTrustedCopies = () => JSON.parse(readFileSync(listFile(), 'utf8')).copies;
 
-  it('outlasts the loss of a disk, but not a start by any means, or a new cluster id', async () => {
+  it('outlasts the loss of a disk and notices a start by hand, but ends with its cluster id', async () => {
     for (const [run, id] of IDS.entries()) {
       await writeNode(data(id), id, [1]);
       noteStart(id, String(run));
@@ -159,7 +228,37 @@ describe('the list of saved memory', () => {
     expect(await readSavedMemory(dir, { ...config, clusterId: 'f'.repeat(32) })).toEqual([]);
 
     noteStart('n2', '9');
-    expect(await readSavedMemory(dir, config)).toEqual([]);
+    expect(await readSavedMemory(dir, config)).toEqual(memory.map(markRunSince));
+  });
+
+  it('hides from release 0.12.0 the copies after which a node was launched', async () => {
+    const earlier = markRunSince(save('n1', [1, 1]));
+    const latest = save('n2', [1]);
+    await writeSavedMemory(dir, config, [earlier, latest]);
+    expect(readTrustedCopies()).toEqual([latest]);
+
+    await noteLaunch(dir);
+    expect(readTrustedCopies()).toEqual([]);
+    expect(await readSavedMemory(dir, config)).toEqual([earlier, markRunSince(latest)]);
+  });
+
+  it('is read as release 0.12.0 has written it', async () => {
+    const copies = [save('n1', [1, 1])];
+    writeFileSync(listFile(), JSON.stringify({ clusterId: CLUSTER_ID, lastRuns: [], copies }));
+    expect(await readSavedMemory(dir, config)).toEqual(copies);
+  });
+
+  it('finds its files after the home has moved', async () => {
+    const home = join(dir, 'home');
+    const copy = { ...save('n1', [1, 1]), file: join(home, '.saved', 'n1.backup') };
+    for (const name of ['.saved', 'demo']) mkdirSync(join(home, name), { recursive: true });
+    writeFileSync(copy.file, '');
+    await writeSavedMemory(join(home, 'demo'), config, [copy]);
+
+    renameSync(home, join(dir, 'moved'));
+    expect(await readSavedMemory(join(dir, 'moved', 'demo'), config)).toEqual([
+      { ...copy, file: join(dir, 'moved', '.saved', 'n1.backup') },
+    ]);
   });
 });
 

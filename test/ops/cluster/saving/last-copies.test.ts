@@ -94,10 +94,7 @@ it('names the newest backup while a node runs, and only for a second cluster', a
     keys: 1,
     revision,
   }));
-  const [, restore] = await prepareNextSteps(cluster.dir, file, {
-    saved,
-    memory: [],
-    warnings: [],
-  });
-  expect(restore).toMatch(/restore at-9\.backup 1 --cluster default-2(?!.*--replace)/);
+  const nodes = { saved, memory: [], warnings: [], lastRuns: [], isHarmless: false };
+  const advice = await prepareNextSteps(cluster.dir, file, nodes);
+  expect(advice.join('\n')).toMatch(/restore at-9\.backup 1 --cluster default-2(?!.*--replace)/);
 });

@@ -116,3 +116,10 @@ it('advises no refill before the other nodes can have elected a leader', () => {
     'restart n3; once the other nodes run: doctor',
   );
 });
+
+it('leads to doctor, and not to a start, once a stop has advised a recovery', () => {
+  const running: ClusterStatus = { ...fakeClusterStatus(1), leader: null, ...LOCAL };
+  const stopped = withNode(running, 'n1', { state: 'down', isStopped: true });
+  expect(adviceOf(stopped)).toBe('start --detach');
+  expect(adviceOf({ ...stopped, mayNeedRecovery: true })).toBe('doctor');
+});

@@ -37,7 +37,7 @@ function describeReason(reason: SkipReason): string {
     case 'foreign-memory':
       return `${reason.path} is not used, because the disks hold another store.`;
     case 'stale-memory':
-      return `${reason.path} is not used, because the cluster has had a leader since it was saved.`;
+      return `${reason.path} is not used, because the cluster has written entries since it was saved.`;
     case 'distrusted':
       return `The log of ${reason.id} is not used to fill holes: ${reason.problem}.`;
     case 'other-history':
