@@ -19,6 +19,11 @@ const LATENCY_SECONDS = 5;
  */
 const STEADY_LOAD = { seconds: 3, commits: 10 };
 /**
+ * The statuses may always see one entry more or less than the average, so the estimate can be off
+ * by the time between two commits. That time must be short, or small beside the estimate.
+ */
+const PRECISE_FROM = { commitsPerSecond: 12, waiting: 3 };
+/**
  * After `gapMs` without a status, as when the console was suspended, it is unknown when the
  * counters grew. The statuses of that time may still arrive for `catchUpMs`.
  */
@@ -247,6 +252,11 @@ function estimateCommitMs(
   if (seconds.length < STEADY_LOAD.seconds || total('commitsPerSecond') < STEADY_LOAD.commits) {
     return null;
   }
+
+  const isPrecise = (['commitsPerSecond', 'waiting'] as const).some(
+    (field) => total(field) / seconds.length >= PRECISE_FROM[field],
+  );
+  if (!isPrecise) return null;
 
   const voters = listVoters(cluster);
   const syncs = cluster.nodes.flatMap(({ id, state, status }) =>

@@ -71,6 +71,39 @@ describe('metrics', () => {
     expect(new Set(fold(looks).samples.map(({ commitMs }) => commitMs))).toEqual(new Set([null]));
   });
 
+  describe.each([1, 2, 5, 10, 13, 20, 50, 200])('at %i evenly spaced commits a second', (rate) => {
+    /**
+     * The leader looks at its log every 100 ms, beginning at `phaseMs`, and reports a change. The
+     * console takes a changed status every 250 ms, and an unchanged one every second.
+     */
+    function estimate(delayMs: number, phaseMs: number): readonly (number | null)[] {
+      const countAt = (ms: number): number => Math.max(0, Math.ceil((ms * rate) / 1_000));
+      const looks: [number, ClusterStatus][] = [];
+      let taken = { ms: -1_000, print: '' };
+      for (let ms = phaseMs; ms < 12_000; ms += 100) {
+        const last = countAt(ms);
+        const commit = countAt(ms - delayMs);
+        const print = `${last} ${commit}`;
+        if (ms - taken.ms < (print === taken.print ? 1_000 : 250)) continue;
+        looks.push([ms, at(1 + commit, last - commit)]);
+        taken = { ms, print };
+      }
+      return fold(looks).samples.map(({ commitMs }) => commitMs);
+    }
+
+    it.each([5, 50, 210, 430, 1_050])('estimate %i ms closely, or not at all', (delayMs) => {
+      for (const phaseMs of [1, 23, 48, 77, 99]) {
+        const estimates = estimate(delayMs, phaseMs);
+        for (const ms of estimates.filter((each) => each !== null)) {
+          expect(Math.abs(ms - delayMs), `phase ${phaseMs}`).toBeLessThan(
+            Math.max(50, delayMs / 2),
+          );
+        }
+        if (rate >= 20) expect(estimates.at(-1)).not.toBeNull();
+      }
+    });
+  });
+
   it('spread what came in one look over a few seconds without one, and show a longer gap', () => {
     const metrics = fold([
       [0, at(100, 0)],
