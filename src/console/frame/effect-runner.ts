@@ -191,7 +191,7 @@ export class EffectRunner {
         : this.journeys.follow((journey) => this.#reportJourney({ id: null, label, journey }));
 
     const context = { driver: followed?.driver ?? driver, signal: running.signal, openEditor };
-    const run = (): Promise<unknown> => task.run(context);
+    const run = (): Promise<unknown> => this.journeys.runInOrder(() => task.run(context));
     const onStage = (stage: CommandStage | null): void => this.#reportStage(null, stage);
     const result = await (followed === null
       ? run()
@@ -418,6 +418,7 @@ export class EffectRunner {
     const stop = { signal: this.#running.signal, result: STOPPED_WHILE_WAITING };
     return this.#faultOrder.run({
       ...work,
+      run: () => this.journeys.runInOrder(work.run),
       stop,
       onStage: (stage) => this.#reportStage(id, stage),
     });

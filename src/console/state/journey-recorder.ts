@@ -29,8 +29,9 @@ const endOfTick = (): Promise<void> =>
 
 /**
  * Records the journey of the last typed write. Each typed command runs on the driver that `follow`
- * returns, which starts a trace when the command sends its first write. The write never waits for
- * that, and calls on the plain driver are not traced.
+ * returns, which starts a trace when the command sends its first write. Calls on the plain driver are
+ * not traced. Only the first write to a leader is held back until its trace has begun, and later
+ * commands then wait behind it.
  */
 export class JourneyRecorder {
   readonly #driver: ClusterDriver;
@@ -38,6 +39,8 @@ export class JourneyRecorder {
   #newest: FollowedCommand | null = null;
   /** The write that the command `retry` repeats. */
   #unanswered: Write | null = null;
+  /** Resolves once the write that is held back has been passed to the client. */
+  #hold: Promise<void> | null = null;
 
   constructor(driver: ClusterDriver, timers: Pick<Timers, 'after'>) {
     this.#driver = driver;
@@ -62,6 +65,11 @@ export class JourneyRecorder {
       onResult: (prepared, result) => this.#takeResult(command, prepared, result),
       end: () => this.#end(command),
     };
+  }
+
+  /** Runs `work` at once, unless it would overtake a write that is held back. */
+  runInOrder<Result>(work: () => Promise<Result>): Promise<Result> {
+    return this.#hold === null ? work() : this.#hold.then(() => this.runInOrder(work));
   }
 
   stop(): void {
@@ -102,7 +110,14 @@ export class JourneyRecorder {
         : this.#send(command, write, () => kv.retryUnknown(options));
     };
 
-    return kv.wrap(observeCalls, { retryUnknown });
+    return kv.wrap(
+      (call) => {
+        const observed = observeCalls(call);
+        return (method, params, options) =>
+          this.runInOrder(() => observed(method, params, options));
+      },
+      { retryUnknown: (options) => this.runInOrder(() => retryUnknown(options)) },
+    );
   }
 
   async #send<Result>(
@@ -111,10 +126,10 @@ export class JourneyRecorder {
     send: () => Promise<Result>,
   ): Promise<Result> {
     command.writeCount += 1;
-    if (command.writeCount === 1) this.#begin(command);
+    const begun = command.writeCount === 1 ? this.#begin(command) : null;
     if (command.writeCount === 2) this.#giveUp(command, 'several-entries');
     try {
-      const result = await send();
+      const result = await (begun === null ? send() : this.#sendAfter(begun, send));
       command.acknowledged = write;
       return result;
     } catch (error) {
@@ -125,11 +140,21 @@ export class JourneyRecorder {
     }
   }
 
+  #sendAfter<Result>(begun: Promise<void>, send: () => Promise<Result>): Promise<Result> {
+    const result = begun.then(send);
+    // `send` may wait for the end of the tick.
+    this.#hold = begun.then(endOfTick).then(() => {
+      this.#hold = null;
+    });
+    return result;
+  }
+
   /** The new trace starts before the old one ends, which saves the leader a request. */
-  #begin(command: FollowedCommand): void {
-    command.trace.start();
+  #begin(command: FollowedCommand): Promise<void> | null {
+    const begun = command.trace.start();
     this.#replaceNewest(command);
     command.report('pending');
+    return begun;
   }
 
   #takeResult(

@@ -15,6 +15,8 @@ const MAX_TRACE_MS = 3_000;
  * first.
  */
 const READ_DELAY_MS = LIMITS.traceFlushMs / 2;
+/** The first write to a leader waits at most this long for its trace to begin. */
+const MAX_WAIT_MS = 1_000;
 const PAGE_ROWS = 256;
 const MAX_PAGES = 32;
 
@@ -45,15 +47,23 @@ export class WriteTrace {
     this.#report = report;
   }
 
-  start(): void {
+  /**
+   * Null if the write can be sent at once. The trace has a connection of its own, which a write
+   * overtakes while it is being opened.
+   */
+  start(): Promise<void> | null {
     const { leader, nodes } = this.#driver.status();
     this.#leader = nodes.find(({ id }) => id === leader)?.status ?? null;
-    if (this.#leader === null) return;
+    if (this.#leader === null) return null;
 
+    let begun: Promise<void> | null = null;
     const stopTap = this.#driver.tapMessages?.(this.#leader.id, {
       onRecords: (records) => {
         this.#records.push(...records);
         this.#update();
+      },
+      onFirstRequest: (answered) => {
+        begun = this.#limitWait(answered);
       },
       onFailure: (failure) => {
         this.#failure = failure;
@@ -64,6 +74,7 @@ export class WriteTrace {
 
     this.#stops = [() => stopTap?.(), this.#timers.after(MAX_TRACE_MS, () => this.#end())];
     if (this.#failure !== null) this.#stopTracing();
+    return begun;
   }
 
   acknowledge(write: WriteIdentity): void {
@@ -81,6 +92,13 @@ export class WriteTrace {
   cancel(): void {
     this.#isCancelled = true;
     this.#stopTracing();
+  }
+
+  #limitWait(answered: Promise<void>): Promise<void> {
+    return new Promise((resolve) => {
+      const cancelTimer = this.#timers.after(MAX_WAIT_MS, resolve);
+      void answered.then(cancelTimer).then(resolve);
+    });
   }
 
   async #locate(write: WriteIdentity, leader: MemberStatus): Promise<void> {

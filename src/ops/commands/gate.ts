@@ -88,7 +88,8 @@ export function prepareCommand(
     if (rule === null) return null;
 
     try {
-      const review = await spec.review?.(context, args);
+      // A needless `await` would let a read overtake a write that was typed in the same tick.
+      const review = spec.review && (await spec.review(context, args));
       reviewed = review?.run;
       if (review) return askAboutReview(rule, review);
       if (!rule.isFinal && !rule.confirmsAll) return null;

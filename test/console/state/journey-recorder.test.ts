@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { asLogIndex } from '../../../src/base/brand.ts';
 import { SpokenJourney } from '../../../src/console/launch/spoken-journey.ts';
 import { fixedResult } from '../../../src/ops/commands/gate.ts';
+import { ConsoleSession } from '../../support/console-session.ts';
 import { expectJourney, TracedCluster } from '../../support/traced-cluster.ts';
 
 it('finds the entry of each kind of write among those of other writes', async () => {
@@ -41,14 +42,58 @@ it('traces only the leader, only for a typed write and for at most three seconds
   expect(cluster.watch.read().rows.filter(({ type }) => type === 'message')).toEqual([]);
 });
 
-it('does not let a write wait for the subscription', async () => {
+it('lets only the first write to a leader wait for the subscription', async () => {
   const cluster = await TracedCluster.open({ nodes: 3 });
   cluster.subscribeDelayMs = 500;
+  expectJourney(await cluster.type('put x 1', 1_000));
+
   const startedAt = cluster.env.now;
-  await cluster.type('put x 1', 0);
+  await cluster.type('put x 2', 0);
   expect(cluster.env.now - startedAt).toBeLessThan(50);
   await cluster.env.pass(800);
   expect(cluster.found).toBe('start-not-traced');
+});
+
+it('lets the first write wait for at most a second', async () => {
+  const cluster = await TracedCluster.open({ nodes: 3 });
+  cluster.subscribeDelayMs = 5_000;
+  const startedAt = cluster.env.now;
+  await cluster.type('put x 1', 0);
+  expect(cluster.env.now - startedAt).toBeGreaterThanOrEqual(1_000);
+  expect(cluster.env.now - startedAt).toBeLessThan(1_050);
+});
+
+it.each([
+  ['a chunk of their own', () => 0],
+  ['one chunk', null],
+])('lets no command overtake the waiting write, with keys in %s', async (_, gap) => {
+  const cluster = await TracedCluster.open({ nodes: 3 });
+  cluster.subscribeDelayMs = 500;
+  const sent: string[] = [];
+  const { driver } = cluster;
+  const session = new ConsoleSession(
+    {},
+    {
+      ...driver,
+      kv: driver.kv.wrap((call) => (method, params, options) => {
+        if ('key' in params && params.key === 'x') sent.push(method);
+        return call(method, params, options);
+      }),
+      act: (action, options) => {
+        sent.push(action.type);
+        return driver.act(action, options);
+      },
+    },
+  );
+
+  await session.type([':cas x 0 1', 'enter', ':put x 2', 'enter', ':get x', 'enter'], gap);
+  await session.type([`:kill ${cluster.followers[0]}`, 'enter'], gap);
+  expect(sent).toEqual([]);
+  await cluster.env.pass(600);
+  await session.expireTimers();
+  expect(sent.slice(0, 1)).toEqual(['kv.cas']);
+  expect(sent.filter((name) => name !== 'kill')).toEqual(['kv.cas', 'kv.put', 'kv.get']);
+  expect(sent).toContain('kill');
 });
 
 it('gives the reason why a write has no journey', async () => {

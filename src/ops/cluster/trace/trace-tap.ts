@@ -15,6 +15,11 @@ export type TapFailure = TraceRefusal | 'disconnected';
 export interface TraceTap {
   onRecords(records: readonly TappedRecord[]): void;
   onFailure(failure: TapFailure): void;
+  /**
+   * Called at once for the first tap on a connection, which may not be open yet. `answered`
+   * resolves when the node traces, or when the request has failed.
+   */
+  onFirstRequest?(answered: Promise<void>): void;
 }
 
 export interface TraceBatch {

@@ -37,6 +37,8 @@ interface Subscription {
   newest: number;
   readonly sample: TraceSample;
   tap: TraceTap | null;
+  /** Whether there was a tap since the last connection was lost. */
+  wasTapped: boolean;
   /**
    * Whether details were last requested only for a tap. In the log, they would lack their other
    * ends.
@@ -89,7 +91,9 @@ export class TraceWatch implements MessageFeed {
       return () => {};
     }
     node.tap = tap;
-    void this.#subscribe(id, node);
+    const answered = this.#subscribe(id, node);
+    if (!node.wasTapped) tap.onFirstRequest?.(answered);
+    node.wasTapped = true;
     return () => {
       if (node.tap === tap) node.tap = null;
       this.#follow();
@@ -124,6 +128,7 @@ export class TraceWatch implements MessageFeed {
       newest: 0,
       sample: new TraceSample(),
       tap: null,
+      wasTapped: false,
       isTapOnly: false,
       refusal: null,
     };
@@ -148,9 +153,14 @@ export class TraceWatch implements MessageFeed {
       node.tap?.onRecords(tapped);
     };
 
-    const onEnd = (): void => {
+    const fail = (): void => {
       node.isDetailed = null;
       node.tap?.onFailure('disconnected');
+    };
+
+    const onEnd = (): void => {
+      node.wasTapped = false;
+      fail();
     };
 
     const wanted = { isDetailed, after: node.newest };
@@ -164,7 +174,7 @@ export class TraceWatch implements MessageFeed {
       const refusal = error instanceof RpcError ? REFUSALS[error.kind] : undefined;
       const mayAnotherSucceed = node.pendingRequests > 1;
       if (refusal !== undefined) this.#setRefusal(id, node, refusal);
-      else if (!mayAnotherSucceed) onEnd();
+      else if (!mayAnotherSucceed) fail();
     }
 
     node.pendingRequests -= 1;
