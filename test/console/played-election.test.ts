@@ -236,10 +236,8 @@ it('redraws a past moment when the offer of a second Ctrl-C expires', async () =
   expect(nextRedrawDelayMs(session.state)).toBe(301);
 });
 
-it('does not deny failed attempts when it finds no further election', async () => {
-  expect(await afterKill().press('P', '>')).toContain(
-    'No later election with a winner is recorded',
-  );
+it('says that there is no further election', async () => {
+  expect(await afterKill().press('P', '>')).toContain('No later election is recorded');
 });
 
 describe('a step', () => {

@@ -172,7 +172,7 @@ describe('the past in the state', () => {
   it('reports the start of the recording when the user steps beyond it', () => {
     const from = { type: 'moment', moment: null, begins: FAKE_NOW } as const;
     expect(send(frozen(), { ...from, move: 'election-back' }).state.flash?.text).toBe(
-      'No earlier election with a winner is recorded: the recording starts at 12:04:31.',
+      'No earlier election is recorded: the recording starts at 12:04:31.',
     );
     expect(send(frozen(), { ...from, move: 'event-on' }).state.flash?.text).toBe(
       'No later event is recorded.',

@@ -160,8 +160,7 @@ export function showMoment(
       back && begins !== null
         ? `: the recording starts at ${formatPastTime(begins, state.wall, false)}`
         : '';
-    // Attempts that have ended without a new leader are not kept as an election.
-    const kind = move.startsWith('election') ? 'election with a winner' : 'event';
+    const kind = move.startsWith('election') ? 'election' : 'event';
     const missing = `${back ? 'earlier' : 'later'} ${kind}`;
     return notify(
       playback.reset(state),

@@ -38,7 +38,7 @@ export interface Election {
    * that follows the winner.
    */
   readonly events: readonly ClusterEvent[];
-  /** Null while the election still fails. */
+  /** Null if the election has failed, or still fails. */
   readonly victory: Victory | null;
 }
 
@@ -53,18 +53,23 @@ interface LeaderlessPeriod {
 }
 
 /**
- * Oldest first. Attempts that have ended without a new leader are left out, but those that continue
- * are the last election.
+ * Oldest first. Attempts that continue, or that have ended without a new leader, are elections
+ * without a victory.
  */
 export function listElections(events: readonly ClusterEvent[]): readonly Election[] {
   const elections: Election[] = [];
   let former: Leadership | null = null;
   let sinceLastVictory: ClusterEvent[] = [];
+  const addFailed = (): void => {
+    for (const failed of listFailedElections(sinceLastVictory, former)) append(elections, failed);
+  };
+
   for (const [index, event] of events.entries()) {
     if (isVictory(event)) {
       const contest = findContest(sinceLastVictory, [event.node], former);
       const aftermath = listAftermath(event, events.slice(index + 1));
-      elections.push({
+      addFailed();
+      append(elections, {
         former,
         loss: contest.loss,
         events: [...contest.events, event, ...aftermath],
@@ -77,8 +82,53 @@ export function listElections(events: readonly ClusterEvent[]): readonly Electio
     former = updateLeadership(former, event);
   }
 
+  addFailed();
   const undecided = findUndecidedElection(sinceLastVictory, former);
-  return undecided === null ? elections : [...elections, undecided];
+  if (undecided !== null) append(elections, undecided);
+  return elections;
+}
+
+/** Attempts that had ended are part of the new election if it has taken them up again. */
+function append(elections: Election[], election: Election): void {
+  const isIncluded = (earlier: Election | undefined): boolean =>
+    earlier?.victory === null && election.events.some((event) => event === findResult(earlier));
+  while (isIncluded(elections.at(-1))) elections.pop();
+  elections.push(election);
+}
+
+/**
+ * The attempts that have ended while `former` still led: all of their nodes have followed it
+ * again, or have stopped. `events` contain no victory.
+ */
+function listFailedElections(
+  events: readonly ClusterEvent[],
+  former: Leadership | null,
+): readonly Election[] {
+  const failed: Election[] = [];
+  const campaigning = new Set<NodeId | null>();
+  let start = 0;
+  let firstReturn: number | null = null;
+  for (const [index, { node, kind, raft }] of events.entries()) {
+    if (raft?.type === 'election' && raft.term > (former?.term ?? 0)) campaigning.add(node);
+    const follows = raft?.type === 'role' && raft.leader !== null;
+    if (!(follows || kind === 'process') || !campaigning.delete(node)) continue;
+
+    // The attempts of a node are found only until it follows a leader.
+    if (follows) firstReturn ??= index;
+    if (campaigning.size > 0) continue;
+
+    const election = findUndecidedElection(events.slice(start, firstReturn ?? index), former);
+    if (election !== null && isWorthPlaying(election)) failed.push(election);
+    if (follows) start = index + 1;
+    firstReturn = null;
+  }
+  return failed;
+}
+
+/** A node that starts, or that misses a few heartbeats, may ask once before it hears its leader. */
+function isWorthPlaying({ loss, events }: Election): boolean {
+  const requests = events.filter(({ raft }) => raft?.type === 'election');
+  return loss !== null || requests.length > listNodes(requests).length;
 }
 
 /** The victory, or else the last attempt. */
