@@ -25,9 +25,9 @@ import { isUnderSteadyLoad } from '../../state/rate.ts';
 import { markKeys, recentKeysDueInMs, requestRecentKeys } from '../../state/recent-keys.ts';
 import type { State } from '../../state/state.ts';
 import { findLogFold } from '../../widgets/log-fold.ts';
-import { electionTrace } from './election-diagram.ts';
-import { trackFirstSteps, trackJourney } from './first-steps.ts';
+import { trackFirstSteps, trackJourney, trackWatching } from './first-steps.ts';
 import { renderClusterOverview } from './overview.ts';
+import { electionTrace } from './played-election.ts';
 
 /** The cursor moves in the order of the cards. */
 function cardList(state: State): List {
@@ -83,6 +83,7 @@ export const clusterView: View = {
     if (message.type === 'data' || message.type === 'task-done' || message.type === 'moment') {
       return trackFirstSteps(state);
     }
+    if (message.type === 'typing-pause') return trackWatching(state);
     if (message.type === 'key') return trackJourney(state);
 
     const written = message.type === 'finished' ? (message.result.written ?? []) : [];

@@ -4,6 +4,7 @@
  * them or has gone on to something else.
  */
 
+import type { NodeId } from '../../../base/brand.ts';
 import type { ActiveFault } from '../../../ops/cluster/driver.ts';
 import { listVoters } from '../../../ops/explain/connectivity.ts';
 import { doesClusterReportLogEntries } from '../../../ops/explain/log-cells.ts';
@@ -17,6 +18,7 @@ import { findPlayKey } from '../../state/playback.ts';
 import { countKeys } from '../../state/recent-keys.ts';
 import { slot } from '../../state/slot.ts';
 import { readOnlyReason, type State } from '../../state/state.ts';
+import { word } from '../../state/word.ts';
 import { chooseUnusedKey } from './unused-key.ts';
 
 interface Step {
@@ -25,8 +27,11 @@ interface Step {
   readonly isDone?: boolean;
 }
 
-/** `recovered`: the killed node is back, and the further steps are shown. */
-type Phase = 'none' | 'begun' | 'killed' | 'recovered';
+/**
+ * `missed`: a follower was killed instead of the leader, and the experiment continues once it is
+ * back. `recovered`: the killed leader is back, and the further steps are shown.
+ */
+type Phase = 'none' | 'begun' | 'missed' | 'killed' | 'recovered';
 
 interface Experiment {
   readonly phase: Phase;
@@ -53,10 +58,7 @@ const MEANINGS: readonly Row[] = [
 
 export function trackFirstSteps(state: State): State {
   const { phase, hasSplit } = experiment.get(state);
-  if (state.moment !== null) {
-    const isWatching = state.moment.election !== undefined && phase === 'killed';
-    return isWatching ? experiment.set(state, { hasWatched: true }) : state;
-  }
+  if (state.moment !== null) return trackWatching(state);
 
   const next = findNextPhase(state);
   if (next !== phase) {
@@ -64,6 +66,15 @@ export function trackFirstSteps(state: State): State {
   }
   return phase === 'recovered' && !hasSplit && state.status.faults.some(isSplit)
     ? experiment.set(state, { hasSplit: true })
+    : state;
+}
+
+/** The key that plays may still turn out to be the first letter of a word. */
+export function trackWatching(state: State): State {
+  const { phase, hasWatched } = experiment.get(state);
+  const isWatching = state.moment?.election !== undefined && word.get(state).text === '';
+  return isWatching && phase === 'killed' && !hasWatched
+    ? experiment.set(state, { hasWatched: true })
     : state;
 }
 
@@ -84,9 +95,17 @@ function findNextPhase(state: State): Phase {
     return state.lesson === null && faults.every(isSplit) ? 'recovered' : 'none';
   }
   if (faults.length > 1 || faults.some(({ action }) => action.type !== 'kill')) return 'none';
-  if (faults.length === 1) return 'killed';
-  return phase === 'killed' ? 'recovered' : 'begun';
+  if (faults.length === 0) return phase === 'killed' ? 'recovered' : 'begun';
+
+  // A killed node keeps its last status, but only until it starts again.
+  const hasLed = state.status.nodes.some(
+    ({ id, status }) => status?.role === 'leader' && isKilled(state, id),
+  );
+  return phase === 'killed' || hasLed ? 'killed' : 'missed';
 }
+
+const isKilled = ({ status }: State, node: NodeId): boolean =>
+  status.faults.some(({ nodes }) => nodes.includes(node));
 
 function listSteps(state: State): readonly Step[] {
   const { phase } = experiment.get(state);
@@ -149,6 +168,11 @@ function listExperimentSteps(state: State): readonly Step[] {
 
   const canWrite = readOnlyReason(state) === null;
   if (canWrite && capabilities.has('process-faults')) {
+    const undo = { text: 'Bring it back', keys: key('undo') };
+    if (phase === 'missed') {
+      return [write, { text: 'Kill a follower', keys: '', isDone: true }, undo];
+    }
+
     const keys = `${key('fault-menu')}, then ${ownActionOf(state, 'k') === undefined ? 'k' : 'Enter'}`;
     const kill = { text: 'Kill it', keys, isDone: phase === 'killed' };
     // The cursor is still on the dead node, so the key for why would not explain the election.
@@ -159,14 +183,8 @@ function listExperimentSteps(state: State): readonly Step[] {
     const playKey = findPlayKey(state);
     const play =
       playKey === null ? [] : [{ text: 'Play the election', keys: playKey, isDone: hasWatched }];
-    const canElect = kill.isDone && status.nodes.length > 2;
-    return [
-      write,
-      choose,
-      kill,
-      ...(canElect ? [...play, ask] : []),
-      { text: 'Bring it back', keys: key('undo') },
-    ];
+    const hasWinner = kill.isDone && status.leader !== null && !isKilled(state, status.leader);
+    return [write, choose, kill, ...(hasWinner ? [...play, ask] : []), undo];
   }
   if (!isEmpty) return [];
 

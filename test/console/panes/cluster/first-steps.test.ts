@@ -44,6 +44,21 @@ it.each([
   expect(await cluster.pass(1_000)).not.toMatch(/│ \d\. /);
 });
 
+it('offers an election only after one has been won', async () => {
+  const cluster = await SimulatedConsole.open({ columns: 120, rows: 40 }, 3);
+  const { leader, nodes } = cluster.driver.status();
+  const follower = nodes.find(({ id }) => id !== leader)?.id;
+  await cluster.type('put hello world');
+  await cluster.type(`kill ${follower}`);
+  expect(await cluster.pass(2_000)).toMatch(/2\. Kill a follower +✓.*3\. Bring it back +u/s);
+  expect(cluster.session.text).not.toMatch(/Play the election|Ask who won/);
+
+  await cluster.press('u');
+  expect(await cluster.pass(2_000)).toMatch(/3\. Kill it +f, then k/);
+  expect(await cluster.type('kill leader')).toMatch(/Kill it +✓.*4\. Bring it back/s);
+  expect(await cluster.pass(2_000)).toMatch(/Play the election.*Ask who won/s);
+});
+
 it('offers only what the console may do', async () => {
   const { state } = (await SimulatedConsole.open({ columns: 120, rows: 40 })).session;
   const stepsWith = (changes: Partial<State>): string =>
