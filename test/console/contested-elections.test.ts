@@ -12,6 +12,7 @@ import { toShownStatus } from '../../src/console/state/shown-status.ts';
 import type { ClusterStatus } from '../../src/ops/cluster/driver.ts';
 import { findContradictions, isTrueClaim } from '../support/claim-rules.ts';
 import { ConsoleSession } from '../support/console-session.ts';
+import { checkLanes } from '../support/lane-rules.ts';
 import { searchCases, searchSize } from '../support/search-size.ts';
 import {
   listMoments,
@@ -192,8 +193,14 @@ function* checkStep(
   yield* findContradictions(step, earlier);
   const header = whyWritesStop(toShownStatus(status, wall)) ?? '';
   if (header.includes('links are cut')) yield 'no link is cut';
-  if (step.type === 'victory' && header.includes('connected')) yield `the header says "${header}"`;
+  if (step.claim.kind === 'victory' && header.includes('connected')) {
+    yield `the header says "${header}"`;
+  }
 }
+
+/** Drawing every step is slow, so the long search draws only these first seeds. */
+const DRAWN_SEEDS = 2;
+const TALL_SCREEN = { columns: 120, rows: 48 };
 
 const QUICK_CASES = [
   'late votes',
@@ -211,7 +218,9 @@ it.each(selectedCases)('tells an election with %s truly', async (_, { run, shows
   for (let seed = 1; seed <= searchSize(30, 2); seed += 1) {
     const simulation = await WatchedSimulation.open(seed, options);
     await run(simulation, seed);
-    for (const moment of listMoments(new RecordingNavigator(simulation.recording), 'play')) {
+    const moments = listMoments(new RecordingNavigator(simulation.recording), 'play');
+    if (seed <= DRAWN_SEEDS) wrong.push(...checkLanes(simulation, moments, TALL_SCREEN));
+    for (const moment of moments) {
       const text = moment.election?.steps.at(-1)?.text ?? '';
       sentences.push(text);
       for (const problem of checkStep(simulation, moment)) {

@@ -241,6 +241,7 @@ describe(`a monkey with seed ${SEED}`, () => {
       state = step.state;
       for (const effect of step.effects) {
         if (effect.type === 'present') navigator.return();
+        if (effect.type === 'return-to') navigator.return(effect.moment);
         const reply = answer(effect, navigator, random, state);
         if (reply !== null) send(reply);
       }

@@ -70,17 +70,21 @@ function* checkCard(card: MemberStatus, real: MemberStatus): Generator<string> {
 }
 
 function* checkSteps(moments: readonly Moment[]): Generator<string> {
-  const types = moments.at(-1)?.election?.steps.map(({ type }) => type) ?? [];
-  const story = types.join(' ');
-  if (!/^(loss|note) .*request .*reply victory (note )*followers commit$/.test(story)) {
+  const kinds = moments.at(-1)?.election?.steps.map(({ claim }) => claim.kind) ?? [];
+  const story = kinds.join(' ');
+  if (
+    !/^(leader-stop|fault) .*candidacy .*(vote|refusal) victory ((defeat|withdrawal) )*followers commit$/.test(
+      story,
+    )
+  ) {
     yield `the steps are ${story}`;
   }
   if (!/^(The leader|A fault)/.test(moments[0]?.election?.steps[0]?.text ?? '')) {
     yield 'the loss is not the first step';
   }
   for (const [i, { status, wall }] of moments.entries()) {
-    if ((whyWritesStop(toShownStatus(status, wall)) === null) !== (types[i] === 'commit')) {
-      yield `writes are wrong at the ${types[i]}`;
+    if ((whyWritesStop(toShownStatus(status, wall)) === null) !== (kinds[i] === 'commit')) {
+      yield `writes are wrong at the ${kinds[i]}`;
     }
   }
 }

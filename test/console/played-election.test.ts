@@ -10,10 +10,9 @@ import { RecordingNavigator } from '../../src/console/state/recording-navigator.
 import type { State } from '../../src/console/state/state.ts';
 import { buildKeymap } from '../../src/console/terminal/key-preferences.ts';
 import { recordedDriver } from '../../src/ops/cluster/recording/past-driver.ts';
-import { describeClaim } from '../../src/ops/explain/election-sentences.ts';
 import { ConsoleBench, has } from '../support/console-bench.ts';
 import type { ConsoleSession } from '../support/console-session.ts';
-import { consoleState, press, promptOf, screenText } from '../support/console-state.ts';
+import { consoleState, keys, press, promptOf, screenText } from '../support/console-state.ts';
 import { FakeDriver } from '../support/fake-driver.ts';
 import { FAKE_NOW, fakeEvent } from '../support/fake-picture.ts';
 import { expectGolden, expectScreen } from '../support/golden.ts';
@@ -114,6 +113,29 @@ describe('P', () => {
     expect(session.state.moment?.wall).toBe(beginning);
   });
 
+  it('plays before the pause in typing, and also continues at once', async () => {
+    const session = afterKill();
+    const { now, wall } = session.state;
+    const [key] = keys('P');
+    const pressAlone = () => session.send({ type: 'key', key: key ?? expect.fail(), now, wall });
+    expect(await pressAlone()).toContain('STEP 1 OF');
+    expect(session.text).not.toContain('Waiting for a pause');
+
+    await session.press('.');
+    expect(await pressAlone()).toContain('STEP 3 OF');
+  });
+
+  it('is taken back to the step that was shown, if it begins a command', async () => {
+    const session = afterKill();
+    await session.press('<', '.');
+    await session.pressApart(100, ['PUT x 1']);
+    await session.press('escape');
+    await session.expireTimers();
+    expect(stepOf(session)).toBe(2);
+    await session.press('.');
+    expect(stepOf(session)).toBe(3);
+  });
+
   it('waits while the user types a command that begins with it', async () => {
     const session = afterKill();
     await session.pressApart(100, ['PUT x 1']);
@@ -149,7 +171,8 @@ describe('P', () => {
 
   it('is a step of the first experiment', async () => {
     const session = afterKill({ size: LARGE });
-    expect(await session.press('1')).toMatch(/Play the election +P/);
+    await session.pressApart(100, ['PUT x 1']);
+    expect(await session.press('escape')).toMatch(/Play the election +P/);
     await session.press('P');
     expect(await session.press('escape')).toMatch(/Play the election +✓/);
   });
@@ -171,10 +194,10 @@ describe('P', () => {
     const { status, events } = afterKill().state;
     const driver = new FakeDriver(status);
     const bench = new ConsoleBench(driver, 200, 60);
-    await bench.output.until(has('LAST ELECTION'));
+    await bench.output.until(has('EVENTS'));
     const shiftMs = FAKE_NOW - 600_000 - (events.items.at(-1)?.time ?? 0);
     for (const event of events.items) driver.emit({ ...event, time: event.time + shiftMs });
-    await bench.output.until(has('n2 wins with 3 votes'));
+    await bench.output.until(has('n2 won term 2'));
     expect(bench.output.text).not.toContain('P play');
     await bench.type('p', has('Esc live'));
     expect(bench.output.text).not.toContain('P play');
@@ -193,7 +216,10 @@ describe('P', () => {
         raft,
       }),
     );
-    await bench.output.until(has('P plays it step by step'));
+    // The Events panel leaves pre-votes out.
+    driver.emit(fakeEvent(1_001, 'a later event', { time: FAKE_NOW + 2, severity: 'warn' }));
+    await bench.output.until(has('a later event'));
+    await bench.type('p', has('P play'));
     await bench.type('P', has('STEP 1 OF'));
     await bench.detach();
   });
@@ -224,12 +250,6 @@ it.each([
   expect(stepOf(session)).toBe(step ?? expect.fail());
 });
 
-it('says what a node gives up when another one is faster', () => {
-  const claim = { kind: 'withdrawal', candidate: asNodeId('n1'), term: 2 } as const;
-  const { label } = describeClaim(claim, { quorum: 3, earlier: [] });
-  expect(label).toBe('n1 stops asking for pre-votes');
-});
-
 it('redraws a past moment when the offer of a second Ctrl-C expires', async () => {
   const session = afterKill();
   await session.press('<', 'ctrl-c', 'ctrl-l', 'ctrl-l', 'ctrl-l', 'ctrl-l');
@@ -256,23 +276,29 @@ describe('a step', () => {
     [80, 24],
     [120, 40],
     [170, 50],
-  ])('is marked in a diagram at %ix%i, which goes at Esc', async (columns, rows) => {
-    const session = afterKill({ size: { columns, rows } });
-    for (const round of [1, 2]) {
-      expect(await stepTo(session, 'n4 refuses n2'), `round ${round}`).toMatch(
-        /▼ .*<─+•.* n4 refuses n2: has voted/,
-      );
-      expect(await session.press('escape')).toMatch(/TIMELINE.*KEYS/s);
-    }
-  });
+  ])(
+    'is marked in the lanes at %ix%i, which replace the other panels until Esc',
+    async (columns, rows) => {
+      const session = afterKill({ size: { columns, rows } });
+      for (const round of [1, 2]) {
+        expect(await stepTo(session, 'n4 refuses n2'), `round ${round}`).toMatch(
+          /^ *▸ .*│<─+ no: I voted for myself ◐/m,
+        );
+        expect(session.text).not.toMatch(/TIMELINE|KEYS|EVENTS|COMMIT TIME/);
+        expect(await session.press('escape')).toMatch(/TIMELINE.*KEYS/s);
+      }
+    },
+  );
 
   it.each([
     [60, 24],
     [80, 18],
-  ])('has only its sentence at %ix%i', async (columns, rows) => {
+    [40, 10],
+  ])('has its arrow and its sentence at %ix%i', async (columns, rows) => {
     const text = await stepTo(afterKill({ size: { columns, rows } }), 'n4 refuses n2');
-    expect(text).toContain('n4 refuses n2: it has voted');
-    expect(text).not.toContain('─ ELECTION ─');
+    expect(text).toMatch(
+      /◐ n2 .*\n▸ .*│<─*.no.*◐.*n4 refuses n2: it has voted|│ ◐ candidate.*\n▸ .*│<─+ no/s,
+    );
   });
 
   it('shows neither the winner nor its term in any view before they exist', async () => {
@@ -302,11 +328,6 @@ describe('a step', () => {
   });
 });
 
-it('draws the last election on a large terminal only', () => {
-  expectScreen(afterKill({ size: LARGE }).text, 'last-election-200x60');
-  expect(afterKill({ size: { columns: 169, rows: 60 } }).text).not.toContain('LAST ELECTION');
-});
-
 it('tells a screen reader the steps of the last election', () => {
   const { status, events } = afterKill().state;
   const lines = describeLastElection(recordedDriver(status, events.items));
@@ -316,13 +337,13 @@ it('tells a screen reader the steps of the last election', () => {
 });
 
 describe('the line that asks the minority', () => {
-  const withKeys = (size: State['size'], ...keys: readonly string[]): State => {
+  const withKeys = (size: State['size'], ...names: readonly string[]): State => {
     const { state } = watchElections({ size });
     const nodes = state.status.nodes.map((node) => ({
       ...node,
-      status: node.status && { ...node.status, keys: keys.length },
+      status: node.status && { ...node.status, keys: names.length },
     }));
-    const rows = keys.map((key) => ({ key, value: '1', modRevision: 1 }) as never);
+    const rows = names.map((key) => ({ key, value: '1', modRevision: 1 }) as never);
     return recentKeys.set({ ...state, status: { ...state.status, nodes } }, { rows });
   };
 

@@ -12,6 +12,7 @@ import type {
 import { VirtualEnvironment } from '../../src/lab/scenario/virtual-environment.ts';
 import type { ClusterEvent, ClusterStatus } from '../../src/ops/cluster/driver.ts';
 import { ClusterRecording } from '../../src/ops/cluster/recording/recording.ts';
+import { MessageLog } from '../../src/ops/cluster/trace/message-log.ts';
 import { EventFormatter } from '../../src/ops/cluster/watch/event-formatter.ts';
 import type { RaftEvent } from '../../src/store/raft/messages.ts';
 import { fakeFault } from './fake-picture.ts';
@@ -35,6 +36,7 @@ export class WatchedSimulation {
   readonly truthsByTime: Map<number, ClusterStatus> = new Map();
   /** All events of the cores in their true order, including the votes that were cast. */
   readonly trace: (RaftEvent & { readonly node: NodeId })[] = [];
+  readonly messages: MessageLog = new MessageLog();
   readonly firstLeader: NodeId;
   readonly firstFollowers: readonly NodeId[];
   readonly #options: WatchOptions;
@@ -58,6 +60,9 @@ export class WatchedSimulation {
     this.#options = options;
     this.firstLeader = env.driver.leader() as NodeId;
     this.firstFollowers = ids.filter((id) => id !== this.firstLeader);
+    env.traceTo((record) => {
+      if (record.isElection) this.messages.add(record);
+    });
     env.driver.onEvent(({ node, raft, ...event }) => {
       if (node === null || raft === undefined) return;
       this.trace.push({ ...raft, node });

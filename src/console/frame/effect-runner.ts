@@ -33,7 +33,7 @@ import type { Effect, Message, Task, TypedWrite } from '../state/messages.ts';
 import type { Timers } from '../state/pane.ts';
 import { PLAY_STEP_MS, playback } from '../state/playback.ts';
 import { isUnderSteadyLoad } from '../state/rate.ts';
-import type { RecordingNavigator, TimeStep } from '../state/recording-navigator.ts';
+import type { Moment, RecordingNavigator, TimeStep } from '../state/recording-navigator.ts';
 import { type CommandStage, readOnlyReason, type State } from '../state/state.ts';
 import { TrafficGenerator } from '../state/traffic-generator.ts';
 import { FaultOrder, type OrderedWork } from './fault-order.ts';
@@ -156,9 +156,9 @@ export class EffectRunner {
       case 'travel':
         return this.#travel(effect.move);
       case 'present':
-        this.#unshownMoves = [];
-        this.stopPlaying();
-        return deps.navigator.return();
+        return this.#returnTo(null);
+      case 'return-to':
+        return this.#returnTo(effect.moment);
       case 'record':
         return deps.record(effect.event);
       case 'save-recording':
@@ -254,6 +254,12 @@ export class EffectRunner {
       if (playback.get(state).isPlaying && state.overlay === null) this.#travel('play');
       else this.#scheduleNextStep();
     });
+  }
+
+  #returnTo(moment: Moment | null): void {
+    this.#unshownMoves = [];
+    this.stopPlaying();
+    this.#deps.navigator.return(moment);
   }
 
   #travel(move: TimeStep): void {

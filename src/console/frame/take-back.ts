@@ -29,7 +29,7 @@ export function isFinal(effect: Effect): boolean {
   if (effect.type === 'task') return effect.changes === 'at-once';
   if (effect.type === 'run-line') return effect.isHarmless !== true;
   if (effect.type === 'lesson') return effect.input?.type !== 'choose';
-  if (effect.type === 'travel') return effect.move !== 'here';
+  if (effect.type === 'travel') return effect.move !== 'here' && effect.move !== 'play';
   // The screen says at once that the text was copied.
   return effect.type !== 'preview' && effect.type !== 'redraw' && effect.type !== 'copy';
 }
@@ -96,7 +96,13 @@ export function takeBackWord(state: State): State {
   });
 
   if (started.some(({ type }) => type === 'travel')) {
-    next = emit(returnToLive(next), { type: 'present' });
+    next =
+      moment === null
+        ? emit(returnToLive(next), { type: 'present' })
+        : emit(showMoment(next, { type: 'moment', move: 'here', moment }), {
+            type: 'return-to',
+            moment,
+          });
   } else if (moment !== null && next.moment === null) {
     next = showMoment(next, { type: 'moment', move: 'here', moment });
   }

@@ -172,6 +172,8 @@ export type Effect =
   | { readonly type: 'lesson'; readonly input: LessonUserInput | null }
   | { readonly type: 'copy'; readonly text: string }
   | { readonly type: 'quit'; readonly detach: boolean }
+  /** Takes back the moves that were made since this moment was shown. */
+  | { readonly type: 'return-to'; readonly moment: Moment }
   | { readonly type: 'cancel' | 'present' | 'suspend' | 'redraw' };
 
 export interface Step {

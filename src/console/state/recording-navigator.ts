@@ -15,6 +15,7 @@ import { withoutDuplicateFaults } from './event-runs.ts';
 import { awaitsFirstCommit } from './outage.ts';
 import { NEAR_EVENTS, type Point, RecordedPast } from './recorded-past.ts';
 import { isFirstElection, isPlayable } from './recording-start.ts';
+import { toShownStatus } from './shown-status.ts';
 
 /** `play` goes to the next step of an election, or else to the beginning of the nearest one. */
 export type TimeStep =
@@ -46,7 +47,12 @@ export interface Moment {
    * Present at a step of an election. `steps` ends with that step, and the election has `of` in
    * all.
    */
-  readonly election?: { readonly steps: readonly ElectionStep[]; readonly of: number };
+  readonly election?: { readonly steps: readonly PlayedStep[]; readonly of: number };
+}
+
+export interface PlayedStep extends ElectionStep {
+  /** The cluster as the cards show it at this step. */
+  readonly status: ClusterStatus;
 }
 
 interface Stop extends Point {
@@ -71,13 +77,17 @@ export class RecordingNavigator {
   #known: { readonly events: object; readonly past: RecordedPast } | null = null;
   /** Null in the present. */
   #at: Position | null = null;
+  readonly #positions = new WeakMap<Moment, Position>();
+  /** Each moment of an election lists all earlier steps, and a status takes long to restore. */
+  readonly #played = new WeakMap<Stop, PlayedStep>();
 
   constructor(recording: ClusterRecording) {
     this.#recording = recording;
   }
 
-  return(): void {
-    this.#at = null;
+  /** Returns to a moment that it has restored, or else to the present. */
+  return(moment: Moment | null = null): void {
+    this.#at = (moment && this.#positions.get(moment)) ?? null;
   }
 
   /** Null while the recording is empty. */
@@ -104,7 +114,10 @@ export class RecordingNavigator {
    * Null in the present.
    */
   restore(): Moment | null {
-    return this.#at === null ? null : this.#moment(this.#at);
+    if (this.#at === null) return null;
+    const moment = this.#moment(this.#at);
+    this.#positions.set(moment, this.#at);
+    return moment;
   }
 
   /** Null if there is no moment in that direction. */
@@ -207,7 +220,7 @@ export class RecordingNavigator {
   #withCommit(stops: readonly Stop[], steps: readonly ElectionStep[]): readonly Stop[] {
     const past = this.#past;
     const step = steps.at(-1);
-    const victory = past.find(steps.find(({ type }) => type === 'victory')?.event ?? null);
+    const victory = past.find(steps.find(({ claim }) => claim.kind === 'victory')?.event ?? null);
     if (victory?.event.raft?.type !== 'role' || step === undefined) return stops;
 
     const lastFrame = past.findFrame(victory);
@@ -232,14 +245,14 @@ export class RecordingNavigator {
     const { tour } = at;
     const count = past.countUntil(at);
     const events = past.events.map(({ event }) => event);
-    const frame = Math.min(
-      past.findFrame(at),
-      tour?.stops[tour.index]?.lastFrame ?? Number.POSITIVE_INFINITY,
-    );
+    const stop = tour?.stops[tour.index];
+    const frame = this.#findFrame(stop ?? at);
+    const status = past.statusAt(at, frame);
+    if (stop !== undefined) this.#played.set(stop, toPlayedStep(stop, status));
 
     return {
       wall: at.time,
-      status: past.statusAt(at, frame),
+      status,
       checks: this.#recording.timeOf(frame) === null ? null : this.#recording.checksAt(frame),
       events: withoutDuplicateFaults(events.slice(0, count)),
       place: { count, of: events.length },
@@ -247,13 +260,30 @@ export class RecordingNavigator {
       canPlay: past.elections.some((election) => isPlayable(election, past.start)),
       ...(tour && {
         election: {
-          steps: tour.stops.slice(0, tour.index + 1).map(({ step }) => step),
+          steps: tour.stops.slice(0, tour.index + 1).map((each) => this.#play(each)),
           of: tour.stops.length,
         },
       }),
     };
   }
+
+  #play(stop: Stop): PlayedStep {
+    const played =
+      this.#played.get(stop) ??
+      toPlayedStep(stop, this.#past.statusAt(stop, this.#findFrame(stop)));
+    this.#played.set(stop, played);
+    return played;
+  }
+
+  #findFrame(point: Omit<Stop, 'step'>): number {
+    return Math.min(this.#past.findFrame(point), point.lastFrame ?? Number.POSITIVE_INFINITY);
+  }
 }
+
+const toPlayedStep = ({ step, time }: Stop, status: ClusterStatus): PlayedStep => ({
+  ...step,
+  status: toShownStatus(status, time),
+});
 
 function stopAt(stops: readonly Stop[], index: number): Position | null {
   const stop = stops[index];

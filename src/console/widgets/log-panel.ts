@@ -26,6 +26,8 @@ export interface LogOptions {
   /** A log index to mark. */
   readonly cursor?: number;
   readonly isFollowing?: boolean;
+  /** The nodes to draw, instead of those that the filter shows. */
+  readonly nodes?: readonly ObservedNode[];
 }
 
 const MAX_COLUMN_CELLS = 16;
@@ -161,9 +163,9 @@ function sceneOf(state: State, glyphs: Glyphs, hidesSetUp: boolean): Omit<LogSce
 /**
  * Beside the cards, the rows are in their order, so that the sides of a partition stay together.
  */
-function listNodes(state: State, { cursor, details }: LogOptions): readonly ObservedNode[] {
+function listNodes(state: State, options: LogOptions): readonly ObservedNode[] {
+  const { cursor, details, nodes: visible = visibleNodes(state) } = options;
   if (details !== undefined) return state.status.nodes;
-  const visible = visibleNodes(state);
   if (cursor !== undefined) return visible;
   return groupNodes(state.status).flatMap(({ nodes }) =>
     nodes.filter((node) => visible.includes(node)),

@@ -71,6 +71,9 @@ interface Phrase {
 
 const CARD = { least: 13, most: 28, shortHeight: 5, height: 6 };
 const WALL_CELLS = 3;
+const NAME_ROWS = 3;
+/** The first name begins where the first card has the sign of its role. */
+const NAMES_MARGIN = 2;
 /** Every role fits, so that the columns of the table stay in place. */
 const ROLE_CELLS = 12;
 /** A smaller lag passes in a moment. */
@@ -133,12 +136,53 @@ export function measureNodes(
   status: ClusterStatus,
   width: number,
 ): { readonly least: number; readonly most: number } {
+  const rows = status.nodes.length + groupNodes(status).length + 1;
+  return measureCards(status, width) ?? { least: rows, most: rows };
+}
+
+/** The rows of the short and of the full cards. Null if they do not fit into `width`. */
+export function measureCards(
+  status: ClusterStatus,
+  width: number,
+): { readonly least: number; readonly most: number } | null {
   const groups = groupNodes(status).length;
-  const rows = status.nodes.length + groups + 1;
-  if (fitCards(status, status.nodes.length, groups, width) === null) {
-    return { least: rows, most: rows };
-  }
+  if (fitCards(status, status.nodes.length, groups, width) === null) return null;
   return { least: CARD.shortHeight + Number(groups > 1), most: CARD.height + 1 };
+}
+
+/**
+ * Draws the nodes side by side like cards, but without frames: their names, roles, terms and
+ * votes.
+ */
+export function drawNames(scene: NodesScene, width: number): readonly Row[] {
+  const { status, glyphs } = scene;
+  const groups = groupNodes(status);
+  const wall = textRow(`${shapesOf(glyphs).wall} `, 'bad');
+  const room = width - NAMES_MARGIN - rowWidth(wall) * (groups.length - 1);
+  const cells = clamp(Math.floor(room / status.nodes.length), 1, CARD.most);
+
+  const drawName = (node: ObservedNode): readonly Row[] => {
+    const { glyph, style } = nodeState(node, status);
+    const term = node.status?.term ?? '-';
+    const name = [span(`${glyphs[glyph]} `, style), ...titleOf(scene, node, cells - 2)];
+    const rows = [
+      name,
+      renderPhrase({ texts: [`term ${term}`, `T${term}`], style: 'dim' }, cells - 1),
+      renderPhrase(noteOf(scene, node) ?? { texts: [], style: 'dim' }, cells - 1),
+    ];
+    return rows.map((row) => clickable(fitRow(row, cells, ''), { type: 'node', node: node.id }));
+  };
+
+  const rows = beside(
+    groups.flatMap(({ nodes }, i) => [
+      ...(i === 0 ? [] : [Array<Row>(NAME_ROWS).fill(wall)]),
+      ...nodes.map(drawName),
+    ]),
+  );
+  return rows.map((row) => [
+    blanks(Math.max(NAMES_MARGIN, Math.floor((width - rowWidth(row)) / 2))),
+    ...row,
+  ]);
 }
 
 const leastWidth = ({ nodes }: ClusterStatus): number =>
@@ -308,8 +352,8 @@ function noteOf(scene: NodesScene, node: ObservedNode): Phrase | null {
   const name = nameOf(scene, status.votedFor, 10);
   const texts =
     status.votedFor === id
-      ? ['voted for itself', 'own vote']
-      : [`voted for ${name}`, `vote: ${name}`, name];
+      ? ['voted for itself', 'own vote', `for ${name}`]
+      : [`voted for ${name}`, `vote: ${name}`, `for ${name}`, name];
 
   return { texts, style: 'plain' };
 }
@@ -462,7 +506,6 @@ function drawTable(
     column('', 100, (node) => [
       blanks(node.id === cursor ? 0 : 1),
       ...titleOf(scene, node, Math.floor(width / 3)),
-      ...stepMarkOf(scene, node),
     ]),
     column('', 90, (node) => renderPhrase(roleOf(scene, node), ROLE_CELLS), {
       minWidth: ROLE_CELLS,
@@ -471,7 +514,7 @@ function drawTable(
     column('', 70, (node) => [dim('commit '), span(String(node.status?.commitIndex ?? '-'))]),
     column('', 50, (node) => contactOf(scene, node, 14)),
     column('', 60, (node) =>
-      renderPhrase(noteOf(scene, node) ?? { texts: [], style: 'dim' }, width / 4),
+      renderPhrase(problemOf(scene, node) ?? { texts: [], style: 'dim' }, width / 4),
     ),
   ];
 

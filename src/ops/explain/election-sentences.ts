@@ -1,7 +1,7 @@
 /** Puts the claim of an election's step into words. */
 import type { NodeId } from '../../base/brand.ts';
 import { formatElectionReason, parseElectionReason } from '../../base/text/election-reason.ts';
-import { formatCountWithNoun, joinWithConjunction } from '../../base/text/wording.ts';
+import { joinWithConjunction } from '../../base/text/wording.ts';
 import type { VoteRefusalReason } from '../../store/raft/messages.ts';
 import {
   type Claim,
@@ -13,12 +13,8 @@ import {
 import type { ProcessReturn, ProcessStop } from './node-texts.ts';
 
 export interface StepDescription {
-  /** How a diagram draws the step. */
-  readonly type: 'loss' | 'note' | 'request' | 'reply' | 'victory' | 'followers' | 'commit';
   /** The nodes that the step is about. The first one acts. */
   readonly nodes: readonly NodeId[];
-  /** A few words for a diagram. */
-  readonly label: string;
   readonly text: string;
 }
 
@@ -29,35 +25,14 @@ interface Context {
   readonly earlier: readonly Claim[];
 }
 
-/** The rule for each refusal, as a clause and in a few words. */
-export const REFUSAL_RULES: Readonly<
-  Record<VoteRefusalReason, { readonly clause: string; readonly label: string }>
-> = {
-  'older-term': { clause: 'it is already in a newer term', label: 'newer term' },
-  'leader-is-alive': {
-    clause: 'it still hears a leader, and a working leader is not replaced',
-    label: 'hears a leader',
-  },
-  'lease-may-hold': {
-    clause: "a leader's lease may still depend on its vote",
-    label: 'bound by a lease',
-  },
-  'already-voted': {
-    clause: 'it has already voted, and a node has one vote per term',
-    label: 'has voted',
-  },
-  repairing: {
-    clause: 'it has lost entries, and has no vote until they are restored',
-    label: 'repairs its log',
-  },
-  'log-behind': {
-    clause: 'its own log is newer, and a leader must have every committed entry',
-    label: 'has a newer log',
-  },
-  'storage-stalled': {
-    clause: 'its disk does not respond, so it cannot store a vote',
-    label: 'disk is stuck',
-  },
+const REFUSAL_CLAUSES: Readonly<Record<VoteRefusalReason, string>> = {
+  'older-term': 'it is already in a newer term',
+  'leader-is-alive': 'it still hears a leader, and a working leader is not replaced',
+  'lease-may-hold': "a leader's lease may still depend on its vote",
+  'already-voted': 'it has already voted, and a node has one vote per term',
+  repairing: 'it has lost entries, and has no vote until they are restored',
+  'log-behind': 'its own log is newer, and a leader must have every committed entry',
+  'storage-stalled': 'its disk does not respond, so it cannot store a vote',
 };
 
 const STOP_VERBS: Readonly<Record<ProcessStop, string>> = {
@@ -77,9 +52,7 @@ const DESCRIPTIONS: {
   readonly [Kind in ClaimKind]: (claim: Claim<Kind>, context: Context) => StepDescription;
 } = {
   fault: ({ command, former }) => ({
-    type: 'note',
     nodes: former === null ? [] : [former.leader],
-    label: `fault: ${command}`,
     text:
       former === null
         ? `A fault begins: ${command}.`
@@ -87,93 +60,65 @@ const DESCRIPTIONS: {
   }),
   heal: describeHeal,
   transfer: ({ leader, successor }) => ({
-    type: 'request',
     nodes: [leader, successor],
-    label: `${leader} transfers to ${successor}`,
     text: `The leader ${leader} transfers its leadership: it tells ${successor} to start an election at once.`,
   }),
   'leader-stop': ({ leader, how }) => ({
-    type: 'loss',
     nodes: [leader],
-    label: `the leader ${leader} ${STOP_VERBS[how]}`,
     text: `The leader ${leader} ${STOP_VERBS[how]}, so its heartbeats stop.`,
   }),
   stop: ({ node, how }) => ({
-    type: 'loss',
     nodes: [node],
-    label: `${node} ${STOP_VERBS[how]}`,
     text: `${node} ${STOP_VERBS[how]}.`,
   }),
   return: ({ node, how }) => ({
-    type: 'note',
     nodes: [node],
-    label: `${node} is back`,
     text: `${node} is back: ${RETURN_CLAUSES[how]}.`,
   }),
   'connection-closed': ({ nodes }) => ({
-    type: 'note',
     nodes,
-    label: `${withVerb(nodes, 'notice')} it`,
     text: `${withVerb(nodes, 'notice')} that the connection to the leader has closed.`,
   }),
   'step-down': (claim) => ({
-    type: 'note',
     nodes: [claim.leader],
-    label: `${claim.leader} steps down`,
     text: `The leader ${claim.leader} steps down: ${explainStepDown(claim)}.`,
   }),
   'pre-vote-request': ({ candidate, cause }) => ({
-    type: 'request',
     nodes: [candidate],
-    label: `${candidate} asks for pre-votes`,
     text: `${candidate} ${explainPreVote(cause)}, and asks whether the others would vote for it (a pre-vote).`,
   }),
   'pre-vote': ({ voter, candidate }) => ({
-    type: 'reply',
     nodes: [voter, candidate],
-    label: `${voter} would vote for ${candidate}`,
     text: `${voter} would vote for ${candidate}, because it does not hear a leader either.`,
   }),
   'failed-pre-vote': describeFailedPreVote,
   candidacy: describeCandidacy,
   vote: (claim, context) => ({
-    type: 'reply',
     nodes: [claim.voter, claim.candidate],
-    label: `${claim.voter} votes for ${claim.candidate}`,
     text: explainVote(claim, context),
   }),
   refusal: describeRefusal,
   'failed-term': describeFailedTerm,
   'more-failed-terms': describeMoreFailedTerms,
-  'no-majority': ({ candidates, attempts }, { quorum }) => ({
-    type: 'note',
+  'no-majority': ({ candidates }, { quorum }) => ({
     nodes: candidates,
-    label: `no majority after ${attempts} attempts`,
     text: `${withVerb(candidates, 'keep')} asking, but no node can win without ${quorum} votes.`,
   }),
   withdrawal: ({ candidate, term }) => ({
-    type: 'note',
     nodes: [candidate],
-    label: `${candidate} stops asking for pre-votes`,
     text: `${candidate} has asked for pre-votes too, but stops asking: another node was faster, and has started term ${term}.`,
   }),
   defeat: (claim, { quorum }) => ({
-    type: 'note',
     nodes: [claim.candidate],
-    label: `${claim.candidate} loses`,
     text: `${claim.candidate} loses: ${explainDefeat(claim, quorum)}.`,
   }),
   victory: (claim) => ({
-    type: 'victory',
     nodes: [claim.candidate, ...claim.supporters],
-    label: `${claim.candidate} wins with ${formatCountWithNoun(countVotes(claim), 'vote')}`,
     text: `${claim.candidate} wins term ${claim.term}: ${explainVictory(claim)}.`,
   }),
   followers: describeFollowers,
   commit: ({ leader }) => ({
-    type: 'commit',
     nodes: [leader],
-    label: 'the first entry is committed',
     text: `A majority has stored the first entry of ${leader}, so it is committed, and writes work.`,
   }),
 };
@@ -195,11 +140,8 @@ const withVerb = (nodes: readonly string[], verb: string): string =>
 
 function describeHeal({ commands }: Claim<'heal'>): StepDescription {
   const [first] = commands;
-  if (commands.length === 1) {
-    return { type: 'note', nodes: [], label: `healed: ${first}`, text: `A fault ends: ${first}.` };
-  }
-  const label = `${commands.length} faults end`;
-  return { type: 'note', nodes: [], label, text: `${label}, including ${first}.` };
+  if (commands.length === 1) return { nodes: [], text: `A fault ends: ${first}.` };
+  return { nodes: [], text: `${commands.length} faults end, including ${first}.` };
 }
 
 function explainStepDown({ leader, reason }: Claim<'step-down'>): string {
@@ -225,9 +167,9 @@ function explainPreVote(cause: PreVoteCause): string {
 }
 
 function describeFailedPreVote(tally: Tally, { quorum }: Context): StepDescription {
-  const label = `${tally.candidate} has only ${countVotes(tally)} of the ${quorum} pre-votes`;
-  const text = `${label} that it needs, so it starts no new term, and asks again.`;
-  return { type: 'note', nodes: [tally.candidate], label, text };
+  const count = `${tally.candidate} has only ${countVotes(tally)} of the ${quorum} pre-votes`;
+  const text = `${count} that it needs, so it starts no new term, and asks again.`;
+  return { nodes: [tally.candidate], text };
 }
 
 function describeCandidacy(
@@ -238,12 +180,7 @@ function describeCandidacy(
   const opening = supporters.length === 0 ? '' : `With ${preVotes} from ${list(supporters)}, `;
   const ending = quorum === 1 ? ' and votes for itself' : ', votes for itself and asks for votes';
   const text = `${opening}${candidate} starts term ${term}${ending}.`;
-  return {
-    type: 'request',
-    nodes: [candidate],
-    label: `${candidate} asks for votes in term ${term}`,
-    text,
-  };
+  return { nodes: [candidate], text };
 }
 
 function explainVote(claim: Claim<'vote'>, { quorum, earlier }: Context): string {
@@ -267,11 +204,9 @@ function hasStatedVotingRule(claim: Claim | undefined): boolean {
 }
 
 function describeRefusal(claim: Claim<'refusal'>, context: Context): StepDescription {
-  const { voter, candidate, isPreVote, rule } = claim;
+  const { voter, candidate, isPreVote } = claim;
   return {
-    type: 'reply',
     nodes: [voter, candidate],
-    label: `${voter} refuses ${candidate}: ${(rule && REFUSAL_RULES[rule])?.label ?? 'no reason'}`,
     text: `${voter} ${isPreVote ? 'would not vote for' : 'refuses'} ${candidate}: ${explainRefusal(claim, context)}.`,
   };
 }
@@ -293,7 +228,7 @@ function explainRefusal(
     return `it has voted for ${votedFor === voter ? 'itself' : votedFor}, and a node has one vote per term`;
   }
 
-  return (rule && REFUSAL_RULES[rule])?.clause ?? 'it gives no reason';
+  return (rule && REFUSAL_CLAUSES[rule]) ?? 'it gives no reason';
 }
 
 function describeFailedTerm(claim: Claim<'failed-term'>, { quorum }: Context): StepDescription {
@@ -312,9 +247,7 @@ function describeFailedTerm(claim: Claim<'failed-term'>, { quorum }: Context): S
 
   const nextMove = candidates.includes(nextCandidate) ? 'tries again' : 'tries next';
   return {
-    type: 'note',
     nodes: [...new Set([nextCandidate, ...candidates])],
-    label: `no winner in term ${term}`,
     text: `${cause}: ${counts} of the ${quorum} votes needed, so ${nextCandidate} ${nextMove}.`,
   };
 }
@@ -324,21 +257,10 @@ function describeMoreFailedTerms({
   lastTerm,
 }: Claim<'more-failed-terms'>): StepDescription {
   if (firstTerm === lastTerm) {
-    return {
-      type: 'note',
-      nodes: [],
-      label: `no winner in term ${firstTerm}`,
-      text: `Term ${firstTerm} has no winner either.`,
-    };
+    return { nodes: [], text: `Term ${firstTerm} has no winner either.` };
   }
 
-  const range = `${firstTerm} to ${lastTerm}`;
-  return {
-    type: 'note',
-    nodes: [],
-    label: `no winner in terms ${range}`,
-    text: `Terms ${range} have no winner either.`,
-  };
+  return { nodes: [], text: `Terms ${firstTerm} to ${lastTerm} have no winner either.` };
 }
 
 function explainDefeat(claim: Claim<'defeat'>, quorum: number): string {
@@ -365,5 +287,5 @@ function describeFollowers({ leader, followers, hasRival }: Claim<'followers'>):
     ? ' as soon as its first append arrives'
     : ', which was the only node that asked for votes';
   const text = `${withVerb(followers, 'follow')} ${leader}${ending}.`;
-  return { type: 'followers', nodes: followers, label: `${leader} sends its first append`, text };
+  return { nodes: followers, text };
 }

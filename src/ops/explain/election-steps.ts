@@ -283,7 +283,7 @@ function findLastingFailure(record: ElectionRecord): readonly Step[] {
   const candidates = listNodes(requests).filter(
     (node) => node === event.node || record.findStop(node, event) === null,
   );
-  return [{ event, claim: { kind: 'no-majority', candidates, attempts: requests.length } }];
+  return [{ event, claim: { kind: 'no-majority', candidates } }];
 }
 
 function listRequestsOfFirstNode({ requests }: ElectionRecord): readonly Request[] {

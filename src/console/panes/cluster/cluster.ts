@@ -25,9 +25,9 @@ import { isUnderSteadyLoad } from '../../state/rate.ts';
 import { markKeys, recentKeysDueInMs, requestRecentKeys } from '../../state/recent-keys.ts';
 import type { State } from '../../state/state.ts';
 import { findLogFold } from '../../widgets/log-fold.ts';
+import { electionTrace } from './election-view.ts';
 import { trackFirstSteps, trackJourney, trackWatching } from './first-steps.ts';
 import { renderClusterOverview } from './overview.ts';
-import { electionTrace } from './played-election.ts';
 
 /** The cursor moves in the order of the cards. */
 function cardList(state: State): List {

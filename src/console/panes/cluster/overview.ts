@@ -1,6 +1,6 @@
 /**
  * Draws the first view: the nodes, their logs, the timeline, keys and events. A large screen adds
- * plots and the last election.
+ * plots and the details of a node.
  */
 
 import type { LessonPage } from '../../../lab/lesson/shown.ts';
@@ -12,7 +12,6 @@ import type { Glyphs } from '../../drawing/theme.ts';
 import { shownAnswer } from '../../state/answer.ts';
 import { filterOf, visibleNodes } from '../../state/filter.ts';
 import { lateAfterMs } from '../../state/liveness.ts';
-import { canPlayElections } from '../../state/playback.ts';
 import { normalLagOf } from '../../state/rate.ts';
 import { findSlowDisks } from '../../state/slow-disks.ts';
 import type { State } from '../../state/state.ts';
@@ -34,11 +33,11 @@ import {
 import { drawLogLegend } from '../../widgets/log-blocks.ts';
 import { findLogFold, type LogFold } from '../../widgets/log-fold.ts';
 import { drawFoldedLogs, drawLogs } from '../../widgets/log-panel.ts';
-import { drawNodes, measureNodes } from '../../widgets/node-cards.ts';
+import { drawNodes, measureNodes, type NodesScene } from '../../widgets/node-cards.ts';
 import { renderNodeDetails } from '../../widgets/node-details.ts';
 import { drawPlotPanels, measurePlots } from '../../widgets/plots.ts';
 import { renderDatabases } from './databases.ts';
-import { drawElectionPanel } from './election-diagram.ts';
+import { drawPlayedElection } from './election-view.ts';
 import { drawFirstSteps } from './first-steps.ts';
 import { drawMinorityHint } from './minority-hint.ts';
 import { drawPrograms, PROGRAMS_ROWS } from './programs.ts';
@@ -50,11 +49,6 @@ const SPLIT_FROM = 76;
 const SIDE_CELLS = 60;
 const MIN_PANEL_ROWS = 3;
 const MIN_EVENTS_CELLS = 36;
-/**
- * A large terminal shows the last election between the keys and the events. `playedRows` hold the
- * last four steps.
- */
-const ELECTION = { cells: 68, leastRows: 12, playedRows: 7, keysCells: 48 };
 const LOG_TITLE_CELLS = 10;
 /** The height of the folded logs: a frame around the ruler and one log. */
 const FOLDED_ROWS = 4;
@@ -102,6 +96,10 @@ interface Heights {
 }
 
 export function renderClusterOverview(state: State, { width, height }: Area, glyphs: Glyphs): Rows {
+  const election = state.moment?.election;
+  if (election !== undefined) {
+    return drawPlayedElection(state, election, toNodesScene(state, glyphs), { width, height });
+  }
   if (state.lesson?.shown.showsKeys) {
     return drawLessonOverview(state, state.lesson.shown, { width, height }, glyphs);
   }
@@ -136,17 +134,6 @@ export function renderClusterOverview(state: State, { width, height }: Area, gly
     hintRows.length === 0 ? hint : [],
   );
 
-  const below = { width, height: logs + time + rest };
-  if (side === 0 && canDrawPlayedElection(state, below)) {
-    // The logs decide the votes, so they stay if there is room.
-    const shownLogs = below.height - logs >= ELECTION.leastRows ? logPanel : [];
-    return [
-      ...upper,
-      ...shownLogs,
-      ...drawPlayedElection(state, { width, height: below.height - shownLogs.length }, glyphs),
-    ];
-  }
-
   const lower = drawLowerPanels(state, { width, height: rest }, glyphs);
 
   // A short timeline has no rows for its own frame, so it shares the lines of its neighbours.
@@ -168,22 +155,6 @@ export function renderClusterOverview(state: State, { width, height }: Area, gly
     node === undefined ? [] : renderNodeDetails(state, node, side - FRAME_CELLS, glyphs);
   const left = main.map((row) => fitRow(row, area.width, glyphs.ellipsis));
   return [...beside([left, framePanel(details, side, main.length, glyphs)]), ...lower];
-}
-
-const canDrawPlayedElection = ({ moment }: State, { width, height }: Area): boolean =>
-  moment?.election !== undefined && width >= ELECTION.cells && height >= ELECTION.playedRows;
-
-/**
- * While an election plays, its diagram takes the place of the other panels. The events stay if they
- * fit beside it.
- */
-function drawPlayedElection(state: State, { width, height }: Area, glyphs: Glyphs): Rows {
-  const eventsCells = width - ELECTION.cells;
-  if (eventsCells < MIN_EVENTS_CELLS) return drawElectionPanel(state, { width, height }, glyphs);
-  return beside([
-    drawElectionPanel(state, { width: ELECTION.cells, height }, glyphs),
-    drawEventsPanel(state, { width: eventsCells, height }, glyphs),
-  ]);
 }
 
 /**
@@ -307,28 +278,24 @@ function shareRows(
   };
 }
 
-function drawCards(state: State, { width, height }: Area, glyphs: Glyphs): Rows {
+function toNodesScene(state: State, glyphs: Glyphs): NodesScene {
   const { status, now, nodeCursor: cursor, marked, roundTrips } = state;
-  const scene = {
+  return {
     status,
     glyphs,
     now,
     cursor,
     marked,
     roundTrips,
-    shown: visibleNodes(state),
-    steps: state.moment?.election?.steps,
     slowDisks: findSlowDisks(state),
+    lateMs: lateAfterMs(status),
+    normalLag: normalLagOf(state),
   };
+}
 
-  return fitRows(
-    drawNodes(
-      { ...scene, lateMs: lateAfterMs(status), normalLag: normalLagOf(state) },
-      width,
-      height,
-    ),
-    height,
-  );
+function drawCards(state: State, { width, height }: Area, glyphs: Glyphs): Rows {
+  const scene = { ...toNodesScene(state, glyphs), shown: visibleNodes(state) };
+  return fitRows(drawNodes(scene, width, height), height);
 }
 
 function drawLogPanel(
@@ -380,8 +347,8 @@ function drawLowerPanels(state: State, { width, height }: Area, glyphs: Glyphs):
 }
 
 /**
- * Draws the keys and the events, and between them the last election if there is room. The keys get
- * more room while they have several columns of values. If need be, they take that of the events.
+ * Draws the keys and the events. The keys get more room while they have several columns of values.
+ * If need be, they take that of the events.
  */
 function drawLists(state: State, { width, height }: Area, glyphs: Glyphs): Rows {
   const planned = planKeysPanel(state, height);
@@ -405,25 +372,6 @@ function drawLists(state: State, { width, height }: Area, glyphs: Glyphs): Rows 
     isSplit ? measureKeysPanel(panel) + (width >= wideFrom ? wide : narrow) : forSteps,
   );
 
-  const narrowKeys = Math.max(
-    ELECTION.keysCells,
-    isSplit ? measureKeysPanel(panel) + wide : forSteps,
-  );
-  const hasRoom =
-    sizeClass(state.size) === 'L' &&
-    height >= ELECTION.leastRows &&
-    width - narrowKeys - ELECTION.cells >= MIN_EVENTS_CELLS;
-  if (hasRoom && canPlayElections(state)) {
-    return beside([
-      drawKeysPanel(state, panel, { width: narrowKeys, height }, glyphs),
-      drawElectionPanel(state, { width: ELECTION.cells, height }, glyphs),
-      drawEventsPanel(state, { width: width - narrowKeys - ELECTION.cells, height }, glyphs),
-    ]);
-  }
-
-  if (canDrawPlayedElection(state, { width, height })) {
-    return drawPlayedElection(state, { width, height }, glyphs);
-  }
   if (width - keys < MIN_EVENTS_CELLS) {
     return drawKeysPanel(state, panel, { width, height }, glyphs);
   }
