@@ -7,18 +7,16 @@ import type { TourStep } from './examples.ts';
 export const README_TOURS: readonly (readonly TourStep[])[] = [
   [
     { inputs: ['npx raftkv-tui start 5'], texts: ['5/5 up', 'leads'] },
-    { inputs: [':put color red', 'Enter'], texts: ['color=red', 'OK'] },
-    // On a busy machine, the first write can overtake the connection that traces it.
-    { inputs: [':put size 9', 'Enter'], texts: ['put size 9', 'J its journey'] },
+    { inputs: [':put color red', 'Enter'], texts: ['color=red', 'J its journey'] },
     { inputs: ['J'], texts: ['▲ committed', '3 of 5'] },
     { inputs: ['Esc'], texts: [': command'] },
     { inputs: [':kill leader', 'Enter'], texts: ['4/5 up', 'leads'] },
     { inputs: ['P'], texts: ['STEP 1 OF'] },
     { inputs: ['Esc'], texts: ['LIVE'] },
     { inputs: ['u'], texts: ['5/5 up'] },
-    { inputs: ['f'], texts: ['isolate'] },
-    { inputs: ['i'], texts: ['╳╳╳'] },
-    { inputs: ['H'], texts: ['healed isolate n1'] },
+    { inputs: ['f'], texts: ['partition'] },
+    { inputs: ['m'], texts: ['╳╳╳'] },
+    { inputs: ['H'], texts: ['healed partition'] },
     { inputs: ['q'], texts: ['y/N'] },
   ],
   [
