@@ -24,6 +24,7 @@ import type { Glyphs } from '../../drawing/theme.ts';
 import { filtered, filterOf, wordFilter } from '../../state/filter.ts';
 import { describeReadError, type Loading, load, NOT_LOADED, reloadMs } from '../../state/load.ts';
 import { show, type View } from '../../state/pane.ts';
+import { createSelection } from '../../state/selection.ts';
 import { slot } from '../../state/slot.ts';
 import { refuseChange, type State } from '../../state/state.ts';
 
@@ -33,8 +34,6 @@ interface Loaded {
 }
 
 const data = slot<Loading & Loaded>({ ...NOT_LOADED, list: null, problem: null });
-/** The cursor follows its row when clients come and go. */
-const selection = slot<{ readonly id: string | null }>({ id: null });
 
 const idOf = (client: ListedClient): string => `${formatClientName(client)} ${client.node}`;
 
@@ -48,21 +47,11 @@ function visibleClients(state: State): readonly ListedClient[] {
   );
 }
 
-function cursorOf(state: State): number {
-  return Math.max(
-    0,
-    visibleClients(state)
-      .map(idOf)
-      .indexOf(selection.get(state).id ?? ''),
-  );
-}
-
-const selectedClient = (state: State): ListedClient | undefined =>
-  visibleClients(state)[cursorOf(state)];
+const selection = createSelection(visibleClients, idOf);
 
 /** Without a named row, the menu is that of the node, which has the faults of all its clients. */
 function openFaultMenu(state: State, usual: (state: State) => State): State {
-  const client = selectedClient(state);
+  const client = selection.item(state);
   if (client === undefined) return usual(state);
   const request = { nodes: [client.node], ...(client.name !== null && { client: client.name }) };
   return refuseChange(state) ?? show(state, 'faults', request);
@@ -86,15 +75,9 @@ export const clientsView: View = {
     LAST_VIEW,
   ],
   filters: [wordFilter('clients')],
-  list: (state) => {
-    const all = visibleClients(state).map(idOf);
-    return {
-      cursor: cursorOf(state),
-      count: all.length,
-      select: (to) => selection.set(state, { id: all[to] ?? null }),
-    };
-  },
-  copy: (state) => ({ name: 'name', text: selectedClient(state)?.name ?? undefined }),
+  list: selection.list,
+  update: (state) => (state.view === clientsView.id ? selection.hold(state) : state),
+  copy: (state) => ({ name: 'name', text: selection.item(state)?.name ?? undefined }),
   intercept: (state, action, run) =>
     action === FAULT_MENU.action ? openFaultMenu(state, run) : run(state),
   render: renderClientsView,
@@ -154,7 +137,13 @@ function renderClientsView(state: State, { width, height }: Area, glyphs: Glyphs
   const area = { width, height: height - 1 - footer.length };
   return [
     panelTitle(`CLIENTS ${names}`, width, glyphs, filterRemark(filterOf(state, 'clients'))),
-    ...listTable(clients, columnsOf(state, width), { cursor: cursorOf(state) }, area, glyphs),
+    ...listTable(
+      clients,
+      columnsOf(state, width),
+      { cursor: selection.cursor(state) },
+      area,
+      glyphs,
+    ),
     ...footer,
   ];
 }

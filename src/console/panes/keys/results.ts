@@ -62,12 +62,15 @@ function step(state: State, scan: Scan): State {
       if (keys.hasAllResults && read.result.next !== null) return next;
 
       const found = read.result.found.map(({ kv }) => kv);
-      return showResults(keyList.set(next, { found, hasAllResults: read.result.next === null }));
+      const filled = keyList.set(next, { found, hasAllResults: read.result.next === null });
+      // Only while the first results arrive, the cursor waits for the best one.
+      const staysAtTop = !keys.hasAllResults && keyList.get(later).cursor === 0;
+      return staysAtTop ? keyList.set(showResults(filled), { cursor: 0 }) : showResults(filled);
     },
   });
 }
 
-/** The cursor stays on its key, or at the top while the first results arrive. */
+/** The cursor stays on its key. */
 export function showResults(state: State): State {
   const { found, order, prefix, toggled, rows: before, cursor } = keyList.get(state);
   const rows =
@@ -75,7 +78,7 @@ export function showResults(state: State): State {
       ? unfoldSingleKeys(foldKeys(found, { prefix, toggled, startsClosed: false }))
       : found;
 
-  const kept = cursor === 0 ? 0 : rows.findIndex(({ key }) => key === before[cursor]?.key);
+  const kept = rows.findIndex(({ key }) => key === before[cursor]?.key);
   const position = kept >= 0 ? kept : Math.max(0, Math.min(cursor, rows.length - 1));
   return keyList.set(state, {
     rows,

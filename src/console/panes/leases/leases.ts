@@ -14,21 +14,19 @@ import type {
 import { runLine } from '../../actions/commands.ts';
 import { canChange } from '../../actions/keys.ts';
 import { moveHint } from '../../actions/list.ts';
-import { summarizeValue } from '../../drawing/json-rows.ts';
 import type { Area } from '../../drawing/layout.ts';
 import { filterRemark, panelTitle } from '../../drawing/panel.ts';
 import { dim, type Row, textRow } from '../../drawing/rows.ts';
 import { type Columns, column, DIM, listTable, rightColumn, table } from '../../drawing/table.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
+import { summarizeValue } from '../../drawing/value-text.ts';
 import { keyFor } from '../../input/keymap.ts';
 import { filtered, filterOf, matchesWords, wordFilter } from '../../state/filter.ts';
 import { leaseData, loadLeases } from '../../state/leases.ts';
 import { type Hint, tabOf, type View } from '../../state/pane.ts';
-import { slot } from '../../state/slot.ts';
+import { createSelection } from '../../state/selection.ts';
 import { notify, type State } from '../../state/state.ts';
 import { renderTimeLeft } from '../../widgets/key-parts.ts';
-
-const selection = slot<{ readonly id: number | string | null }>({ id: null });
 
 const filterLeases = (state: State): readonly ListedLease[] =>
   filtered(
@@ -38,14 +36,10 @@ const filterLeases = (state: State): readonly ListedLease[] =>
     ({ id, keys = [] }) => `${id} ${keys.join(' ')}`,
   );
 
-const leaseCursor = (state: State): number =>
-  Math.max(
-    0,
-    filterLeases(state).findIndex(({ id }) => id === selection.get(state).id),
-  );
+const selection = createSelection(filterLeases, ({ id }) => id);
 
 const selectedLease = (state: State): ListedLease | undefined =>
-  state.moment === null ? filterLeases(state)[leaseCursor(state)] : undefined;
+  state.moment === null ? selection.item(state) : undefined;
 
 function runOnLease(state: State, line: (id: number | string) => string): State {
   const lease = selectedLease(state);
@@ -79,14 +73,8 @@ export const leasesView: View = {
   keys: [],
   filters: [wordFilter('leases')],
   isLong: true,
-  list: (state) => {
-    const all = filterLeases(state);
-    return {
-      cursor: leaseCursor(state),
-      count: all.length,
-      select: (to) => selection.set(state, { id: all[to]?.id ?? null }),
-    };
-  },
+  list: selection.list,
+  update: (state) => (state.view === leasesView.id ? selection.hold(state) : state),
   open: (state) => runOnLease(state, (id) => `lease ttl ${id} --keys`),
   copy: (state) => ({ name: 'lease id', text: selectedLease(state)?.id.toString() }),
   intercept: (state, action, run) => {
@@ -184,7 +172,7 @@ function leaseRows(
   glyphs: Glyphs,
 ): readonly Row[] {
   const leases = filterLeases(state);
-  const cursor = leaseCursor(state);
+  const cursor = selection.cursor(state);
   const title = panelTitle(
     `LEASES ${leases.length === 0 ? '' : `${cursor + 1} of `}${formatWithCommas(leases.length)}`,
     width,

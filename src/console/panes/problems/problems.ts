@@ -4,29 +4,24 @@ import { formatRemedy, promptLineOf } from '../../../ops/commands/remedy.ts';
 import { openCommandLine } from '../../actions/commands.ts';
 import { bind } from '../../actions/keys.ts';
 import { moveHint, pageKey } from '../../actions/list.ts';
-import { clampIndex } from '../../drawing/layout.ts';
 import { keyName } from '../../input/key-input.ts';
 import { problemsOf, remedyTarget } from '../../state/diagnosis.ts';
-import type { List, Overlay } from '../../state/pane.ts';
+import { type List, type Overlay, ownState } from '../../state/pane.ts';
+import { createSelection } from '../../state/selection.ts';
 import { notify, type State, withOverlay } from '../../state/state.ts';
 import { renderFindingsPage } from '../../widgets/findings.ts';
 
-interface Problems {
-  readonly type: 'findings';
-  readonly cursor: number;
-}
+/** The text of a problem changes with its age, but its kind and nodes do not. */
+const selection = createSelection(problemsOf, ({ kind, nodes }) => `${kind} ${nodes.join()}`);
 
-const openAt = (state: State, cursor = 0): State =>
-  withOverlay<Problems>(state, { type: 'findings', cursor });
+const open = (state: State): State =>
+  withOverlay(selection.list(state).select(0, false), { type: 'findings' });
 
-function list(state: State, { cursor }: Problems): List {
-  const count = problemsOf(state).length;
-  return { cursor: clampIndex(cursor, count), count, page: 1, select: (to) => openAt(state, to) };
-}
+const list = (state: State): List => ({ ...selection.list(state), page: 1 });
 
-function offerRemedy(state: State, cursor: number): State {
+function offerRemedy(state: State): State {
   const target = remedyTarget(state);
-  const steps = problemsOf(state)[cursor]?.remedy.filter(({ when }) => when === undefined) ?? [];
+  const steps = selection.item(state)?.remedy.filter(({ when }) => when === undefined) ?? [];
   const [line] = steps.flatMap((step) => promptLineOf(step, target) ?? []);
   if (line !== undefined) return openCommandLine(state, line);
   return notify(
@@ -37,7 +32,7 @@ function offerRemedy(state: State, cursor: number): State {
   );
 }
 
-export const problemsPage: Overlay<Problems> = {
+export const problemsPage: Overlay = {
   type: 'findings',
   kind: 'page',
   isFull: true,
@@ -48,18 +43,18 @@ export const problemsPage: Overlay<Problems> = {
         '!',
         'list problems',
         'List the problems; Enter opens the prompt with a fix.',
-        openAt,
+        open,
       ),
       group: 'basics',
       leavesPage: true,
     },
   ],
-  render: (state, { cursor }, area, glyphs) => renderFindingsPage(state, cursor, area, glyphs),
+  update: (state) => (ownState(state, problemsPage) === null ? state : selection.hold(state)),
+  render: (state, _, area, glyphs) =>
+    renderFindingsPage(state, selection.cursor(state), area, glyphs),
   list,
-  onKey: (state, own, key) =>
-    keyName(key) === 'enter'
-      ? offerRemedy(state, list(state, own).cursor)
-      : pageKey(state, list(state, own), key),
+  onKey: (state, _, key) =>
+    keyName(key) === 'enter' ? offerRemedy(state) : pageKey(state, list(state), key),
   hints: (state) =>
     problemsOf(state).length === 0
       ? [['Esc', 'close']]

@@ -71,3 +71,15 @@ it.each([
 it('says why a cluster has no list', async () => {
   expect(await new ConsoleSession().press('C')).toContain("Only this store's own running nodes");
 });
+
+it('stays on the first client when another takes its row', async () => {
+  let list = LIST;
+  const session = new ConsoleSession({}, { ...new FakeDriver(), clients: async () => list });
+  await session.press('C');
+
+  list = { ...LIST, clients: LIST.clients.toReversed() };
+  const { now, wall } = session.state;
+  expect(await session.send({ type: 'clock', now: now + 5_000, wall })).toMatch(
+    /billing[\s\S]*▸ a/,
+  );
+});

@@ -29,3 +29,12 @@ it('filters by key, and Esc clears the filter before it closes the list', async 
 it('does not edit the key that the list hides', async () => {
   expect(await (await inLeases()).press('e')).toContain('This works in the list of keys');
 });
+
+it('keeps the row of a lease that is gone, instead of jumping to the first one', async () => {
+  const session = await inLeases();
+  await session.press('j', 'j');
+  await session.driver.kv.revokeLease(5);
+
+  const { now, wall } = session.state;
+  expect(await session.send({ type: 'clock', now: now + 5_000, wall })).toContain('LEASES 2 of 2');
+});
