@@ -39,6 +39,7 @@ import {
 import { expandHome } from '../commands/typed-path.ts';
 import { answerArgumentGuess, answerCommandGuess, findNodeGuess } from './guesses.ts';
 import { formatCommandHelp, formatCommandList } from './help-text.ts';
+import { advisePipe, findPipe } from './pipe-advice.ts';
 import { assertCommandRepeatable, parseRepeatCount, runCommandRepeatedly } from './repeat.ts';
 import {
   differenceNotice,
@@ -100,7 +101,7 @@ function parseLine(line: string, context: CommandContext): ParsedLine {
     }
     const typed = extractOutputFormatFlag(words, context);
     format = typed.format;
-    const parsed = parseWords(typed, specs, context);
+    const parsed = parseWithPipeAdvice(line, typed, specs, context);
     const prepare = (): CommandPreparationResult => {
       try {
         return { ok: true, command: parsed.prepare() };
@@ -114,10 +115,39 @@ function parseLine(line: string, context: CommandContext): ParsedLine {
   }
 }
 
+/**
+ * A `|` can be an argument, as in `range | head`. Such a line runs as it is typed, and a person
+ * gets the advice below its result.
+ */
+function parseWithPipeAdvice(
+  line: string,
+  typed: ReturnType<typeof extractOutputFormatFlag>,
+  specs: readonly CommandSpec[],
+  context: CommandContext,
+): ParsedLine<PreparedCommand> {
+  const pipe = findPipe(line, typed.words);
+  if (pipe === null) return parseWords(typed, specs, context, null);
+
+  const words = splitCommandLine(pipe.command);
+  const advice = advisePipe(pipe, words, context);
+  const notice = context.isInteractive ? `"|" was read as text; for a pipe, ${advice}` : null;
+  try {
+    return parseWords(typed, specs, context, notice);
+  } catch (error) {
+    const spec = findCommand(words[0]?.text ?? '', specs);
+    if (spec?.surfaces.includes('shell') === false) throw error;
+
+    // The advised line must work, so a mistake before the pipe is reported first.
+    parseWords(extractOutputFormatFlag(words, context), specs, context, null);
+    throw new UsageError('this shell has no pipes', { column: pipe.column, next: advice });
+  }
+}
+
 function parseWords(
   { words, format }: ReturnType<typeof extractOutputFormatFlag>,
   specs: readonly CommandSpec[],
   base: CommandContext,
+  notice: string | null,
 ): ParsedLine<PreparedCommand> {
   const repeated = parseRepeatCount(words);
   const { node, typed } = splitTargetNode(repeated?.rest ?? words);
@@ -143,7 +173,7 @@ function parseWords(
       ...once,
       run: async () =>
         applyOutputFormat(
-          withNotice(await runAll(), differenceNotice(typed)),
+          withNotice(await runAll(), notice ?? differenceNotice(typed)),
           spec === OUTPUT_FORMAT_COMMAND ? 'simple' : format,
         ),
     };

@@ -11,7 +11,11 @@ import type { CommandResult, CommandSpec } from '../commands/command.ts';
 import { flag, listFlags } from '../commands/flag.ts';
 import { sortWords } from '../commands/flag-values.ts';
 import { DELETE_COMMAND } from '../commands/keys/delete-command.ts';
-import { isKeyGlobPattern, prefixFromGlobPattern } from '../commands/keys/key-pattern.ts';
+import {
+  adviseOnPattern,
+  isKeyGlobPattern,
+  prefixFromGlobPattern,
+} from '../commands/keys/key-pattern.ts';
 import { LEASE_ACTION_ALIASES } from '../commands/keys/lease-command.ts';
 import { RANGE_COMMAND } from '../commands/keys/range-commands.ts';
 import { findCommand } from '../commands/registry.ts';
@@ -24,6 +28,7 @@ import { answerCommandGuess } from './guesses.ts';
 type Translation = (
   rest: readonly CommandLineWord[],
   first: CommandLineWord,
+  target: AdviceTarget,
 ) => readonly CommandLineWord[] | null;
 
 const TRANSLATIONS: Readonly<Record<string, Translation>> = {
@@ -40,8 +45,8 @@ const TRANSLATIONS: Readonly<Record<string, Translation>> = {
   endpoint: endpointOf,
   'move-leader': (rest, first) => [replaceWord(first, 'transfer'), ...rest],
   get: rangeOfGet,
-  keys: ([pattern, ...rest], first) =>
-    pattern === undefined ? null : [first, ...plainPrefix(pattern), ...rest],
+  keys: ([pattern, ...rest], first, target) =>
+    pattern === undefined ? null : [first, ...plainPrefix(pattern, target), ...rest],
   scan: scanOf,
   set: putOfSet,
   setex: (rest, first) => putOfSetex(rest, first, 's'),
@@ -67,7 +72,7 @@ export function translateRedisEtcdSyntax(
   const words = own === null ? typed : respellEtcdctlFlags(own, typed);
   const rest = words.slice(1);
   const translated = Object.hasOwn(TRANSLATIONS, name)
-    ? TRANSLATIONS[name]?.(rest, first)
+    ? TRANSLATIONS[name]?.(rest, first, target)
     : undefined;
   if (translated !== undefined && translated !== null) return translated;
 
@@ -376,12 +381,14 @@ function isUnknownToRange(word: CommandLineWord): boolean {
  * Translates `user:*` to the prefix `user:`. A quoted pattern stays, since it may be a key with a
  * star.
  */
-function plainPrefix(pattern: CommandLineWord): readonly CommandLineWord[] {
+function plainPrefix(pattern: CommandLineWord, target: AdviceTarget): readonly CommandLineWord[] {
   if (pattern.quoted || !isKeyGlobPattern(pattern.text)) return [pattern];
   const prefix = prefixFromGlobPattern(pattern.text);
   if (prefix !== null) return prefix === '' ? [] : [{ ...pattern, text: prefix, quoted: true }];
-  const next = 'write PREFIX*, or the beginning alone; quote a key that has stars in it';
-  throw new UsageError(`unsupported pattern "${pattern.text}"`, { column: pattern.start, next });
+  throw new UsageError(`unsupported pattern "${pattern.text}"`, {
+    column: pattern.start,
+    next: adviseOnPattern(target, pattern.text),
+  });
 }
 
 const isCursor = (word: CommandLineWord | undefined): boolean => /^\d+$/.test(word?.text ?? '');
@@ -394,6 +401,7 @@ const isCursor = (word: CommandLineWord | undefined): boolean => /^\d+$/.test(wo
 function scanOf(
   [cursor, ...rest]: readonly CommandLineWord[],
   first: CommandLineWord,
+  target: AdviceTarget,
 ): readonly CommandLineWord[] | null {
   if (!isCursor(cursor) || rest.length === 0 || rest.length % 2 > 0) return null;
   const words = [replaceWord(first, 'keys')];
@@ -404,7 +412,7 @@ function scanOf(
     if (name === undefined || value === undefined || (option !== 'match' && option !== 'count')) {
       return null;
     }
-    if (option === 'match') words.push(...plainPrefix(value));
+    if (option === 'match') words.push(...plainPrefix(value, target));
     else words.push(replaceWord(name, '--limit'), value);
   }
 

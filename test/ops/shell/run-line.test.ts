@@ -287,3 +287,14 @@ describe('rendering', () => {
     expect(formatForPipe(await runShellLine('range a b', context))).toBe('a\tb\n');
   });
 });
+
+it.each(['keys *tea*', 'keys "*tea*"', 'scan 0 match *tea*'])(
+  'names search for %s',
+  async (line) => {
+    const context = contextOf(fakeCluster());
+    await runShellLine('put green-tea-1 x', context);
+
+    const advised = /search .*$/.exec((await runShellLine(line, context)).lines.join('\n'));
+    expect((await runShellLine(advised?.[0] ?? '', context)).lines).toEqual(['green-tea-1']);
+  },
+);

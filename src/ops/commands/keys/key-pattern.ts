@@ -3,6 +3,8 @@
  * converted.
  */
 
+import { type AdviceTarget, formatCommand } from '../advised-command.ts';
+
 const GLOB = /[*?]|\[.*\]/;
 
 export function isKeyGlobPattern(text: string): boolean {
@@ -13,4 +15,12 @@ export function isKeyGlobPattern(text: string): boolean {
 export function prefixFromGlobPattern(pattern: string): string | null {
   const prefix = pattern.slice(0, -1);
   return pattern.endsWith('*') && !/[*?[]/.test(prefix) ? prefix : null;
+}
+
+/** What to type for a pattern that is not a prefix. `search` knows `*`, and `?` beside one. */
+export function adviseOnPattern(target: AdviceTarget, pattern: string): string {
+  const isSearchPattern = pattern.includes('*') && !/^!|\s|\[.*\]/.test(pattern);
+  return isSearchPattern
+    ? `to list the keys that match it: ${formatCommand(target, 'search', [pattern])}`
+    : 'write PREFIX*, or use search, which takes patterns with *';
 }

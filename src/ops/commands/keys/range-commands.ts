@@ -17,7 +17,7 @@ import {
 } from '../command.ts';
 import { CALL_FLAGS, CONSISTENCY_FLAG, READ_FLAGS, readOptions } from '../common-args.ts';
 import { flag } from '../flag.ts';
-import { isKeyGlobPattern, prefixFromGlobPattern } from './key-pattern.ts';
+import { adviseOnPattern, isKeyGlobPattern, prefixFromGlobPattern } from './key-pattern.ts';
 import { noteReadablePart } from './readable-part.ts';
 import { keyValueToJson } from './value-json.ts';
 
@@ -104,7 +104,7 @@ export const KEYS_COMMAND = defineCommand({
     const prefix = prefixFromGlobPattern(text);
     if (prefix === null) {
       throw new UsageError(`unsupported pattern "${text}"`, {
-        next: 'write PREFIX*, or the beginning alone',
+        next: adviseOnPattern(context, text),
       });
     }
 
