@@ -61,20 +61,23 @@ export function measureTextWidth(text: string): number {
   return width;
 }
 
+/** The library is slow for an emoji, and a page of text may have thousands. */
+const graphemeWidths = new Map<string, number>();
+const MAX_KNOWN_GRAPHEMES = 65_536;
+const MAX_KNOWN_UNITS = 8;
+
 function measureGrapheme(grapheme: string): number {
   if (isSingleWidthText(grapheme)) return grapheme.length;
-  if (grapheme.length === 1) return measureCodeUnit(grapheme);
+  const known = graphemeWidths.get(grapheme);
+  if (known !== undefined) return known;
+
   let apart = 0;
   for (const character of grapheme) apart += stringWidth(character);
-  return Math.max(apart, stringWidth(grapheme));
-}
+  const width = Math.max(apart, stringWidth(grapheme));
 
-/** There are only 65,536 code units, so this cache needs no eviction. */
-const unitWidths = new Map<string, number>();
-
-function measureCodeUnit(unit: string): number {
-  const width = unitWidths.get(unit) ?? stringWidth(unit);
-  unitWidths.set(unit, width);
+  if (graphemeWidths.size === MAX_KNOWN_GRAPHEMES) graphemeWidths.clear();
+  // A longer slice of a string would keep that whole string in memory.
+  if (grapheme.length <= MAX_KNOWN_UNITS) graphemeWidths.set(grapheme, width);
   return width;
 }
 
@@ -156,23 +159,6 @@ export function sanitizeUntrustedText(text: string, width: number): string {
   return escapeForTerminal(text.slice(0, (width + 1) * UNITS_PER_CELL));
 }
 
-/** Wraps escaped text into lines of at most `width` cells, without splitting graphemes. */
-export function wrapTextByGrapheme(
-  text: string,
-  width: number,
-  maxLines: number,
-): readonly string[] {
-  const lines: string[] = [];
-  let rest = text;
-  while (rest !== '' && lines.length < maxLines) {
-    const head = textPrefixOfWidth(rest, width);
-    const taken = head === '' ? rest.slice(0, 1) : head;
-    lines.push(taken);
-    rest = rest.slice(taken.length);
-  }
-  return lines;
-}
-
 /**
  * Wraps a sentence between words into lines of `width` terminal cells; a word longer than the line
  * is truncated.
@@ -196,6 +182,12 @@ export function wrapTextByWord(text: string, width: number, ellipsis: string): r
 /** Matches the start of a line before its text: indentation, and a name in a column. */
 const LEAD = /^ *(?:\S+(?: \S+)* {2,})?/;
 
+/** The start of a line with whose end its further rows are aligned. */
+export function findHangingIndent(text: string, width: number): string {
+  const named = LEAD.exec(text)?.[0] ?? '';
+  return measureTextWidth(named) * 2 <= width ? named : (/^ */.exec(text)?.[0] ?? '');
+}
+
 /**
  * Wraps between words. Further rows are aligned with the text after the indentation, or with the
  * second column.
@@ -205,8 +197,7 @@ export function wrapWithHangingIndent(
   width: number,
   ellipsis: string,
 ): readonly string[] {
-  const named = LEAD.exec(text)?.[0] ?? '';
-  const lead = measureTextWidth(named) * 2 <= width ? named : (/^ */.exec(text)?.[0] ?? '');
+  const lead = findHangingIndent(text, width);
   const rows = wrapTextByWord(text.slice(lead.length), width - measureTextWidth(lead), ellipsis);
   return rows.length === 0
     ? ['']

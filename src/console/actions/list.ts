@@ -7,7 +7,7 @@ import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
 import { bodyRows, clampIndex } from '../drawing/layout.ts';
 import { keyName } from '../input/key-input.ts';
 import { keyFor } from '../input/keymap.ts';
-import { type Binding, type Hint, type List, viewOf } from '../state/pane.ts';
+import { type Binding, type Hint, type List, viewArea, viewOf } from '../state/pane.ts';
 import { closed, type OverlayState, type State, withOverlay } from '../state/state.ts';
 import { activeBindings } from './keys.ts';
 
@@ -165,7 +165,7 @@ export const scrolling = <T extends OverlayState & { readonly top: number }>(
 ): List => ({
   cursor: own.top,
   count: last + 1,
-  page: state.size.rows - 8,
+  page: viewArea(state).height - 3,
   select: (top) => withOverlay(state, { ...own, top }),
 });
 

@@ -7,6 +7,7 @@ import type { Glyphs } from '../drawing/theme.ts';
 import { type KeyBinding, keyFor, keyLabel } from '../input/keymap.ts';
 import { type Hint, homeOf, overlayOf, registry, type View, viewOf } from '../state/pane.ts';
 import { findPlayKey, hasNextStep, playback } from '../state/playback.ts';
+import { idleSearch } from '../state/search-field.ts';
 import type { State } from '../state/state.ts';
 import { NOTICE_STYLES } from './status-line.ts';
 import { debugHints } from './virtual-time.ts';
@@ -16,6 +17,8 @@ const MAX_HINTS = 8;
 const REPLAY_HINT_MS = 60_000;
 
 export function renderFooter(state: State, width: number, glyphs: Glyphs): Row {
+  if (idleSearch.get(state).line !== null) return renderHints([['Esc', 'back']], [], width, glyphs);
+
   const view = viewOf(state);
   const overlay = overlayOf(state);
   if (overlay !== undefined && state.overlay !== null) {

@@ -9,6 +9,7 @@ import { UTF8_GLYPHS } from '../drawing/theme.ts';
 import { keyName } from '../input/key-input.ts';
 import { emit } from '../state/messages.ts';
 import { isInField, overlayOf, registry, show, viewOf } from '../state/pane.ts';
+import { idleSearch } from '../state/search-field.ts';
 import { closed, type State } from '../state/state.ts';
 import { strokes } from '../state/strokes.ts';
 import { renderFrame } from './frame.ts';
@@ -72,7 +73,7 @@ function tinyKey(state: State, key: LineEditorInputEvent): State {
 export function takeClick(before: State, x: number, y: number): State {
   // The click would move the cursor under a key that was pressed before it.
   if (strokes.get(before).waiting.length > 0) return before;
-  const state = finishTyping(before);
+  const state = idleSearch.reset(finishTyping(before));
   const target = findClickTarget(renderFrame(state, UTF8_GLYPHS).rows[y] ?? [], x);
   if (target === null || overlayOf(state)?.kind === 'prompt') return state;
   if (target.type === 'view') return perform(closed(state), `view-${target.view}`);

@@ -1,11 +1,12 @@
 /** Passes a key or a turn of the wheel to the pane that it is meant for. */
 
-import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
-import { bindingOfKey, copy, intercepted, perform } from '../actions/keys.ts';
+import { EMPTY_LINE_EDITOR_STATE, type LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
+import { bindingOfKey, copy, intercepted, ownActionOf, perform } from '../actions/keys.ts';
 import { isMoveKey, moveBy } from '../actions/list.ts';
 import { keyName } from '../input/key-input.ts';
 import { dropSeenAnswer } from '../state/answer.ts';
-import { type List, overlayOf, registry, viewOf } from '../state/pane.ts';
+import { isInField, type List, overlayOf, registry, viewOf } from '../state/pane.ts';
+import { idleSearch, typeIntoSearch } from '../state/search-field.ts';
 import { closed, type OverlayState, type State } from '../state/state.ts';
 import { interrupt } from './general-keys.ts';
 
@@ -17,8 +18,23 @@ export function routeKey(state: State, key: LineEditorInputEvent): State | null 
   return next && dropSeenAnswer(next, state);
 }
 
+/** Null unless the key is a `/` that opens no field. The letters after it are still text. */
+export function openIdleSearch(state: State, key: LineEditorInputEvent): State | null {
+  if (keyName(key) !== '/' || isInField(state)) return null;
+  const isOwnShortcut = (ownActionOf(state, '/') ?? 'filter') !== 'filter';
+  return isOwnShortcut || isInField(routeKey(state, key) ?? state)
+    ? null
+    : idleSearch.set(state, { line: EMPTY_LINE_EDITOR_STATE });
+}
+
 function passKey(state: State, key: LineEditorInputEvent): State | null {
   const name = keyName(key);
+  const idleLine = idleSearch.get(state).line;
+  if (idleLine !== null) {
+    const { line, isSubmitted } = typeIntoSearch(idleLine, key);
+    const isOver = isSubmitted || name === 'escape' || name === 'ctrl-c';
+    return idleSearch.set(state, { line: isOver ? null : line });
+  }
   if (name === 'ctrl-c') return interrupt(state);
   if (name === 'f1') {
     return overlayOf(state)?.kind === 'prompt' ? state : perform(closed(state), 'help');
@@ -47,7 +63,8 @@ function passKey(state: State, key: LineEditorInputEvent): State | null {
 
 export function overlayKey(state: State, own: OverlayState, key: LineEditorInputEvent): State {
   const overlay = overlayOf(state);
-  const binding = overlay?.kind === 'page' ? bindingOfKey(state, keyName(key)) : undefined;
+  const takesShortcuts = overlay?.kind === 'page' && !isInField(state);
+  const binding = takesShortcuts ? bindingOfKey(state, keyName(key)) : undefined;
   if (binding?.leavesPage) {
     const next = perform(closed(state), binding.action);
     // The key that opens a page also closes it.

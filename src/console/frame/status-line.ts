@@ -25,9 +25,11 @@ import { describeWayOut, findingsOf, healthOf, problemsOf } from '../state/diagn
 import { shownOutage } from '../state/outage-reports.ts';
 import { isInField, overlayOf, viewOf } from '../state/pane.ts';
 import type { Moment } from '../state/recording-navigator.ts';
+import { idleSearch } from '../state/search-field.ts';
 import type { Severity, State } from '../state/state.ts';
 import { word } from '../state/word.ts';
 import { firstFitting, solid } from '../widgets/box.ts';
+import { renderPromptLine } from '../widgets/prompt.ts';
 import { renderTortureLine } from '../widgets/torture.ts';
 import { isAtQuestion } from './typing.ts';
 
@@ -42,6 +44,9 @@ const BAND_CELLS = 45;
 
 /** `wall` is the present time, even if a past moment is shown. */
 export function renderStatusLine(state: State, width: number, glyphs: Glyphs, wall: number): Row {
+  const { line } = idleSearch.get(state);
+  if (line !== null) return renderPromptLine(' Nothing to search: ', line, width, glyphs);
+
   const own = state.overlay && overlayOf(state)?.statusLine?.(state, state.overlay, width, glyphs);
   const needsInput = isInField(state) || isAtQuestion(state) || overlayOf(state)?.kind === 'menu';
   if (word.get(state).held.length > 0 && !(own && needsInput)) {

@@ -7,7 +7,7 @@ import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';
-import { summarizeValue } from '../drawing/json-rows.ts';
+import { summarizeValue } from '../drawing/value-text.ts';
 import {
   compareKeys,
   findKeySource,

@@ -2,7 +2,11 @@
 
 import type { NodeId } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
-import type { KeyHistoryWithOptionalOrigins } from '../../client/kv-client.ts';
+import type {
+  KeyHistoryWithOptionalOrigins,
+  KvClient,
+  ReadOptions,
+} from '../../client/kv-client.ts';
 import type { ClusterDriver, NodeProcessState } from '../../ops/cluster/driver.ts';
 import { readWriterNames, type WriterNames } from '../../ops/commands/keys/writer-names.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';
@@ -86,6 +90,26 @@ export const REPLICA_DEADLINE_MS = 800;
  * Maximum number of versions of a key that the console loads; the command `history KEY` lists all.
  */
 export const MAX_VERSIONS = 200;
+/** One response may hold only one large version, but a diff and a restore need the older ones. */
+export const MIN_VERSIONS = 4;
+
+async function readVersions(
+  kv: KvClient,
+  key: string,
+  options: ReadOptions,
+): Promise<KeyHistoryWithOptionalOrigins> {
+  let history = await kv.history(key, { limit: MAX_VERSIONS }, options);
+  let oldest = history.versions.at(-1);
+  while (history.more && oldest !== undefined && history.versions.length < MIN_VERSIONS) {
+    const { versions, revision } = history;
+    const page = { limit: MAX_VERSIONS - versions.length, before: oldest.revision };
+    const older = await kv.history(key, page, options);
+    history = { ...older, revision, versions: [...versions, ...older.versions] };
+    oldest = older.versions.at(-1);
+  }
+
+  return history;
+}
 
 export async function readDetail(
   driver: ClusterDriver,
@@ -98,7 +122,7 @@ export async function readDetail(
   );
 
   const read = await readOrStale(driver.kv, at?.revision ?? null, (kv, options) =>
-    kv.history(key, { limit: MAX_VERSIONS }, options),
+    readVersions(kv, key, options),
   );
 
   const history =

@@ -3,15 +3,13 @@
  * time left of its lease.
  */
 
-import { diffArrays } from 'diff';
-import { clamp } from '../../base/numbers.ts';
 import { formatAge } from '../../base/text/measured-time.ts';
-import { summarizeValue, valueRows } from '../drawing/json-rows.ts';
 import type { Area } from '../drawing/layout.ts';
 import { panelTitle } from '../drawing/panel.ts';
-import { dim, plainText, type Row, type Style, span, textRow } from '../drawing/rows.ts';
+import { dim, type Row, rowWidth, type Style, span, textRow } from '../drawing/rows.ts';
 import { type Columns, column, table } from '../drawing/table.ts';
 import type { Glyphs } from '../drawing/theme.ts';
+import { layOutChange, summarizeValue } from '../drawing/value-text.ts';
 import {
   compareReplicas,
   type KeyDetail,
@@ -19,7 +17,9 @@ import {
   type ReplicaVerdict,
 } from '../state/key-detail.ts';
 import { leaseData } from '../state/leases.ts';
+import { type Pager, type Reading, textWidthOf } from '../state/pager.ts';
 import type { State } from '../state/state.ts';
+import { drawPage, fitRemarks } from './pager.ts';
 
 const VERDICT: Readonly<Record<ReplicaVerdict, Style>> = {
   same: 'good',
@@ -36,9 +36,6 @@ const WORDS: Readonly<Record<ReplicaVerdict, string>> = {
   differs: 'DIFFERS',
   silent: '-',
 };
-
-/** With more changed rows, none are marked, because the comparison would take too long. */
-const MAX_ROW_CHANGES = 400;
 
 /**
  * Draws the version of a key that each node has: in one row, or with `roomy` in a row for each
@@ -84,47 +81,31 @@ function shortText({ verdict, text, other }: ReplicaComparison): string {
     : `${WORDS[verdict]} (${other === null ? 'not there' : `rev ${other.modRevision}`})`;
 }
 
-export function diffRows(before: readonly Row[], after: readonly Row[]): readonly Row[] {
-  const withText = (row: Row) => ({ row, text: plainText(row) });
-  const changes = diffArrays(before.map(withText), after.map(withText), {
-    comparator: (one, other) => one.text === other.text,
-    maxEditLength: MAX_ROW_CHANGES,
-  });
-  if (changes === undefined) return after.map((row) => [span('  '), ...row]);
-
-  return changes.flatMap(({ added, removed, value }) => {
-    let mark = span('  ');
-    if (added) mark = span('+ ', 'good', true);
-    else if (removed) mark = span('- ', 'bad', true);
-    return value.map(({ row }): Row => [mark, ...row]);
-  });
-}
-
-/**
- * Draws a legend, and the stored value against the one that replaces it, from their first
- * difference on.
- */
-export function renderValueChange(
+/** The stored value against the one that replaces it. A legend takes the first row of the area. */
+export const readValueChange = (
   stored: string | null,
   next: string,
-  label: string,
+  pager: Pager,
   { width, height }: Area,
-): readonly Row[] {
-  const rowsOf = (value: string): readonly Row[] => valueRows(value, Math.max(8, width - 4)).rows;
-  const diff = diffRows(stored === null ? [] : rowsOf(stored), rowsOf(next));
-  const room = Math.max(1, height - 1);
-  const firstChange = diff.findIndex((row) => !plainText(row).startsWith(' '));
-  const top = clamp(firstChange - 1, 0, diff.length - room);
-  const legend: Row = [
-    span(' - ', 'bad'),
-    dim('stored  '),
-    span('+ ', 'good'),
-    dim(
-      `${label}${diff.length > room ? `  lines ${top + 1}..${top + room} of ${diff.length}` : ''}`,
-    ),
-  ];
+): Reading => ({
+  text: layOutChange(stored, next, textWidthOf(width)),
+  pager,
+  area: { width, height: height - 1 },
+});
 
-  return [legend, ...diff.slice(top, top + room).map((row) => [span(' '), ...row])];
+/** `label` names the new value. */
+export function renderValueChange(reading: Reading, label: string): readonly Row[] {
+  const { rows, remarks } = drawPage(reading);
+  const legend: Row =
+    reading.text.marks === undefined
+      ? [dim(` ${label}`)]
+      : [span(' - ', 'bad'), dim('stored  '), span('+ ', 'good'), dim(label)];
+
+  // In a narrow pane, the place matters more than the legend.
+  const { width } = reading.area;
+  const remark = fitRemarks(remarks, width - 2);
+  const hasRoom = rowWidth(legend) + rowWidth(remark) + 2 <= width;
+  return [[...(hasRoom ? [...legend, span('  ')] : [span(' ')]), ...remark], ...rows];
 }
 
 /**

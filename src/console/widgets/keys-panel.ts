@@ -5,7 +5,6 @@ import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import { LESSON_KEY_PREFIX } from '../../lab/lesson/shown.ts';
 import { isReporting } from '../../ops/explain/diagnosis/reports.ts';
-import { summarizeValue } from '../drawing/json-rows.ts';
 import type { Area } from '../drawing/layout.ts';
 import { panelTitle } from '../drawing/panel.ts';
 import {
@@ -21,6 +20,7 @@ import {
 } from '../drawing/rows.ts';
 import { column, rightColumn, table } from '../drawing/table.ts';
 import type { Glyphs } from '../drawing/theme.ts';
+import { summarizeValue } from '../drawing/value-text.ts';
 import {
   findKeySource,
   type KeySource,

@@ -220,6 +220,8 @@ export interface CommandResult extends JournalUpdate {
   readonly notice?: string;
   /** Whether `lines` of the command's result are sentences, which may be wrapped between words. */
   readonly prose?: boolean;
+  /** The value that `lines` show. The console pages all of it. */
+  readonly storedValue?: string;
   readonly table?: CommandResultTable;
   /** The stack of the command's error, which the command line prints with RAFTKV_DEBUG=1. */
   readonly stack?: string | undefined;

@@ -53,7 +53,10 @@ export function asJsonLine(result: CommandResult): CommandResult {
 }
 
 /** Keeps the trailer only below a table, since programs parse a single line of JSON as it is. */
-function asText({ trailer, ...result }: CommandResult, lines: readonly string[]): CommandResult {
+function asText(
+  { trailer, storedValue, ...result }: CommandResult,
+  lines: readonly string[],
+): CommandResult {
   const shown = { ...result, prose: false, lines, raw: lines.map((line) => `${line}\n`).join('') };
   return result.table === undefined || lines.length < 2 || trailer === undefined
     ? shown

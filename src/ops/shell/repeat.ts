@@ -96,7 +96,7 @@ function partOf({ lines, json, ...result }: CommandResult): {
  * break.
  */
 function numberResult(
-  { trailer, ...result }: CommandResult,
+  { trailer, storedValue, ...result }: CommandResult,
   number: number,
   of: number,
 ): CommandResult {

@@ -8,7 +8,6 @@ import {
   sanitizeUntrustedText,
   textPrefixOfWidth,
   truncateTextToWidth,
-  wrapTextByGrapheme,
   wrapTextByWord,
   wrapWithHangingIndent,
 } from '../../../src/base/text/cell-width.ts';
@@ -91,19 +90,6 @@ describe('width in cells', () => {
     const long = sanitizeUntrustedText('\x1b'.repeat(1_000_000), 10);
     expect(long.length).toBeLessThan(2_000);
     expect(long.startsWith('\\x1b\\x1b')).toBe(true);
-  });
-
-  it('wraps without losing a character', () => {
-    fc.assert(
-      fc.property(anyText, fc.integer({ min: 2, max: 40 }), (text, width) => {
-        const harmless = sanitizeUntrustedText(text, 400);
-        const lines = wrapTextByGrapheme(harmless, width, 10_000);
-        expect(lines.join('')).toBe(harmless);
-        for (const line of lines) {
-          expect(measureTextWidth(line)).toBeLessThanOrEqual(Math.max(width, 2));
-        }
-      }),
-    );
   });
 
   it('keeps what follows below where the text of a line began', () => {

@@ -168,8 +168,8 @@ describe('answers of commands', () => {
   });
 
   it('keep the remark under a longer answer', () => {
-    const list = answer({ lines: ['a', 'b', 'c'], exit: 0, trailer: '3 of 9  6 more' }).overlay;
-    expect(list).toMatchObject({ lines: ['a', 'b', 'c', '', '(3 of 9  6 more)'] });
+    const list = answer({ lines: ['a', 'b', 'c'], exit: 0, trailer: '3 of 9  6 more' });
+    expect(screenText(list)).toMatch(/ c +│\n│ +│\n│ \(3 of 9 {2}6 more\)/);
   });
 });
 

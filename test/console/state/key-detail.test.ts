@@ -1,10 +1,9 @@
 /** One key in depth: its versions, and what each node has of it. */
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asRevision, asWallClockTime } from '../../../src/base/brand.ts';
 import { RpcError } from '../../../src/base/errors.ts';
 import type { HistoryPage, ReadOptions } from '../../../src/client/kv-client.ts';
-import { plainText, span } from '../../../src/console/drawing/rows.ts';
+import { plainText } from '../../../src/console/drawing/rows.ts';
 import { UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
 import { keyPage } from '../../../src/console/panes/key/key.ts';
 import { renderKeyDetailView } from '../../../src/console/panes/key/view.ts';
@@ -18,7 +17,6 @@ import {
 } from '../../../src/console/state/key-detail.ts';
 import { ownState } from '../../../src/console/state/pane.ts';
 import type { State } from '../../../src/console/state/state.ts';
-import { diffRows } from '../../../src/console/widgets/key-parts.ts';
 import type { KeyValue } from '../../../src/store/kv/commands.ts';
 import type { KeyVersion } from '../../../src/store/kv/history.ts';
 import {
@@ -293,43 +291,10 @@ describe('a key that is open', () => {
   it('goes from version to version', () => {
     const state = loaded();
     const older = press(state, ['j', 'j', 'j']).state;
-    expect(older.overlay).toMatchObject({ type: 'value', version: 2 });
+    expect(shown(older)).toContain('VERSIONS 3 of 3');
     expect(shown(older)).toContain('DELETED');
-    expect(press(older, ['k']).state.overlay).toMatchObject({ version: 1 });
-    expect(press(older, ['page-down']).state.overlay).toMatchObject({
-      version: 2,
-      top: expect.any(Number),
-    });
+    expect(shown(press(older, ['k']).state)).toContain('VERSIONS 2 of 3');
+    expect(shown(press(older, ['page-down']).state)).toBe(shown(older));
     expect(press(older, ['escape']).state.overlay).toBeNull();
-  });
-});
-
-describe('the changes between two versions', () => {
-  const mark = (before: readonly string[], after: readonly string[]): string[] =>
-    diffRows(
-      before.map((line) => [span(line)]),
-      after.map((line) => [span(line)]),
-    ).map(plainText);
-
-  it('lead from the one to the other', () => {
-    const text = fc.array(fc.constantFrom('a', 'b', 'c'), { maxLength: 12 });
-    fc.assert(
-      fc.property(text, text, (before, after) => {
-        const lines = mark(before, after);
-        expect(lines.filter((line) => !line.startsWith('+')).map((line) => line.slice(2))).toEqual(
-          before,
-        );
-        expect(lines.filter((line) => !line.startsWith('-')).map((line) => line.slice(2))).toEqual(
-          after,
-        );
-      }),
-    );
-  });
-
-  it('leave out what is common, and are not marked when there are too many', () => {
-    expect(mark(['a', 'b', 'c'], ['a', 'x', 'c'])).toEqual(['  a', '- b', '+ x', '  c']);
-    const rows = (prefix: string): string[] =>
-      Array.from({ length: 600 }, (_, i) => `${prefix}${i}`);
-    expect(mark(rows('a'), rows('b'))).toEqual(rows('  b'));
   });
 });

@@ -8,6 +8,7 @@ import {
 } from '../../../ops/commands/keys/value-edit.ts';
 import type { LineEditorState } from '../../../ops/shell/line-editor.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
+import type { Pager } from '../../state/pager.ts';
 
 export interface KeyEdit {
   readonly type: 'edit';
@@ -32,6 +33,8 @@ export interface KeyEdit {
   readonly warnedText: string | null;
   /** When the stage began, in monotonic milliseconds. */
   readonly since: number;
+  /** For the preview, which shows the stored value against the new one. */
+  readonly pager: Pager;
 }
 
 export const draftOf = ({ origin, layout, line }: KeyEdit): Draft => ({
@@ -42,6 +45,7 @@ export const draftOf = ({ origin, layout, line }: KeyEdit): Draft => ({
 export const valueOfEdit = (edit: KeyEdit): string => valueOfDraft(draftOf(edit));
 export const isChanged = (edit: KeyEdit): boolean =>
   valueOfEdit(edit) !== (edit.origin?.value ?? '');
+export const isPreviewed = ({ stage }: KeyEdit): boolean => stage !== 'typing' && stage !== 'busy';
 export const isEditable = ({ line }: KeyEdit): boolean => findEditProblem(line.text) === null;
 
 /**

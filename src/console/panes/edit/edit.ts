@@ -2,6 +2,7 @@
 
 import { isNonUtf8ByteText } from '../../../base/byte-text.ts';
 import { escapeForTerminal } from '../../../base/safe.ts';
+import { toReadableText } from '../../../base/text/json-escapes.ts';
 import { quoteWordIfNeeded } from '../../../base/text/quote.ts';
 import { clusterFlagsOf } from '../../../ops/commands/advised-command.ts';
 import {
@@ -19,28 +20,42 @@ import {
 import {
   applyValueEditorInput,
   EMPTY_LINE_EDITOR_STATE,
+  type LineEditorInputEvent,
   replaceEditorText,
 } from '../../../ops/shell/line-editor.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
 import { addEntry, changeEntry, recordChange } from '../../actions/commands.ts';
+import { moveByKey } from '../../actions/list.ts';
+import { type OpenPager, scrollList, searchKey } from '../../actions/pager.ts';
+import { findMatches } from '../../drawing/text-search.ts';
 import { keyName } from '../../input/key-input.ts';
 import { keyFor } from '../../input/keymap.ts';
 import { findDraft, setDraft } from '../../state/drafts.ts';
 import { addToJournal } from '../../state/key-journal.ts';
 import { startTask } from '../../state/messages.ts';
-import { type Overlay, ownState, viewOf } from '../../state/pane.ts';
+import { NEW_PAGER } from '../../state/pager.ts';
+import {
+  type Overlay,
+  ownState,
+  type Requests,
+  viewArea,
+  viewOf,
+  viewSize,
+} from '../../state/pane.ts';
 import { closed, notify, refuseChange, type State, withOverlay } from '../../state/state.ts';
 import { canAnswer } from '../../state/strokes.ts';
 import { openField } from '../../state/word.ts';
+import { renderSearchLine } from '../../widgets/pager.ts';
 import {
   draftOf,
   entersNewLine,
   isChanged,
   isEditable,
+  isPreviewed,
   type KeyEdit,
   valueOfEdit,
 } from './edit-state.ts';
-import { listEditHints, renderEditLine, renderEditPanel } from './view.ts';
+import { listEditHints, readPreview, renderEditLine, renderEditPanel } from './view.ts';
 
 export const valueEditor: Overlay<KeyEdit> = {
   type: 'edit',
@@ -48,8 +63,8 @@ export const valueEditor: Overlay<KeyEdit> = {
   isModal: true,
   isField: ({ stage }) => stage !== 'busy',
   opens: {
-    edit: (state, { kv, inEditor }) =>
-      refuseChange(state) ?? beginEdit(state, kv.key, kv, inEditor),
+    edit: (state, { kv, inEditor, match }) =>
+      refuseChange(state) ?? beginEdit(state, kv.key, kv, inEditor, match),
     restore: (state, { current, old }) =>
       refuseChange(state) ??
       atStage(
@@ -71,15 +86,19 @@ export const valueEditor: Overlay<KeyEdit> = {
     );
   },
   render: (state, edit, area, glyphs) =>
-    viewOf(state).hasValuePane ? [] : renderEditPanel(edit, area, glyphs),
+    viewOf(state).valuePaneArea ? [] : renderEditPanel(edit, area, glyphs),
   renderValuePane: renderEditPanel,
   cancel: closeEdit,
-  statusLine: (_, edit, _width, glyphs) => renderEditLine(edit, glyphs),
-  hints: (_, edit) => listEditHints(edit),
+  statusLine: (_, edit, width, glyphs) =>
+    renderSearchLine(edit.pager, width, glyphs) ?? renderEditLine(edit, glyphs),
+  hints: listEditHints,
   onKey: (state, edit, key) => {
     const name = keyName(key);
     if (edit.stage === 'busy') return state;
     if (edit.isLeaving) return answerLeaving(state, { ...edit, isLeaving: false }, name);
+
+    const paged = isPreviewed(edit) ? previewKey(state, edit, key) : null;
+    if (paged !== null) return paged;
     if (name === 'escape') return closeEdit(state, edit);
     if (name === 'ctrl-x') {
       return hasDraft(edit)
@@ -102,13 +121,38 @@ export const valueEditor: Overlay<KeyEdit> = {
       ...edit,
       line,
       stage: 'typing',
+      pager: NEW_PAGER,
       notice: edit.stage === 'typing' ? edit.notice : '',
     });
   },
 };
 
+/** After an edit, the other cursor keys return to the text, so that it can be corrected. */
+const SCROLL_KEYS: Readonly<Record<KeyEdit['purpose'], readonly string[]>> = {
+  edit: ['page-up', 'page-down'],
+  restore: ['page-up', 'page-down', 'up', 'down', 'home', 'end'],
+};
+
+/** Null unless the key scrolls or searches the preview. */
+function previewKey(state: State, edit: KeyEdit, key: LineEditorInputEvent): State | null {
+  const area = viewOf(state).valuePaneArea?.(viewSize(state)) ?? viewArea(state);
+  const open: OpenPager = {
+    ...readPreview(edit, area),
+    set: (pager) => withOverlay(state, { ...edit, pager }),
+  };
+
+  const name = keyName(key) ?? '';
+  return (
+    searchKey(state, open, key) ??
+    (SCROLL_KEYS[edit.purpose].includes(name) ? moveByKey(state, scrollList(open), name) : null)
+  );
+}
+
 function atStage(state: State, edit: KeyEdit, stage: KeyEdit['stage'], notice = ''): State {
-  return withOverlay({ ...state, flash: null }, { ...edit, stage, notice, since: state.now });
+  return withOverlay(
+    { ...state, flash: null },
+    { ...edit, stage, notice, since: state.now, pager: NEW_PAGER },
+  );
 }
 
 function createEdit(
@@ -130,17 +174,43 @@ function createEdit(
     stage: 'typing',
     notice: '',
     since: 0,
+    pager: NEW_PAGER,
   };
 }
 
-function beginEdit(state: State, key: string, kv: KeyValue | null, inEditor: boolean): State {
+function beginEdit(
+  state: State,
+  key: string,
+  kv: KeyValue | null,
+  inEditor: boolean,
+  match?: Requests['edit']['match'],
+): State {
   const problem = findEditProblem(kv?.value ?? '', clusterFlagsOf(state));
   if (problem !== null) return notify(state, problem, 'warn');
   const draft = findDraft(state, key);
-  const edit = createEdit('edit', key, draft ?? beginDraft(kv), draft?.cursor);
+  const opened = draft ?? beginDraft(kv);
+  const cursor = (match && findMatchOffset(opened.text, match)) ?? draft?.cursor;
+  const edit = createEdit('edit', key, opened, cursor);
   return inEditor
     ? openEditor(state, edit)
     : atStage(state, edit, 'typing', draft === undefined ? '' : 'This is your unsaved draft.');
+}
+
+/**
+ * The search has seen the text with its escapes decoded. In a line that has some, the cursor goes
+ * to the start.
+ */
+function findMatchOffset(
+  text: string,
+  { search, index }: NonNullable<Requests['edit']['match']>,
+): number | undefined {
+  const stored = text.split('\n');
+  const lines = toReadableText(text).split('\n');
+  const match = findMatches({ lines, wrapping: 'value' }, search)[index];
+  if (match === undefined) return undefined;
+
+  const start = stored.slice(0, match.line).reduce((sum, line) => sum + line.length + 1, 0);
+  return stored[match.line] === lines[match.line] ? start + match.offset : start;
 }
 
 const dropDraft = (state: State, { key, purpose }: KeyEdit): State =>
@@ -163,7 +233,7 @@ function closeEdit(state: State, edit: KeyEdit): State {
   const { key, base, line } = edit;
   if (!hasDraft(edit)) return closed(dropDraft(state, edit));
   const how =
-    base !== null && viewOf(state).hasValuePane
+    base !== null && viewOf(state).valuePaneArea
       ? keyFor(state.keymap, 'edit-key')
       : `:edit ${quoteWordIfNeeded(key)}`;
   return notify(

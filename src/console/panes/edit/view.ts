@@ -4,12 +4,23 @@ import { escapeForTerminal } from '../../../base/safe.ts';
 import { sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
 import { findJsonSyntaxError } from '../../../base/text/json-layout.ts';
 import { hasMixedLineEnds, lineEndOf } from '../../../ops/shell/line-editor.ts';
+import { withSearchHints } from '../../actions/pager.ts';
 import type { Area } from '../../drawing/layout.ts';
 import { panelTitle } from '../../drawing/panel.ts';
 import { dim, type Row, span, textRow } from '../../drawing/rows.ts';
-import type { Glyphs } from '../../drawing/theme.ts';
-import { renderValueChange } from '../../widgets/key-parts.ts';
-import { entersNewLine, isChanged, isEditable, type KeyEdit, valueOfEdit } from './edit-state.ts';
+import { type Glyphs, UTF8_GLYPHS } from '../../drawing/theme.ts';
+import type { Reading } from '../../state/pager.ts';
+import type { Hint } from '../../state/pane.ts';
+import type { State } from '../../state/state.ts';
+import { readValueChange, renderValueChange } from '../../widgets/key-parts.ts';
+import {
+  entersNewLine,
+  isChanged,
+  isEditable,
+  isPreviewed,
+  type KeyEdit,
+  valueOfEdit,
+} from './edit-state.ts';
 import { renderTextRows } from './text-rows.ts';
 
 export function renderEditPanel(
@@ -17,7 +28,7 @@ export function renderEditPanel(
   { width, height }: Area,
   glyphs: Glyphs,
 ): readonly Row[] {
-  const { key, purpose, base, line, stage, notice } = edit;
+  const { key, purpose, base, line, stage } = edit;
   const about =
     base === null
       ? 'does not exist'
@@ -30,12 +41,7 @@ export function renderEditPanel(
     [dim(about)],
   );
 
-  const unlessFailed = stage === 'busy' ? 'dim' : 'warn';
-  const style = stage === 'failed' ? 'bad' : unlessFailed;
-  const words = (
-    notice === '' ? [] : wrapTextByWord(escapeForTerminal(notice), width - 2, glyphs.ellipsis)
-  ).map((text) => textRow(` ${text}`, style));
-
+  const words = noticeRows(edit, width, glyphs);
   const takesText = isEditable(edit) && !edit.isLeaving;
   if (stage === 'typing') {
     return [
@@ -46,13 +52,23 @@ export function renderEditPanel(
   }
   if (stage === 'busy') return [title, ...words];
 
-  const change = renderValueChange(base?.value ?? null, valueOfEdit(edit), 'yours', {
-    width,
-    height: height - words.length - 1,
-  });
-
-  return [title, ...words, ...change];
+  return [title, ...words, ...renderValueChange(readPreview(edit, { width, height }), 'yours')];
 }
+
+function noticeRows({ stage, notice }: KeyEdit, width: number, glyphs: Glyphs): readonly Row[] {
+  const unlessFailed = stage === 'busy' ? 'dim' : 'warn';
+  const style = stage === 'failed' ? 'bad' : unlessFailed;
+  return wrapTextByWord(escapeForTerminal(notice), width - 2, glyphs.ellipsis).map((text) =>
+    textRow(` ${text}`, style),
+  );
+}
+
+/** The preview is below the title and the notice. */
+export const readPreview = (edit: KeyEdit, { width, height }: Area): Reading =>
+  readValueChange(edit.base?.value ?? null, valueOfEdit(edit), edit.pager, {
+    width,
+    height: height - 1 - noticeRows(edit, width, UTF8_GLYPHS).length,
+  });
 
 export function renderEditLine(edit: KeyEdit, glyphs: Glyphs): Row {
   const { line, base, layout } = edit;
@@ -79,7 +95,7 @@ function describeLineEnds(text: string, stored: string): readonly string[] {
   return name === 'LF' ? [] : ['lines end with CRLF'];
 }
 
-export function listEditHints(edit: KeyEdit): readonly (readonly [string, string])[] {
+export function listEditHints(state: State, edit: KeyEdit): readonly Hint[] {
   const { stage, base, origin } = edit;
   if (stage === 'busy') return [];
 
@@ -93,11 +109,15 @@ export function listEditHints(edit: KeyEdit): readonly (readonly [string, string
     ];
   }
 
-  return [
-    [entersNewLine(edit) ? 'Ctrl-S' : 'Enter', save],
-    ['Esc', isChanged(edit) && edit.purpose === 'edit' ? 'keep draft' : 'close'],
+  const submit: Hint = [entersNewLine(edit) ? 'Ctrl-S' : 'Enter', save];
+  const close: Hint = ['Esc', isChanged(edit) && edit.purpose === 'edit' ? 'keep draft' : 'close'];
+  const others: readonly Hint[] = [
     ['Ctrl-X', 'exit'],
     ['Ctrl-O', 'editor'],
     [entersNewLine(edit) ? 'Enter' : 'Ctrl-N', 'new line'],
   ];
+
+  return isPreviewed(edit)
+    ? withSearchHints(state, edit.pager, [submit, ['PgDn', 'scroll'], ...others], close)
+    : [submit, close, ...others];
 }

@@ -3,13 +3,13 @@
  * the previous filter.
  */
 import {
-  applyLineEditorInput,
   EMPTY_LINE_EDITOR_STATE,
   type LineEditorState,
   replaceEditorText,
 } from '../../../ops/shell/line-editor.ts';
 import { keyName } from '../../input/key-input.ts';
 import type { Filter, Overlay } from '../../state/pane.ts';
+import { typeIntoSearch } from '../../state/search-field.ts';
 import { closed, type State, withOverlay } from '../../state/state.ts';
 import { renderPromptLine } from '../../widgets/prompt.ts';
 
@@ -44,15 +44,7 @@ export const filterPrompt: Overlay<FilterPrompt> = {
     if (keyName(key) === 'escape') return closed(own.filter.stop?.(state) ?? filterBy(own.before));
     if (keyName(key) === 'down') return closed(state);
 
-    // A filter is not a command, so a paste needs no quotes.
-    const typed =
-      key.type === 'paste'
-        ? ({ type: 'text', text: key.text.trim().replace(/\s/g, ' ') } as const)
-        : key;
-
-    const { state: line, effect } = applyLineEditorInput(own.line, typed, []);
-    if (effect !== null) return effect === 'submit' ? closed(state) : state;
-
-    return withOverlay(filterBy(line.text), { ...own, line });
+    const { line, isSubmitted } = typeIntoSearch(own.line, key);
+    return isSubmitted ? closed(state) : withOverlay(filterBy(line.text), { ...own, line });
   },
 };

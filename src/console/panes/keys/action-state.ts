@@ -12,6 +12,7 @@ import type {
 import type { KeySelection } from '../../../ops/commands/keys/change/selection.ts';
 import { hasExpiredLeases } from '../../../ops/commands/keys/change/wording.ts';
 import type { LineEditorState } from '../../../ops/shell/line-editor.ts';
+import type { Pager } from '../../state/pager.ts';
 
 export interface KeyAction {
   readonly type: 'key-action';
@@ -43,6 +44,8 @@ export interface KeyAction {
   readonly notes: readonly string[];
   /** The first row of the plan that is shown. */
   readonly top: number;
+  /** For the diff that replaces the rows if the plan gives one key an earlier value. */
+  readonly pager: Pager;
 }
 
 /** The folder or key that the user chose, if it is only one. */

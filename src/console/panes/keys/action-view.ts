@@ -19,14 +19,16 @@ import {
   REVERT_PHRASES,
   revertEffectOf,
 } from '../../../ops/commands/keys/change/wording.ts';
-import { summarizeValue } from '../../drawing/json-rows.ts';
-import { type Area, innerArea } from '../../drawing/layout.ts';
+import { withSearchHints } from '../../actions/pager.ts';
+import { type Area, innerArea, type Size } from '../../drawing/layout.ts';
 import { panelTitle } from '../../drawing/panel.ts';
 import { dim, type Row, type Style, span, textRow, truncateRow } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
+import { summarizeValue } from '../../drawing/value-text.ts';
+import type { Reading } from '../../state/pager.ts';
 import type { Hint } from '../../state/pane.ts';
 import type { State } from '../../state/state.ts';
-import { renderValueChange } from '../../widgets/key-parts.ts';
+import { readValueChange, renderValueChange } from '../../widgets/key-parts.ts';
 import { renderPromptLine } from '../../widgets/prompt.ts';
 import {
   canDropLeases,
@@ -82,11 +84,11 @@ function remarkRows(action: KeyAction, width: number): readonly Row[] {
   ];
 }
 
-const roomBelow = ({ size }: State, remarks: readonly Row[]): number =>
+const roomBelow = (size: Size, remarks: readonly Row[]): number =>
   Math.max(1, Math.floor(innerArea(size).height * 0.7) - 2 - remarks.length);
 
-export const planRowCount = (state: State, action: KeyAction): number =>
-  roomBelow(state, remarkRows(action, innerArea(state.size).width));
+export const planRowCount = (size: Size, action: KeyAction): number =>
+  roomBelow(size, remarkRows(action, innerArea(size).width));
 
 export function renderActionPanel(
   state: State,
@@ -96,7 +98,7 @@ export function renderActionPanel(
 ): readonly Row[] {
   const { verb, stage, undo, target, run, selections, top } = action;
   const remarks = remarkRows(action, width);
-  const room = roomBelow(state, remarks);
+  const room = roomBelow(state.size, remarks);
   const items = stage === 'review' ? listPlanItems(action) : [];
   const count = run.plan.changes.length;
   const change = target === null ? undo?.entry.label : `back to revision ${target.to}`;
@@ -125,9 +127,14 @@ export function renderActionPanel(
     ];
   }
 
-  const difference =
-    stage === 'review' ? renderRevertedValue(run.plan.changes, { width, height: room }) : null;
-  if (difference !== null) return [title, ...remarks, ...difference];
+  const reading = readRevertedValue(state.size, action);
+  if (reading !== null) {
+    const name = [
+      span(` ${sanitizeUntrustedText(run.plan.changes[0]?.key ?? '', width)}`),
+      dim(`  ${REVERT_PHRASES.replace[0]}`),
+    ];
+    return [title, ...remarks, name, ...renderValueChange(reading, 'after the undo')];
+  }
 
   return [
     title,
@@ -138,22 +145,15 @@ export function renderActionPanel(
   ];
 }
 
-/** Null unless the plan gives one key an earlier value. */
-function renderRevertedValue(
-  [only]: readonly PlannedChange[],
-  { width, height }: Area,
-): readonly Row[] | null {
+/** Null unless the preview gives one key an earlier value. Its name takes the row above. */
+export function readRevertedValue(size: Size, action: KeyAction): Reading | null {
+  const [only] = action.run.plan.changes;
   const stored = only?.replacedValue;
   const restored = only?.reverts?.[0]?.before?.value;
-  if (only === undefined || stored === undefined || restored === undefined) return null;
-  const name = [
-    span(` ${sanitizeUntrustedText(only.key, width)}`),
-    dim(`  ${REVERT_PHRASES.replace[0]}`),
-  ];
-  return [
-    name,
-    ...renderValueChange(stored, restored, 'after the undo', { width, height: height - 1 }),
-  ];
+  if (action.stage !== 'review' || stored === undefined || restored === undefined) return null;
+
+  const area = { width: innerArea(size).width, height: planRowCount(size, action) - 1 };
+  return readValueChange(stored, restored, action.pager, area);
 }
 
 function selectionRow(
@@ -221,7 +221,7 @@ export function renderActionLine(action: KeyAction, width: number, glyphs: Glyph
   return textRow(` ${texts[stage]}`, 'dim');
 }
 
-export function listActionHints(action: KeyAction): readonly Hint[] {
+export function listActionHints(state: State, action: KeyAction): readonly Hint[] {
   const cancel: Hint = ['Esc', 'cancel'];
   const override = countOverwrites(action) > 0 ? 'and overwrite' : 'anyway';
   const accept: Hint = needsOverride(action)
@@ -239,6 +239,12 @@ export function listActionHints(action: KeyAction): readonly Hint[] {
 
   const exportFirst: readonly Hint[] = action.revertProblem === null ? [] : [['X', 'export first']];
   const finish: readonly Hint[] = action.run.stop === null ? [] : [['Enter', 'preview the rest']];
+  const choices = [...(action.run.pending.length === 0 ? [] : [accept]), ...exportFirst, ...leases];
+  const scroll: Hint = ['Up Down', 'scroll'];
+  if (readRevertedValue(state.size, action) !== null) {
+    return withSearchHints(state, action.pager, [...choices, scroll], cancel);
+  }
+
   const hints: Readonly<Record<KeyAction['stage'], readonly Hint[]>> = {
     naming: [
       ['Enter', action.verb === 'export' ? 'export' : 'preview'],
@@ -246,13 +252,7 @@ export function listActionHints(action: KeyAction): readonly Hint[] {
       cancel,
     ],
     reading: [cancel],
-    review: [
-      ...(action.run.pending.length === 0 ? [] : [accept]),
-      ...exportFirst,
-      ...leases,
-      cancel,
-      ['Up Down', 'scroll'],
-    ],
+    review: [...choices, cancel, scroll],
     running: [['Esc', 'stop']],
     stopping: [],
     report: [...finish, ['Esc', 'close']],

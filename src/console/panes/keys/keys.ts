@@ -46,7 +46,7 @@ import {
   treeList,
 } from './tree.ts';
 import { loadUsage, measureAgain, showsUsage, toggleUsage } from './usage.ts';
-import { keysOfThePast, layoutOf, renderKeysView } from './view.ts';
+import { keysOfThePast, layoutOf, renderKeysView, valuePaneArea } from './view.ts';
 
 /**
  * The mark on all matches ends with its search, or the next action would take keys that are out of
@@ -311,7 +311,7 @@ export const keysView: View = {
     return action === 'back' ? goBack(state, run) : run(state);
   },
   hints: listHints,
-  hasValuePane: true,
+  valuePaneArea,
   open: openRow,
   copy: (state) => copiedValue(keyUnderCursor(state)?.value),
   render: (state, area, glyphs) =>

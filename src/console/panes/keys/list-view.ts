@@ -5,18 +5,17 @@
 
 import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
-import { storedByteLength } from '../../../base/text/stored-value.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
 import {
   excerptAround,
-  parseKeySearch,
+  parseListSearch,
+  readableValueOf,
   type TextRange,
   toValueSearch,
 } from '../../../ops/commands/keys/key-search.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
 import { canChange } from '../../actions/keys.ts';
 import { drawOffer } from '../../actions/offers.ts';
-import { summarizeValue } from '../../drawing/json-rows.ts';
 import { panelTitle, paragraph } from '../../drawing/panel.ts';
 import {
   dim,
@@ -29,6 +28,7 @@ import {
 } from '../../drawing/rows.ts';
 import { type Columns, column, DIM, listTable, rightColumn } from '../../drawing/table.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
+import { measureValueBytes, summarizeValue } from '../../drawing/value-text.ts';
 import { keyFor } from '../../input/keymap.ts';
 import { isStoreNewer, type ReadFailure } from '../../state/load.ts';
 import type { State } from '../../state/state.ts';
@@ -98,7 +98,7 @@ const ofKey =
     item !== null && isKey(item) ? cell(item) : '';
 
 function columnsOf(state: State, width: number, glyphs: Glyphs): Columns<TreeRow> {
-  const { match } = parseKeySearch(keyList.get(state).search);
+  const { match } = parseListSearch(keyList.get(state).search);
   const hasMarks = marks.get(state).selections.length > 0;
 
   // Beside folders, a key begins where their names do.
@@ -131,12 +131,12 @@ function columnsOf(state: State, width: number, glyphs: Glyphs): Columns<TreeRow
 
 function valueColumns(state: State, width: number, glyphs: Glyphs): Columns<TreeRow> {
   const { rows, search } = keyList.get(state);
-  const { match } = parseKeySearch(search);
+  const { match } = parseListSearch(search);
   const value = (kv: KeyValue): Row | string => {
     const range = match(kv)?.value ?? null;
     if (range === null) return summarizeValue(kv.value, width);
     const { isCut, before, found, after } = excerptAround(
-      kv.value,
+      readableValueOf(kv),
       range,
       unitsBeforeMatch(width),
       width,
@@ -167,7 +167,7 @@ function valueColumns(state: State, width: number, glyphs: Glyphs): Columns<Tree
     rightColumn(
       'SIZE',
       50,
-      ofKey((kv) => formatByteSize(storedByteLength(kv.value))),
+      ofKey((kv) => formatByteSize(measureValueBytes(kv.value))),
       DIM,
     ),
     column('VALUE', 80, ofKey(value), { shrinkTo: 10 }),

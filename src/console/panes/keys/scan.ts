@@ -6,7 +6,7 @@
 
 import { storedByteLength } from '../../../base/text/stored-value.ts';
 import type { KvClient, ReadOptions } from '../../../client/kv-client.ts';
-import { parseKeySearch } from '../../../ops/commands/keys/key-search.ts';
+import { parseListSearch } from '../../../ops/commands/keys/key-search.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
 import { smallestKeyAfter } from '../../../store/kv/key-order.ts';
 
@@ -67,7 +67,7 @@ export async function continueScan(
   before: Scan,
   options: ReadOptions,
 ): Promise<Scan> {
-  const { match, prefix: searchPrefix } = parseKeySearch(search);
+  const { match, prefix: searchPrefix } = parseListSearch(search);
   let scan = before;
   for (
     let pages = before.revision === null ? 1 : PAGES_PER_STEP;

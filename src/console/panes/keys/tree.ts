@@ -6,7 +6,7 @@
 import { quoteWordIfNeeded } from '../../../base/text/quote.ts';
 import { formatWithCommas } from '../../../base/text/wording.ts';
 import type { KeySelection } from '../../../ops/commands/keys/change/selection.ts';
-import { parseKeySearch } from '../../../ops/commands/keys/key-search.ts';
+import { parseListSearch } from '../../../ops/commands/keys/key-search.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
 import { keyFor } from '../../input/keymap.ts';
 import type { List } from '../../state/pane.ts';
@@ -136,7 +136,7 @@ function covers(
     search === '' ||
     (kv === undefined
       ? search === keyList.get(state).search
-      : parseKeySearch(search).match(kv) !== null)
+      : parseListSearch(search).match(kv) !== null)
   );
 }
 

@@ -4,20 +4,21 @@
 
 import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
-import { storedByteLength } from '../../../base/text/stored-value.ts';
 import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import { canChange } from '../../actions/keys.ts';
 import { findOfferedKey } from '../../actions/offers.ts';
-import { valueRows } from '../../drawing/json-rows.ts';
 import { type Area, innerArea, type Size, sizeClass } from '../../drawing/layout.ts';
 import { panelTitle, wrapLabelled } from '../../drawing/panel.ts';
 import { dim, fitRows, type Row, sideBySide, span } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
+import { layOutValue, measureValueBytes } from '../../drawing/value-text.ts';
 import { findDraft } from '../../state/drafts.ts';
 import { findDetail } from '../../state/key-detail.ts';
+import { NEW_PAGER, textWidthOf } from '../../state/pager.ts';
 import { overlayOf } from '../../state/pane.ts';
 import type { State } from '../../state/state.ts';
 import { renderReplicas } from '../../widgets/key-parts.ts';
+import { drawPage } from '../../widgets/pager.ts';
 import { isKey } from './folders.ts';
 import { listRows } from './list-view.ts';
 import { keyList } from './pages.ts';
@@ -46,6 +47,11 @@ export function layoutOf(size: Size): Layout {
   return { list: body - value, value, beside: 0 };
 }
 
+export function valuePaneArea(size: Size): Area {
+  const { width, height } = innerArea(size);
+  return { width: layoutOf(size).beside || width, height };
+}
+
 export function renderKeysView(
   state: State,
   { width, height }: Area,
@@ -54,11 +60,7 @@ export function renderKeysView(
   const plan = layoutOf(state.size);
   const editor =
     state.overlay &&
-    overlayOf(state)?.renderValuePane?.(
-      state.overlay,
-      { width: plan.beside || width, height },
-      glyphs,
-    );
+    overlayOf(state)?.renderValuePane?.(state.overlay, valuePaneArea(state.size), glyphs);
   if (plan.beside > 0) {
     const left = width - plan.beside - 3;
     return sideBySide(
@@ -103,9 +105,9 @@ function valueAndNodes(
 function valuePane(state: State, width: number, height: number, glyphs: Glyphs): readonly Row[] {
   const kv = keyUnderCursor(state);
   if (kv === undefined) return folderPane(state, width, glyphs);
-  const { kind, rows, cut } = valueRows(kv.value, Math.max(8, width - 2));
-  const size = formatByteSize(storedByteLength(kv.value));
-  const title = panelTitle(`VALUE ${kind === 'empty' ? '(empty)' : kind}`, width, glyphs, [
+  const text = layOutValue(kv.value, textWidthOf(width));
+  const size = formatByteSize(measureValueBytes(kv.value));
+  const title = panelTitle(`VALUE ${text.kind}`, width, glyphs, [
     span(findDraft(state, kv.key) ? 'has a draft  ' : '', 'warn'),
     dim(size),
   ]);
@@ -115,14 +117,14 @@ function valuePane(state: State, width: number, height: number, glyphs: Glyphs):
     ['version', String(kv.version)],
   ]);
   const room = Math.max(0, height - 1 - about.length);
+  if (room === 0) return [title, ...about];
 
-  const shown = rows.slice(0, room).map((line): Row => [span(' '), ...line]);
-  const more = rows.length > room || cut;
-  if (!more || shown.length === 0) return [title, ...about, ...shown];
+  const { rows, isWhole } = drawPage({ text, pager: NEW_PAGER, area: { width, height: room } });
+  if (isWhole) return [title, ...about, ...rows];
   return [
     title,
     ...about,
-    ...shown.slice(0, -1),
+    ...rows.slice(0, -1),
     [dim(` ${glyphs.ellipsis} `), span('Enter', 'key'), dim(' shows more')],
   ];
 }

@@ -1,79 +1,79 @@
 /** Longer output of a command, in a panel over the lower part of the view. */
 
-import { clamp } from '../../../base/numbers.ts';
-import {
-  sanitizeUntrustedText,
-  wrapTextByGrapheme,
-  wrapTextByWord,
-  wrapWithHangingIndent,
-} from '../../../base/text/cell-width.ts';
-import { pageKey, scrollHints, scrolling } from '../../actions/list.ts';
+import { sanitizeUntrustedText, truncateTextToWidth } from '../../../base/text/cell-width.ts';
+import { moveHint, pageKey } from '../../actions/list.ts';
+import { type OpenPager, scrollList, searchKey, withSearchHints } from '../../actions/pager.ts';
+import { layOutAnswer } from '../../drawing/answer-text.ts';
 import type { Area } from '../../drawing/layout.ts';
+import { escapeLines, type PagedText } from '../../drawing/paged-text.ts';
 import { panelTitle } from '../../drawing/panel.ts';
-import { dim, type Row, textRow } from '../../drawing/rows.ts';
-import { type Glyphs, UTF8_GLYPHS } from '../../drawing/theme.ts';
-import { type List, type Overlay, type Requests, viewArea } from '../../state/pane.ts';
+import { type Row, rowWidth, truncateRow } from '../../drawing/rows.ts';
+import type { Glyphs } from '../../drawing/theme.ts';
+import { NEW_PAGER, type Pager, type Reading } from '../../state/pager.ts';
+import { type Overlay, type Requests, viewArea } from '../../state/pane.ts';
 import { type State, withOverlay } from '../../state/state.ts';
+import { drawPage, fitRemarks, renderSearchLine } from '../../widgets/pager.ts';
 
-type Output = Requests['output'] & { readonly type: 'output'; readonly top: number };
+type Output = Requests['output'] & {
+  readonly type: 'output';
+  readonly text: PagedText;
+  readonly pager: Pager;
+};
 
-function list(state: State, own: Output): List {
-  const { width, height } = viewArea(state);
-  const all = brokenLines(own, width, UTF8_GLYPHS);
-  return scrolling(state, own, all.length - roomFor(all, height));
-}
+/** The rules and spaces of a title. */
+const TITLE_FRAME_CELLS = 8;
 
 export const outputPage: Overlay<Output> = {
   type: 'output',
   kind: 'page',
+  isField: ({ pager }) => pager.field !== null,
   opens: {
-    output: (state, output) => withOverlay<Output>(state, { ...output, type: 'output', top: 0 }),
+    output: (state, output) =>
+      withOverlay<Output>(state, {
+        ...output,
+        type: 'output',
+        text: layOutOutput(output),
+        pager: NEW_PAGER,
+      }),
   },
   render: (_, own, area, glyphs) => renderOutputPanel(own, area, glyphs),
-  list,
+  statusLine: (_, { pager }, width, glyphs) => renderSearchLine(pager, width, glyphs),
+  list: (state, own) => scrollList(openPager(state, own)),
   copy: (_, { lines }) => ({ name: 'answer', text: lines.join('\n') }),
-  onKey: (state, own, key) => pageKey(state, list(state, own), key),
-  hints: scrollHints,
+  onKey: (state, own, key) => {
+    const open = openPager(state, own);
+    return searchKey(state, open, key) ?? pageKey(state, scrollList(open), key);
+  },
+  hints: (state, { pager }) =>
+    withSearchHints(state, pager, [moveHint(state, 'scroll')], ['Esc', 'close']),
 };
 
-/** Output of at most this many lines is wrapped. In longer output each line takes one row. */
-const WHOLE_LINES = 3;
+function layOutOutput(output: Requests['output']): PagedText {
+  const text = layOutAnswer(output);
+  if (output.trailer === undefined) return text;
+  return { ...text, lines: text.lines.concat(escapeLines(['', `(${output.trailer})`])) };
+}
 
-function renderOutputPanel(
-  overlay: Output,
-  { width, height }: Area,
-  glyphs: Glyphs,
-): readonly Row[] {
-  const all = brokenLines(overlay, width, glyphs);
-  const room = roomFor(all, height);
-  const top = clamp(overlay.top, 0, all.length - room);
-  const part: Row = all.length > room ? [dim(`${top + 1}..${top + room} of ${all.length}`)] : [];
-  const lines = all
-    .slice(top, top + room)
-    .map((line) => textRow(` ${sanitizeUntrustedText(line, width)}`));
+/** The title takes one row, and one row of the view stays in sight. */
+const readingOf = ({ text, pager }: Output, { width, height }: Area): Reading => ({
+  text,
+  pager,
+  area: { width, height: height - 2 },
+});
+
+const openPager = (state: State, own: Output): OpenPager => ({
+  ...readingOf(own, viewArea(state)),
+  set: (pager) => withOverlay(state, { ...own, pager }),
+});
+
+function renderOutputPanel(own: Output, area: Area, glyphs: Glyphs): readonly Row[] {
+  const { width } = area;
+  const { rows, remarks } = drawPage(readingOf(own, area));
+  const remark = fitRemarks(remarks, Math.floor(width * 0.6));
+  const room = width - TITLE_FRAME_CELLS - rowWidth(remark);
+  const title = truncateTextToWidth(sanitizeUntrustedText(own.title, width), room, glyphs.ellipsis);
   return [
-    panelTitle(sanitizeUntrustedText(overlay.title, Math.floor(width / 2)), width, glyphs, part),
-    ...lines,
+    panelTitle(title, width, glyphs, remark),
+    ...rows.map((row) => truncateRow(row, width, glyphs.ellipsis)),
   ];
-}
-
-function roomFor(lines: readonly string[], height: number): number {
-  return clamp(lines.length, 1, height - 2);
-}
-
-function brokenLines({ lines, prose }: Output, width: number, glyphs: Glyphs): readonly string[] {
-  if (prose) {
-    return lines.flatMap((line) =>
-      wrapWithHangingIndent(sanitizeUntrustedText(line, width * 8), width - 2, glyphs.ellipsis),
-    );
-  }
-  if (lines.length > WHOLE_LINES) return lines;
-
-  return lines.flatMap((line) => {
-    const text = sanitizeUntrustedText(line, width * 200);
-    const byWord = wrapTextByWord(text, width - 2, glyphs.ellipsis);
-    // A value must appear as it is, so it is wrapped between words only if that loses nothing.
-    if (byWord.length > 0 && byWord.join(' ') === text) return byWord;
-    return text === '' ? [''] : wrapTextByGrapheme(text, width - 2, 200);
-  });
 }

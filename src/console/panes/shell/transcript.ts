@@ -1,23 +1,21 @@
 /** Draws the commands typed in the console's shell and their output as rows, with scrolling. */
 
-import {
-  measureTextWidth,
-  sanitizeUntrustedText,
-  wrapTextByGrapheme,
-  wrapTextByWord,
-  wrapWithHangingIndent,
-} from '../../../base/text/cell-width.ts';
+import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
+import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import { describeProgress } from '../../actions/progress.ts';
+import { layOutAnswer } from '../../drawing/answer-text.ts';
+import { isAtEnd, listRowsFrom, START } from '../../drawing/paged-text.ts';
 import { dim, type Row, rowWidth, type Style, span } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
 import { findJourneyKey } from '../../state/last-write.ts';
 import type { State, TranscriptEntry } from '../../state/state.ts';
 
-/**
- * Maximum number of rows for command output that is a single value. In longer output, each line
- * takes one row.
- */
-const VALUE_ROWS = 12;
+type Result = NonNullable<TranscriptEntry['result']>;
+
+/** The rows of a value after which the rest is left to the page of `:get`. */
+const MAX_VALUE_ROWS = 1_000;
+/** For each line of any other answer. */
+const MAX_ROWS_PER_LINE = 12;
 /**
  * The title and the prompt. A row below the prompt is also reserved, so that nothing moves while
  * the user types.
@@ -63,43 +61,54 @@ function entryRows(
     return [shown, ...soFar, [dim(` ${glyphs.ellipsis} ${describeProgress(state, entry)}`)]];
   }
 
-  const failureStyle = entry.result.exit === 3 ? 'warn' : 'bad';
-  const style: Style = entry.result.exit === 0 ? 'plain' : failureStyle;
-  const output = resultLines(entry.result, width, glyphs);
-  const lines = output.map((line): Row => [span(sanitizeUntrustedText(line, width), style)]);
+  const lines = resultRows(entry.line, entry.result, width, glyphs);
   const all = [shown, ...soFar, ...lines];
   return entry.result.trailer === ''
     ? all
     : [...all, [dim(sanitizeUntrustedText(entry.result.trailer, width))]];
 }
 
-function resultLines(
-  { lines, prose }: NonNullable<TranscriptEntry['result']>,
-  width: number,
-  glyphs: Glyphs,
-): readonly string[] {
-  if (prose === true) {
-    return lines.flatMap((line) =>
-      wrapWithHangingIndent(sanitizeUntrustedText(line, width * 8), width, glyphs.ellipsis),
-    );
-  }
+/** The shell draws all results in every frame, so each is wrapped only once for a width. */
+const drawnResults = new WeakMap<
+  Result,
+  { readonly width: number; readonly glyphs: Glyphs; readonly rows: readonly Row[] }
+>();
 
-  const [only = '', ...others] = lines;
-  if (others.length > 0 || only.length <= width) return lines;
+function resultRows(line: string, result: Result, width: number, glyphs: Glyphs): readonly Row[] {
+  const known = drawnResults.get(result);
+  if (known?.width === width && known.glyphs === glyphs) return known.rows;
 
-  const shown = sanitizeUntrustedText(only, width * 4);
-  if (
-    shown.split(' ').every((word) => measureTextWidth(word) <= width) &&
-    measureTextWidth(shown) <= width * 3
-  ) {
-    return wrapTextByWord(shown, width, glyphs.ellipsis);
-  }
-
-  const rows = wrapTextByGrapheme(
-    sanitizeUntrustedText(only, width * (VALUE_ROWS + 1)),
-    width,
-    VALUE_ROWS + 1,
-  );
-
-  return rows.length <= VALUE_ROWS ? rows : [...rows.slice(0, VALUE_ROWS), glyphs.ellipsis];
+  const rows = drawResult(line, result, width, glyphs);
+  drawnResults.set(result, { width, glyphs, rows });
+  return rows;
 }
+
+function drawResult(line: string, result: Result, width: number, glyphs: Glyphs): readonly Row[] {
+  const { exit, omittedLines = 0 } = result;
+  const plain = layOutAnswer(result);
+  const text = { ...plain, wrapping: result.wrapping ?? plain.wrapping };
+  const isValue = text.wrapping === 'value';
+  const count = isValue ? MAX_VALUE_ROWS : MAX_ROWS_PER_LINE * text.lines.length;
+  const wrapped = listRowsFrom({ text, width }, START, count);
+
+  const failureStyle = exit === 3 ? 'warn' : 'bad';
+  const style: Style = exit === 0 ? 'plain' : failureStyle;
+  const rows = wrapped.map(({ line: at, offset, end, indent }): Row => {
+    const part = sanitizeUntrustedText(text.lines[at]?.slice(offset, end) ?? '', width);
+    return [span(' '.repeat(indent) + part, style)];
+  });
+  if (omittedLines === 0 && isAtEnd(text, wrapped.at(-1))) return rows;
+
+  // Another command may change something if it runs again.
+  const advice: Row = [
+    dim(' To read all, press '),
+    span('Esc', 'key'),
+    dim(' and type '),
+    span(`:${sanitizeUntrustedText(line.trim(), width)}`, 'key'),
+  ];
+  const rest = isValue ? 'The value continues.' : describeOmitted(omittedLines);
+  return [...rows, [dim(`${glyphs.ellipsis} ${rest}`), ...(isValue ? advice : [])]];
+}
+
+const describeOmitted = (lines: number): string =>
+  lines === 0 ? '' : `(${formatCountWithNoun(lines, 'more line')})`;

@@ -5,6 +5,7 @@
  */
 
 import { isNonUtf8ByteText } from '../../../base/byte-text.ts';
+import { decodeJsonEscapes, toReadableText } from '../../../base/text/json-escapes.ts';
 import { parseKubernetesObjectName } from '../../../base/text/kubernetes-object.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
 
@@ -25,12 +26,31 @@ export interface KeySearch {
 
 const NOWHERE: KeyMatch = { name: null, value: null };
 
-export function parseKeySearch(text: string): KeySearch {
+/** The search of the command, which looks at the stored text of each value. */
+export const parseKeySearch = (text: string): KeySearch => parseSearch(text, wordFinder);
+
+/**
+ * The search of the console's list, and of the actions on its matches. It also looks at JSON with
+ * its escapes decoded. The range of a match in a value refers to `readableValueOf`.
+ */
+export const parseListSearch = (text: string): KeySearch => parseSearch(text, readableWordFinder);
+
+/** A list matches its rows again in every frame. */
+const readableValues = new WeakMap<KeyValue, string>();
+
+export function readableValueOf(kv: KeyValue): string {
+  if (!kv.value.includes('\\u')) return kv.value;
+  const readable = readableValues.get(kv) ?? toReadableText(kv.value);
+  readableValues.set(kv, readable);
+  return readable;
+}
+
+function parseSearch(text: string, findWord: (word: string) => KeySearch['match']): KeySearch {
   const words = text.split(/\s+/).filter((word) => word !== '' && word !== '!');
   const tests = words.map((word) => {
     const isExcluded = word.startsWith('!');
     const wanted = isExcluded ? word.slice(1) : word;
-    return { isExcluded, find: wanted.includes('*') ? patternFinder(wanted) : wordFinder(wanted) };
+    return { isExcluded, find: wanted.includes('*') ? patternFinder(wanted) : findWord(wanted) };
   });
 
   const pattern = words.find((word) => word.includes('*') && !word.startsWith('!'));
@@ -64,7 +84,7 @@ export function toValueSearch(text: string): string | null {
   return plain === '' || plain === words.join(' ') ? null : plain;
 }
 
-const escapeRegExp = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+export const escapeRegExp = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
 
 function wordFinder(word: string): KeySearch['match'] {
   const expression = new RegExp(escapeRegExp(word), 'i');
@@ -82,6 +102,22 @@ function wordFinder(word: string): KeySearch['match'] {
         ? null
         : found;
     return name === null && value === null ? null : { name, value };
+  };
+}
+
+function readableWordFinder(word: string): KeySearch['match'] {
+  const findAsTyped = wordFinder(word);
+  const decodedWord = decodeJsonEscapes(word);
+  const findDecoded = wordFinder(decodedWord);
+
+  return (kv) => {
+    const stored = findAsTyped(kv);
+    const value = readableValueOf(kv);
+    if (value === kv.value && decodedWord === word) return stored;
+
+    const readable = { ...kv, value };
+    // A part of an escape, such as `u62c9`, has no place in the decoded text.
+    return findDecoded(readable) ?? findAsTyped(readable) ?? (stored && NOWHERE);
   };
 }
 

@@ -184,6 +184,7 @@ const get = defineCommand({
     const trailer = `${historyOf(kv)}  ${elapsedSince(started)}`;
     return {
       lines: context.isInteractive ? formatReadableValue(kv.value) : [formatStoredValue(kv.value)],
+      ...(context.console && { storedValue: kv.value }),
       raw: kv.value,
       json: { ...keyValueToJson(kv) },
       exit: 0,

@@ -334,6 +334,6 @@ it('shows the difference before it undoes an edit', async () => {
   const { session } = await inKeys({ config: 'host a\nport 1\nuser ann' });
   await session.press('e', 'down', '#', 'ctrl-s');
   expect(await session.press('U')).toMatch(
-    /after the undo.*\n.* host a .*\n│ - #port 1 .*\n│ \+ port 1 /,
+    /after the undo.*\n.* host a .*\n│- #port 1 .*\n│\+ port 1 /,
   );
 });

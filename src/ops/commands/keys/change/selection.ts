@@ -7,7 +7,7 @@ import { readRangePages } from '../../../../client/range-pages.ts';
 import type { KeyRange } from '../../../../client/transaction.ts';
 import type { KeyValue } from '../../../../store/kv/commands.ts';
 import { compareKeys, singleKeyRange, smallestKeyAfter } from '../../../../store/kv/key-order.ts';
-import { parseKeySearch } from '../key-search.ts';
+import { parseListSearch } from '../key-search.ts';
 
 /** One key, or with `isPrefix` all keys that begin with `name`. */
 export interface KeySelection {
@@ -42,7 +42,7 @@ export async function visitSelection(
   for (const from of selections.toSorted(
     (a, b) => compareKeys(a.name, b.name) || Number(b.isPrefix) - Number(a.isPrefix),
   )) {
-    const { match, prefix } = parseKeySearch(from.search ?? '');
+    const { match, prefix } = parseListSearch(from.search ?? '');
     const range = from.isPrefix && prefix.startsWith(from.name) ? { prefix } : rangeOf(from);
     for await (const page of readRangePages(kv, range, reading)) {
       reading = { ...options, revision: page.revision };

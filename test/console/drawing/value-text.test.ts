@@ -1,10 +1,14 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { bytesToText } from '../../../src/base/byte-text.ts';
-import { summarizeValue, valueRows } from '../../../src/console/drawing/json-rows.ts';
+import {
+  layOutChange,
+  layOutValue,
+  summarizeValue,
+} from '../../../src/console/drawing/value-text.ts';
 
 const textsOf = (value: string, width: number): readonly string[] =>
-  valueRows(value, width).rows.map((row) => row.map(({ text }) => text).join(''));
+  layOutValue(value, width).lines;
 
 describe('a value that is not UTF-8', () => {
   const png = bytesToText(Buffer.from('\x89PNG\r\n\x1a\n\0IHDR\xff\0\0\x01', 'latin1'));
@@ -17,17 +21,17 @@ describe('a value that is not UTF-8', () => {
       `0010  01${' '.repeat(46)} .`,
     ]);
     expect(textsOf(png, 40)).toHaveLength(4);
-    expect(valueRows(png, 40)).toMatchObject({ kind: 'bytes', cut: false });
+    expect(layOutValue(png, 40).kind).toBe('bytes');
   });
 
-  it('takes bounded work', () => {
-    const large = valueRows(bytesToText(Buffer.alloc(1_048_576, 0xff)), 80);
-    expect([large.rows.length, large.cut]).toEqual([500, true]);
+  it('has a line for its last bytes at the limit of 1 MiB', () => {
+    const large = bytesToText(Buffer.alloc(1_048_576, 0xff).fill('end', 1_048_573));
+    expect(textsOf(large, 80).at(-1)).toMatch(/^ffff0 ff .* 65 6e 64 {2}\.{13}end$/);
   });
 });
 
 describe('a value that is JSON', () => {
-  it('keeps its numbers, escapes, order and repeated names', () => {
+  it('keeps its numbers, order and repeated names', () => {
     const value = '{"b":12345678901234567890,"2":1.0,"1":[1e400,-0,{ }],"b":"\\u00e9 ,:"}';
     expect(textsOf(value, 80)).toEqual([
       '{',
@@ -38,7 +42,7 @@ describe('a value that is JSON', () => {
       '    -0,',
       '    {}',
       '  ],',
-      '  "b": "\\u00e9 ,:"',
+      '  "b": "é ,:"',
       '}',
     ]);
   });
@@ -57,6 +61,31 @@ describe('a value that is JSON', () => {
       ),
     );
   });
+});
+
+it.each([
+  ['nested too deeply', `${'['.repeat(40)}1${']'.repeat(40)}`],
+  ['too many lines', `[${'1,'.repeat(300_000)}1]`],
+])('shows JSON as it is stored, and says why: %s', (reason, json) => {
+  const { lines, notes } = layOutValue(json, 80);
+  expect(lines.length === 1 && lines[0] === json).toBe(true);
+  expect(notes).toEqual([expect.stringContaining(reason)]);
+});
+
+it('does not count the brackets in a string as nesting', () => {
+  expect(textsOf(JSON.stringify([`"${'['.repeat(40)}`]), 80)).toHaveLength(3);
+});
+
+it('decodes the escapes in a summary, and leaves enough for the list to mark its cut', () => {
+  const summary = summarizeValue(`["${'\\u00e9'.repeat(1_000)}"]`, 40);
+  expect(summary.slice(0, 41)).toBe(`["${'é'.repeat(39)}`);
+});
+
+it('says so if a change is invisible after indenting and decoding', () => {
+  expect(layOutChange('{"a":"\\u00e9"}', '{"a": "é"}', 80).notes).toEqual([
+    expect.stringContaining('only in spacing or escapes'),
+  ]);
+  expect(layOutChange('{"a":1}', '{"a":1}', 80).notes).toBeUndefined();
 });
 
 it('shows a carriage return at the end of a line', () => {

@@ -1,0 +1,85 @@
+/** The place and the search of a reader in a long text. An overlay keeps them in its own state. */
+
+import { wrapTextByWord } from '../../base/text/cell-width.ts';
+import type { LineEditorState } from '../../ops/shell/line-editor.ts';
+import type { Area } from '../drawing/layout.ts';
+import {
+  END,
+  findPage,
+  moveByRows,
+  type PagedText,
+  type Place,
+  START,
+  type Stretch,
+  type TextRow,
+  type Wrapped,
+} from '../drawing/paged-text.ts';
+import { findMatches, listMatchesIn } from '../drawing/text-search.ts';
+
+export interface Pager {
+  /** Null until the user moves. The page then shows the first change, or else the beginning. */
+  readonly top: Place | null;
+  readonly search: string;
+  /** The match that was shown last. */
+  readonly match: Place | null;
+  /** While a search is typed: its line, and the pager to which Esc returns. */
+  readonly field: { readonly line: LineEditorState; readonly before: Pager } | null;
+}
+
+export const NEW_PAGER: Pager = { top: null, search: '', match: null, field: null };
+
+/** A text in the area that a pane has for it. Its drawing and its keys must get the same area. */
+export interface Reading {
+  readonly text: PagedText;
+  readonly area: Area;
+  readonly pager: Pager;
+}
+
+export interface Page {
+  readonly wrapped: Wrapped;
+  /** The number of rows that the text may take. */
+  readonly height: number;
+  readonly notes: readonly string[];
+  readonly rows: readonly TextRow[];
+  readonly matches: readonly Stretch[];
+}
+
+const MIN_TEXT_CELLS = 8;
+const MAX_CONTEXT_ROWS = 3;
+
+/** A diff has room for its marks on the left. */
+export const marginOf = ({ marks }: PagedText): number => (marks === undefined ? 1 : 2);
+
+/** The cells that every text gets in an area of this width. */
+export const textWidthOf = (width: number): number => width - 3;
+
+export function pageOf({ text, area, pager }: Reading): Page {
+  const matches = findMatches(text, pager.search);
+  const wrapped: Wrapped = {
+    text,
+    width: Math.max(MIN_TEXT_CELLS, area.width - marginOf(text) - 1),
+    isUnfolded: (line) => listMatchesIn(matches, { line, offset: 0, end: END.offset }).length > 0,
+  };
+
+  const notes = (text.notes ?? [])
+    .flatMap((note) => wrapTextByWord(note, wrapped.width, ''))
+    .slice(0, Math.max(0, area.height - 1));
+  const height = Math.max(1, area.height - notes.length);
+  const top = pager.top ?? findTopFor({ wrapped, height }, text.firstChange ?? START, START);
+  return { wrapped, height, notes, rows: findPage(wrapped, top, height), matches };
+}
+
+/** The top of a page that shows `target`. It stays at `top` if the target is well in sight. */
+export function findTopFor(
+  { wrapped, height }: Pick<Page, 'wrapped' | 'height'>,
+  target: Place,
+  top: Place,
+): Place {
+  const context = Math.min(MAX_CONTEXT_ROWS, height >> 2);
+  const { line, offset } = moveByRows(wrapped, target, 0);
+  const isInSight = findPage(wrapped, top, height)
+    .slice(0, height - context)
+    .some((row) => row.line === line && row.offset === offset);
+
+  return isInSight ? top : moveByRows(wrapped, target, -context);
+}

@@ -1,0 +1,46 @@
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import type { PagedText } from '../../../src/console/drawing/paged-text.ts';
+import { diffTexts } from '../../../src/console/drawing/text-diff.ts';
+
+const diffOf = (before: readonly string[], after: readonly string[]): PagedText =>
+  diffTexts({ lines: before, wrapping: 'value' }, { lines: after, wrapping: 'value' });
+
+const numbered = (prefix: string, count: number): readonly string[] =>
+  Array.from({ length: count }, (_, i) => `${prefix}${i}`);
+
+it('leads from one text to the other', () => {
+  const anyLines = fc.array(fc.constantFrom('a', 'b', 'c'), { maxLength: 12 });
+  fc.assert(
+    fc.property(anyLines, anyLines, (before, after) => {
+      const { lines, marks } = diffOf(before, after);
+      expect(lines.filter((_, i) => marks?.[i] !== '+')).toEqual(before);
+      expect(lines.filter((_, i) => marks?.[i] !== '-')).toEqual(after);
+    }),
+  );
+});
+
+it('marks only what has changed, and any number of lines that were added in one place', () => {
+  expect(diffOf(['a', 'b', 'c'], ['a', 'x', 'c']).marks?.join('')).toBe(' -+ ');
+  expect(diffOf(['a', 'z'], ['a', ...numbered('b', 2_000), 'z']).marks?.join('')).toBe(
+    ` ${'+'.repeat(2_000)} `,
+  );
+});
+
+it('shows the plain new text if the two are unrelated, and says so', () => {
+  const diff = diffOf(numbered('a', 600), numbered('b', 600));
+  expect(diff.marks).toBeUndefined();
+  expect(diff).toMatchObject({
+    lines: numbered('b', 600),
+    notes: [expect.stringContaining('too many to mark')],
+  });
+});
+
+it('finds the first change within a long line, without splitting a character', () => {
+  const around = (middle: string): string[] => ['x'.repeat(5_000) + middle + 'y'.repeat(5_000)];
+  expect(diffOf(around('😀'), around('😁')).firstChange).toEqual({
+    line: 1,
+    offset: 5_000,
+    end: 5_002,
+  });
+});
