@@ -2,12 +2,13 @@
  * What the console costs and how quick it is, on a pseudo-terminal of 120x40 and five nodes of its
  * own. Run with:
  *
- *     npm run bench -- console [--seconds N] [--warm N] [--trials N] [--only attach,idle,load,full]
- *       [--program FILE]
+ *     npm run bench -- console [--seconds N] [--warm N] [--trials N]
+ *       [--only attach,idle,values,load,full] [--program FILE]
  *
- * Needs `npm run build`. `full`: keys while 64 clients write as fast as they can. `--warm`: seconds
- * before a figure of processor time, while V8 compiles what turns out to be run often. `--program`:
- * another build, to be measured in turn.
+ * Needs `npm run build`. `values`: opening and paging a key with two versions of up to 1 MiB.
+ * `full`: keys while 64 clients write as fast as they can. `--warm`: seconds before a figure of
+ * processor time, while V8 compiles what turns out to be run often. `--program`: another build, to
+ * be measured in turn.
  */
 import { type ChildProcess, execFileSync, spawn as spawnProcess } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -22,10 +23,12 @@ const { values } = argumentsOf(import.meta.filename, {
   seconds: { type: 'string', default: '15' },
   warm: { type: 'string', default: '1.5' },
   trials: { type: 'string', default: '15' },
-  only: { type: 'string', default: 'attach,idle,load' },
+  only: { type: 'string', default: 'attach,idle,values,load' },
   program: { type: 'string', default: join(import.meta.dirname, '../bin/raftkv-tui.js') },
 });
 const PROGRAM = values.program;
+const DOWN = '\x1b[B';
+const PAGE_UP = '\x1b[5~';
 const only = values.only.split(',');
 const seconds = Number(values.seconds);
 const trials = Number(values.trials);
@@ -188,6 +191,63 @@ async function keys(name: string): Promise<void> {
   await screen.leave();
 }
 
+const jsonOf = (count: number, version: number): string =>
+  JSON.stringify({
+    items: Array.from({ length: count }, (_, i) => ({ sku: `sku-${i}`, price: i, sold: true })),
+    version,
+  });
+
+/** The two versions of each value differ at their end. */
+const VALUES: Readonly<Record<string, (version: number) => string>> = {
+  'JSON of 4 KiB': (version) => jsonOf(100, version),
+  'JSON of 1 MiB': (version) => jsonOf(23_000, version),
+  'one line of 1 MiB': (version) => `${'0123456789abc'.repeat(80_659)}${version}`,
+};
+
+function run(args: readonly string[], input = ''): void {
+  execFileSync(process.execPath, [PROGRAM, ...args], { env, input, stdio: 'pipe' });
+}
+
+function recordPresses(what: string, pressed: readonly Pressed[]): void {
+  const times = pressed.map(({ tookMs }) => tookMs);
+  record(what, times, 'ms');
+  console.log(`${what}: ${summary(times)}`);
+  console.log(`  of that the console ran: ${summary(pressed.map(({ ranMs }) => ranMs))}`);
+}
+
+/**
+ * Each trial has a new console. Its cursor begins on a small key, because the list already formats
+ * the value under the cursor.
+ */
+async function reading(name: string, valueAt: (version: number) => string): Promise<void> {
+  run(['put', 'a-first', 'small']);
+  for (const version of [1, 2]) run(['put', name.toLowerCase(), '-'], valueAt(version));
+
+  // The console writes only the changed end of a row. In the title, that has the place.
+  const place = name.startsWith('JSON') ? '..' : '%';
+  const opened: Pressed[] = [];
+  const paged: Pressed[] = [];
+  for (let trial = 0; trial < trials; trial += 1) {
+    const screen = new Watched(120, 40);
+    await screen.until('5/5 up');
+    await screen.press('4', 'SIZE');
+    // The row of a large value arrives in a response of its own.
+    await sleep(2_000);
+    await screen.until(name.toLowerCase());
+    opened.push(await screen.press(`${DOWN}\r`, 'against rev'));
+    for (let page = 0; page < 8; page += 1) {
+      await sleep(100);
+      paged.push(await screen.press(PAGE_UP, place));
+    }
+    await screen.press('1', 'EVENTS');
+    await screen.leave();
+  }
+
+  recordPresses(`opening ${name} at its change`, opened);
+  recordPresses(`a page of ${name}`, paged);
+  run(['del', name.toLowerCase()]);
+}
+
 function load(...pace: readonly string[]): ChildProcess {
   const args = [PROGRAM, 'bench', '--seconds', '600', '--mix', 'put', ...pace];
   let writer: ChildProcess | null = null;
@@ -206,11 +266,14 @@ async function under(writer: ChildProcess, measure: () => Promise<void>): Promis
 }
 
 try {
-  execFileSync(process.execPath, [PROGRAM, 'start', '5', '--detach'], { env, stdio: 'pipe' });
+  run(['start', '5', '--detach']);
   if (only.includes('attach')) await opening();
   if (only.includes('idle')) {
     await watching('watching an idle cluster', 120, 40);
     await keys('idle');
+  }
+  if (only.includes('values')) {
+    for (const [name, valueAt] of Object.entries(VALUES)) await reading(name, valueAt);
   }
   if (only.includes('load')) {
     await under(load('--rate', '1000'), async () => {
