@@ -12,7 +12,8 @@ it('keeps the released interface', async () => {
   const released = readReleasedInterface();
   expect(released).toContain('rpc kv.put params.key (required)');
 
-  expect(findBreaks(released, await listCurrentInterface())).toEqual([]);
+  const advice = 'Keep the released names working, and never remove a line from interface.txt';
+  expect(findBreaks(released, await listCurrentInterface()), advice).toEqual([]);
 });
 
 describe('a change of a schema', () => {

@@ -18,6 +18,9 @@ import { openImportSource, statImportFile } from '../../src/ops/transfer/import-
 import { bytesOf } from '../../src/store/kv/memory/value-bytes.ts';
 import { rangeQueryOf } from '../../src/store/kv/range.ts';
 import { NodeConfig } from '../../src/store/node/config/config.ts';
+import { readKnownDisk } from '../../src/store/node/data/disk-files.ts';
+import { readFeatures } from '../../src/store/node/data/features-file.ts';
+import { realFiles } from '../../src/store/node/data/file-reader.ts';
 import { EXPORT_FORMATS, type ExpectedFiles, IMPORTED_ROWS } from './record-files.ts';
 import { listSamples, readSample, unpackFiles } from './sample.ts';
 
@@ -104,6 +107,14 @@ describe.each(listSamples('files'))('the sample %s', (name) => {
 
     expect(await readClusterConfig(folder)).toMatchObject(readJson('home/default/cluster.json'));
     expect(await readLedger(folder)).toMatchObject(readJson('home/default/faults.json'));
+  });
+
+  it('has what a node knows of its peers', () => {
+    const data = unpack('home/default/n1/data');
+    const read = (file: string) => JSON.parse(readFileSync(join(data, file), 'utf8'));
+
+    expect(Object.fromEntries(readFeatures(realFiles, data))).toEqual(read('features.json'));
+    expect(readKnownDisk(realFiles, data, 'n2')).toMatchObject(read('peer-disks.json').peers.n2);
   });
 
   it('has the files of a deployment', async () => {

@@ -63,10 +63,14 @@ export async function recordFiles(program: string): Promise<Sample<ExpectedFiles
     cluster.run(`config set ${name} ${value}`);
   }
 
+  // A node writes what it knows of its peers' disks when it stops, at the latest.
+  cluster.run('fault restart n1 --yes');
+
   const patterns = [
     '{export.*,import.tsv,checkpoint.json,keys.backup}',
     'config/**/*.json',
     'home/default/{cluster.json,faults.json,n1/node.json}',
+    'home/default/n1/data/{features,peer-disks}.json',
     'prod/{access.json,deployment.json,n1/node.json}',
   ];
   return {

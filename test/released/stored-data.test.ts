@@ -21,6 +21,8 @@ import type { ExpectedData } from './record-data.ts';
 import { listSamples, readSample, unpackFiles } from './sample.ts';
 import { type Exchange, openWire, type Wire } from './wire.ts';
 
+const ADVICE = 'Users have this data. Fix the code that reads it, and keep the sample';
+
 type Kind = KvCommand['type'] | EtcdStep['type'] | EtcdComparison['target' | 'result'];
 
 /** The type checker adds each new kind here, and the newest sample must then have it. */
@@ -91,7 +93,7 @@ async function expectSameResults(wire: Wire, exchanges: readonly Exchange[]): Pr
     params,
     result: await wire.call(method, params).catch((error: Error) => error.message),
   }));
-  expect(await Promise.all(repeated)).toMatchObject(exchanges);
+  expect(await Promise.all(repeated), ADVICE).toMatchObject(exchanges);
 }
 
 /** A reply may name the log entry that has answered it, which is another one for a repetition. */
@@ -115,10 +117,10 @@ describe.each(listSamples('format'))('the data folder %s', (name) => {
     const { folder, checkpoint } = open(name);
     const found = await readStoppedNodeData(join(folder, 'n1'));
 
-    expect(found).toMatchObject({ isWhole: true, damage: [], tornBytes: 0 });
-    expect(found.snapshot?.snapshot.last.index).toBeGreaterThan(0);
+    expect(found, ADVICE).toMatchObject({ isWhole: true, damage: [], tornBytes: 0 });
+    expect(found.snapshot?.snapshot.last.index ?? 0, ADVICE).toBeGreaterThan(0);
     expect(found.hardState).toMatchObject({ term: found.last.term, votedFor: 'n1' });
-    expect(replayLog(found, asLogIndex(checkpoint.index)).hash()).toBe(checkpoint.hash);
+    expect(replayLog(found, asLogIndex(checkpoint.index)).hash(), ADVICE).toBe(checkpoint.hash);
   });
 
   it('has entries that are still written in the same way, as older nodes need', async () => {
@@ -131,7 +133,7 @@ describe.each(listSamples('format'))('the data folder %s', (name) => {
     const written = entries.map((entry) =>
       isBatch(entry) ? encodeBatch(splitBatch(entry).map(writeAgain)) : writeAgain(entry),
     );
-    expect(written).toEqual(entries);
+    expect(written, ADVICE).toEqual(entries);
   });
 
   it('has a valid cluster.json and node.json', () => {
