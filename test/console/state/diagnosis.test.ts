@@ -141,6 +141,15 @@ describe('the diagnosis on the status line', () => {
     );
   });
 
+  it('does not call a log undamaged whose files were removed', () => {
+    const repairing = { role: 'follower', repairing: true } as const;
+    const halted = { cause: 'files-removed', file: 'wal/00000001.log', detail: 'removed' } as never;
+    const two = withNode(withNode(fakeClusterStatus(3), 'n1', {}, repairing), 'n2', {}, repairing);
+    const three = withNode(two, 'n3', {}, { role: 'follower', halted });
+
+    expect(summarize({ ...three, leader: null }).text).toContain('no voter has an undamaged log');
+  });
+
   it('describes a cluster of one node', () => {
     expect(summarize(fakeClusterStatus(1)).text).toBe(
       'A single node: while it is down, there are no reads and no writes.',

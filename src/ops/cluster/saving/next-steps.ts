@@ -3,7 +3,9 @@
  * the copies, as `recover` does.
  */
 import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { errorMessageOf } from '../../../base/cluster-error.ts';
+import { HARD_STATE_FILE_NAMES } from '../../../store/storage/hard-state.ts';
 import type { SavedCopy } from '../driver.ts';
 import { withClusterFolderLock } from '../files/control-lock.ts';
 import { mayHoldData } from '../files/data-files.ts';
@@ -107,13 +109,17 @@ export async function needsRecovery(dir: string, onRead?: (id: string) => void):
   const memory = await readSavedMemory(dir, config);
   const dataDirs = listDataDirs(dir, config);
   // Nodes without any data start an empty store, unless their own folders are gone too.
-  if (memory.length === 0 && ![...dataDirs.values()].some(mayHoldData)) {
+  if (memory.length === 0 && [...dataDirs.values()].every(isBlank)) {
     return config.nodes.every(({ id }) => !existsSync(clusterFilePaths.node(dir, id)));
   }
 
   const verdict = await judgeMajority(dataDirs, memory, onRead);
   return verdict === 'lost' || (verdict === 'unreadable' && memory.length > 0);
 }
+
+/** A node that still has its term knows that it has had a log, and does not start empty. */
+const isBlank = (dataDir: string): boolean =>
+  !mayHoldData(dataDir) && !HARD_STATE_FILE_NAMES.some((name) => existsSync(join(dataDir, name)));
 
 const adviseDoctor = (dir: string): string =>
   `If the cluster does not serve again, run: ${cliCommandForCluster(dir, 'doctor')}`;
@@ -136,7 +142,7 @@ function adviseSecondCluster(
     replace: false,
   });
   return [
-    'The running nodes do not have that memory. If they lack keys, open it as a second cluster:',
+    'A node does not keep its memory when it restarts. If the cluster serves but lacks keys, open that memory as a second cluster:',
     ...steps.map((step) => `  ${step}`),
   ];
 }

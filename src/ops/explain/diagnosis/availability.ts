@@ -6,6 +6,7 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
+import { hasLostFiles } from '../../../store/replica/halt.ts';
 import { hasDamagedLog } from '../../../store/replica/status.ts';
 import type { ClusterAudit } from '../../cluster/audit-report.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
@@ -346,10 +347,14 @@ function findWhyLeaderless(
     return { kind, ...no(`leader: ${waitsFor}`), ...endWait(cluster, unknown) };
   }
   if (intact < quorum) {
+    const emptied = reporting.filter(
+      ({ status }) => !status.repairing && hasLostFiles(status.halted ?? null),
+    );
+    const undamaged = intact - emptied.length;
     const rest =
-      intact === 0
+      undamaged <= 0
         ? 'no voter has an undamaged log'
-        : `${formatCountWithNoun(intact, 'undamaged log')} cannot elect a leader`;
+        : `${formatCountWithNoun(undamaged, 'undamaged log')} cannot elect a leader`;
     const cause = `${list(damaged)} lost entries, and ${rest}`;
     const evidence = waitsFor === undefined ? [] : [`${waitsFor}.`];
     const remedy = [...mountMissingVolumes(cluster), ...recoverFromLostDisks(cluster)];

@@ -16,7 +16,7 @@ import { findFreePorts } from '../../../../src/ops/cluster/files/ports.ts';
 import { createLocalClusterClient } from '../../../../src/ops/cluster/local-client.ts';
 import { findNodeProcess } from '../../../../src/ops/cluster/processes/processes.ts';
 import { saveLastCopies } from '../../../../src/ops/cluster/saving/last-copies.ts';
-import { prepareNextSteps } from '../../../../src/ops/cluster/saving/next-steps.ts';
+import { needsRecovery, prepareNextSteps } from '../../../../src/ops/cluster/saving/next-steps.ts';
 import { saveNodeAnywhere } from '../../../../src/ops/cluster/saving/node-backup.ts';
 import { WriteHold } from '../../../../src/ops/cluster/saving/write-hold.ts';
 import { embeddedCluster } from '../../../process/embedded-cluster.ts';
@@ -97,4 +97,16 @@ it('names the newest backup while a node runs, and only for a second cluster', a
   const nodes = { saved, memory: [], warnings: [], lastRuns: [], isHarmless: false };
   const advice = await prepareNextSteps(cluster.dir, file, nodes);
   expect(advice.join('\n')).toMatch(/restore at-9\.backup 1 --cluster default-2(?!.*--replace)/);
+});
+
+it('advises no start if the logs are gone but the terms are not, since it would fail', async () => {
+  const { cluster } = await openSingleNode();
+  const data = clusterFilePaths.data(cluster.dir, 'n1');
+  await cluster.stopNode('n1');
+
+  rmSync(join(data, 'wal', '00000001.log'));
+  expect(await needsRecovery(cluster.dir)).toBe(true);
+
+  rmSync(data, { recursive: true });
+  expect(await needsRecovery(cluster.dir)).toBe(false);
 });
