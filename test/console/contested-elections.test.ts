@@ -152,6 +152,18 @@ const CASES: Readonly<Record<string, Case>> = {
     },
     shows: /has waited for a random time/,
   },
+  'a minority that returns': {
+    run: async (simulation, seed) => {
+      const { env, firstLeader, firstFollowers } = simulation;
+      const groups = [firstFollowers.slice(0, 2), [firstLeader, ...firstFollowers.slice(2)]];
+      await simulation.pass(500);
+      await env.run(env.driver.act({ type: 'partition', groups, forMs: null }));
+      await simulation.pass(3_000 + 37 * seed);
+      await simulation.heal(null);
+      await simulation.pass(2_000);
+    },
+    shows: /A fault ends.*\n(.*\n)?n\d and n\d hear n\d again/,
+  },
   'a resumed node': { nodes: 3, hasLinks: true, run: withReturn('pause', 0), shows: /is back/ },
   'a voter that is killed while its vote travels': {
     run: async (simulation) => {
@@ -208,6 +220,7 @@ const QUICK_CASES = [
   'many failed terms',
   'a fault that ends',
   'one survivor',
+  'a minority that returns',
 ];
 const selectedNames = searchCases(Object.keys(CASES), QUICK_CASES);
 const selectedCases = Object.entries(CASES).filter(([name]) => selectedNames.includes(name));

@@ -182,6 +182,10 @@ const RULES: { readonly [Kind in ClaimKind]: (claim: Claim<Kind>, truth: Truth) 
     ),
   'no-majority': ({ candidates }, truth) =>
     candidates.every((node) => statusOf(truth, node)?.leader === null),
+  rejoin: ({ leader, term, followers }, truth) =>
+    [leader, ...followers].every(
+      (node) => statusOf(truth, node)?.leader === leader && statusOf(truth, node)?.term === term,
+    ),
   withdrawal: ({ candidate, term }, truth) =>
     hasAsked(truth, candidate, term, true) && !hasAsked(truth, candidate, term, false),
   defeat: isTrueDefeat,

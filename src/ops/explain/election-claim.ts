@@ -64,6 +64,8 @@ interface ClaimFields {
   /** The terms between the first and the last one that failed. */
   'more-failed-terms': { firstTerm: number; lastTerm: number };
   'no-majority': { candidates: readonly NodeId[] };
+  /** The attempts end, because their nodes follow the former leader again. */
+  rejoin: Leadership & { followers: readonly NodeId[] };
   /** A node gives up its pre-vote, because another node has started that term. */
   withdrawal: { candidate: NodeId; term: number };
   defeat: Tally & { cause: DefeatCause };

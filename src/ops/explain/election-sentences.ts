@@ -104,6 +104,10 @@ const DESCRIPTIONS: {
     nodes: candidates,
     text: `${withVerb(candidates, 'keep')} asking, but no node can win without ${quorum} votes.`,
   }),
+  rejoin: ({ leader, term, followers }) => ({
+    nodes: [...followers, leader],
+    text: `${withVerb(followers, 'hear')} ${leader} again. A failed pre-vote starts no new term, so ${leader} still leads term ${term}.`,
+  }),
   withdrawal: ({ candidate, term }) => ({
     nodes: [candidate],
     text: `${candidate} has asked for pre-votes too, but stops asking: another node was faster, and has started term ${term}.`,

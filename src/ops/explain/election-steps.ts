@@ -44,6 +44,7 @@ const STEP_FINDERS: readonly ((record: ElectionRecord) => readonly Step[])[] = [
   findLosers,
   findVictory,
   findFollowers,
+  findRejoin,
 ];
 
 /**
@@ -135,17 +136,20 @@ function claimProcessChange(record: ElectionRecord, event: ClusterEvent): Claim 
  * between two attempts.
  */
 function findHeals(record: ElectionRecord): readonly Step[] {
-  const result = findResult(record.election);
-  const heals = record.election.events.filter(
-    (event) => parseHealedFault(event) !== null && record.isBefore(event, result),
-  );
-  const byNextRequest = Map.groupBy(heals, (heal) =>
+  const byNextRequest = Map.groupBy(listHeals(record), (heal) =>
     record.requests.find((request) => record.isBefore(heal, request)),
   );
   return [...byNextRequest.values()].flatMap((group) => {
     const commands = group.flatMap((heal) => parseHealedFault(heal) ?? []);
     return group.slice(-1).map((event) => ({ event, claim: { kind: 'heal', commands } }));
   });
+}
+
+function listHeals(record: ElectionRecord): readonly ClusterEvent[] {
+  const end = listRejoins(record).at(-1) ?? findResult(record.election);
+  return record.election.events.filter(
+    (event) => parseHealedFault(event) !== null && record.isBefore(event, end),
+  );
 }
 
 /** One step stands for all nodes that notice the closed connection before any of them campaigns. */
@@ -274,9 +278,14 @@ function findFailedPreVote(record: ElectionRecord): readonly Step[] {
   return [{ event: reply, claim }, failure];
 }
 
-/** The last step of an election that is still undecided after several attempts. */
+/**
+ * Sums up several attempts without a winner. If a healed fault has ended them, a request after the
+ * healing is not hopeless for the same reason, so the step comes before it.
+ */
 function findLastingFailure(record: ElectionRecord): readonly Step[] {
-  const { election, requests } = record;
+  const { election } = record;
+  const heal = listRejoins(record).length > 0 ? listHeals(record).at(-1) : null;
+  const requests = record.requests.filter((request) => record.isBefore(request, heal));
   const [, secondAttempt] = listRequestsOfFirstNode(record);
   const event = requests.at(-1);
   if (election.victory !== null || event === undefined || !secondAttempt?.raft.preVote) return [];
@@ -465,6 +474,25 @@ function findFollowers({
       },
     },
   ];
+}
+
+/** One step stands for all nodes that follow the former leader again. */
+function findRejoin(record: ElectionRecord): readonly Step[] {
+  const { former } = record.election;
+  const reports = listRejoins(record);
+  const event = reports.at(-1);
+  if (former === null || event === undefined) return [];
+  return [{ event, claim: { kind: 'rejoin', ...former, followers: listNodes(reports) } }];
+}
+
+function listRejoins({
+  election: { former, victory },
+  roleChanges,
+}: ElectionRecord): readonly RoleChange[] {
+  if (former === null || victory !== null) return [];
+  return roleChanges.filter(
+    ({ raft }) => raft.leader === former.leader && raft.term === former.term,
+  );
 }
 
 function findCommit({ victory }: Election): readonly Step[] {

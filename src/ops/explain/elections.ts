@@ -16,6 +16,7 @@ import {
   isRaftEventOfType,
   isVictory,
 } from './explanation-context.ts';
+import { parseHealedFault } from './node-texts.ts';
 import { listEventsWithoutLeader } from './why-election.ts';
 
 type Victory = ClusterEventOfRaftType<'role'>;
@@ -35,7 +36,7 @@ export interface Election {
   readonly loss: ClusterEvent | null;
   /**
    * The events of roles, votes, processes and faults, from the loss of the leader to the last node
-   * that follows the winner.
+   * that follows the winner, or that returns to the former leader.
    */
   readonly events: readonly ClusterEvent[];
   /** Null if the election has failed, or still fails. */
@@ -107,23 +108,33 @@ function listFailedElections(
   const failed: Election[] = [];
   const campaigning = new Set<NodeId | null>();
   let start = 0;
-  let firstReturn: number | null = null;
-  for (const [index, { node, kind, raft }] of events.entries()) {
+  let returns: ClusterEvent[] = [];
+  for (const [index, event] of events.entries()) {
+    const { node, kind, raft } = event;
     if (raft?.type === 'election' && raft.term > (former?.term ?? 0)) campaigning.add(node);
-    const follows = raft?.type === 'role' && raft.leader !== null;
+    const follows = namesLeader(event);
     if (!(follows || kind === 'process') || !campaigning.delete(node)) continue;
 
-    // The attempts of a node are found only until it follows a leader.
-    if (follows) firstReturn ??= index;
+    if (follows) returns.push(event);
     if (campaigning.size > 0) continue;
 
-    const election = findUndecidedElection(events.slice(start, firstReturn ?? index), former);
-    if (election !== null && isWorthPlaying(election)) failed.push(election);
+    // The attempts of a node are found only until it follows a leader.
+    const end = events.indexOf(returns[0] ?? event, start);
+    const election = findUndecidedElection(events.slice(start, end), former);
+    if (election !== null && isWorthPlaying(election)) {
+      const ending = events
+        .slice(end, index + 1)
+        .filter((each) => returns.includes(each) || parseHealedFault(each) !== null);
+      failed.push({ ...election, events: [...election.events, ...ending] });
+    }
     if (follows) start = index + 1;
-    firstReturn = null;
+    returns = [];
   }
   return failed;
 }
+
+const namesLeader = ({ raft }: ClusterEvent): boolean =>
+  raft?.type === 'role' && raft.leader !== null;
 
 /** A node that starts, or that misses a few heartbeats, may ask once before it hears its leader. */
 function isWorthPlaying({ loss, events }: Election): boolean {
@@ -133,7 +144,9 @@ function isWorthPlaying({ loss, events }: Election): boolean {
 
 /** The victory, or else the last attempt. */
 export function findResult({ victory, events }: Election): ClusterEvent | null {
-  return victory ?? events.findLast(({ raft }) => raft !== undefined) ?? null;
+  return (
+    victory ?? events.findLast((event) => event.raft !== undefined && !namesLeader(event)) ?? null
+  );
 }
 
 /** Followers name their leader too, so a leader is known even if its victory is not recorded. */

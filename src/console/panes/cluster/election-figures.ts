@@ -108,6 +108,10 @@ export function listFigures(step: PlayedStep, trace: readonly TraceRow[]): reado
       return [note(null, 'warn', `no winner up to T${claim.lastTerm}`)];
     case 'no-majority':
       return claim.candidates.map((node) => note(node, 'warn', 'asks again', 'again'));
+    case 'rejoin':
+      return claim.followers.map((node) =>
+        note(node, 'good', `follows ${claim.leader}`, 'follows'),
+      );
     case 'withdrawal':
       return [note(claim.candidate, 'dim', 'stops asking', 'stops')];
     case 'defeat':

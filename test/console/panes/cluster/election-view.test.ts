@@ -136,28 +136,36 @@ it('fits a split vote into 120x40', async () => {
 });
 
 describe('failed attempts', () => {
-  const endings: readonly (readonly [string, Run])[] = [
-    ['the fault is healed', (simulation) => simulation.heal(null)],
+  const endings: readonly (readonly [string, Run, RegExp])[] = [
+    [
+      'the fault is healed',
+      (simulation) => simulation.heal(null),
+      /no node can win.*\nA fault ends.*\n(.*\n)?n\d hears n\d again.*still leads term 1\.$/,
+    ],
     [
       'their node is killed',
       (simulation) => simulation.inject('kill', simulation.firstFollowers[0] as NodeId),
+      /no node can win.*$/,
     ],
   ];
 
-  it.each(endings)('are played after %s, and stay before a later election', async (_, end) => {
-    const { simulation, sentences } = await Played.open(5, async (each) => {
-      await isolateFollower(each);
-      await end(each);
-      await each.pass(3_000);
-    });
-    expect(sentences[0]).toMatch(/A fault begins.*isolate/);
-    expect(sentences.at(-1)).toContain('no node can win');
+  it.each(endings)(
+    'are played after %s, and stay before a later election',
+    async (_, end, last) => {
+      const { simulation, sentences } = await Played.open(5, async (each) => {
+        await isolateFollower(each);
+        await end(each);
+        await each.pass(3_000);
+      });
+      expect(sentences[0]).toMatch(/A fault begins.*isolate/);
+      expect(sentences.join('\n')).toMatch(last);
 
-    await loseLeader('kill')(simulation);
-    const navigator = new RecordingNavigator(simulation.recording);
-    const beginnings = [1, 2].map(() => navigator.go('election-back')?.election?.steps[0]?.text);
-    expect(beginnings).toEqual([expect.stringContaining('is killed'), sentences[0]]);
-  });
+      await loseLeader('kill')(simulation);
+      const navigator = new RecordingNavigator(simulation.recording);
+      const beginnings = [1, 2].map(() => navigator.go('election-back')?.election?.steps[0]?.text);
+      expect(beginnings).toEqual([expect.stringContaining('is killed'), sentences[0]]);
+    },
+  );
 
   it('do not include the single request of a node that still has its leader', async () => {
     const played = await Played.open(3, async (simulation) => {
