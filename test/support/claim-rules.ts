@@ -116,10 +116,15 @@ function isTrueDefeat(claim: Claim<'defeat'>, truth: Truth): boolean {
   const lateAnswers = listAnswers(truth, candidate, term - 1, false).filter(
     ({ refusal }) => refusal === 'older-term',
   );
-  const refusers = [...listAnswers(truth, candidate, term, false), ...lateAnswers].flatMap(
-    ({ node, granted }) => (granted ? [] : [node]),
+  const refusals = [...listAnswers(truth, candidate, term, false), ...lateAnswers].filter(
+    ({ granted }) => !granted,
   );
-  return cause.kind !== 'refused' || cause.voters.every((node) => refusers.includes(node));
+  if (cause.kind !== 'refused') return true;
+  return (
+    cause.voters.every((voter) => refusals.some(({ node }) => node === voter)) &&
+    cause.rules.length > 0 &&
+    cause.rules.every((rule) => refusals.some(({ refusal }) => refusal === rule))
+  );
 }
 
 function isTrueFollowing(

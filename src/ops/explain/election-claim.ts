@@ -30,7 +30,12 @@ export type PreVoteCause =
   | { readonly kind: 'silence'; readonly leader: NodeId; readonly silenceMs: number };
 
 export type DefeatCause =
-  | { readonly kind: 'refused'; readonly voters: readonly NodeId[] }
+  | {
+      readonly kind: 'refused';
+      readonly voters: readonly NodeId[];
+      /** Each voter has refused by one of these. Empty unless all of their reasons are known. */
+      readonly rules: readonly VoteRefusalReason[];
+    }
   | { readonly kind: 'rival-won'; readonly winner: NodeId }
   | { readonly kind: 'timeout' }
   | { readonly kind: 'other'; readonly reason: string };

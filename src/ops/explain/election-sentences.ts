@@ -35,6 +35,17 @@ const REFUSAL_CLAUSES: Readonly<Record<VoteRefusalReason, string>> = {
   'storage-stalled': 'its disk does not respond, so it cannot store a vote',
 };
 
+/** Shorter than the clauses, because a sentence may need several. */
+const REFUSAL_PREDICATES: Readonly<Record<VoteRefusalReason, string>> = {
+  'older-term': 'has answered an outdated request',
+  'leader-is-alive': 'hears a leader',
+  'lease-may-hold': 'is bound by a lease',
+  'already-voted': 'has already voted',
+  repairing: 'is repairing its log',
+  'log-behind': 'has a newer log',
+  'storage-stalled': 'has a stuck disk',
+};
+
 const STOP_VERBS: Readonly<Record<ProcessStop, string>> = {
   killed: 'is killed',
   paused: 'is paused',
@@ -114,7 +125,7 @@ const DESCRIPTIONS: {
   }),
   defeat: (claim, { quorum }) => ({
     nodes: [claim.candidate],
-    text: `${claim.candidate} loses: ${explainDefeat(claim, quorum)}.`,
+    text: `${claim.candidate} loses: ${explainDefeat(claim, quorum)}.${explainRefusers(claim)}`,
   }),
   victory: (claim) => ({
     nodes: [claim.candidate, ...claim.supporters],
@@ -197,14 +208,30 @@ function explainVote(claim: Claim<'vote'>, { quorum, earlier }: Context): string
   if (claim.hasVoterStopped) {
     return `The vote that ${voter} sent before it stopped arrives, so ${result}.`;
   }
-  if (hasStatedVotingRule(earlier.at(-1))) return `${vote} by the same rule, so ${result}.`;
+  if (isKnownToHaveVoted(claim, earlier)) {
+    return `The vote that ${voter} has given to ${candidate} arrives, so ${result}.`;
+  }
+  if (endsWithVotingRule(earlier)) return `${vote} by the same rule, so ${result}.`;
 
   const isFirstVote = earlier.every(({ kind }) => kind !== 'vote');
   return isFirstVote ? `${vote}: ${rule}.` : `${vote}: ${rule}. Now ${result}.`;
 }
 
-function hasStatedVotingRule(claim: Claim | undefined): boolean {
-  return claim?.kind === 'vote' && !claim.hasVoterStopped;
+function endsWithVotingRule(claims: readonly Claim[]): boolean {
+  const last = claims.at(-1);
+  return last?.kind === 'vote' && !last.hasVoterStopped && !isKnownToHaveVoted(last, claims);
+}
+
+/** A vote is shown when it arrives, which may be after its voter has refused a rival. */
+function isKnownToHaveVoted({ voter, term }: Claim<'vote'>, earlier: readonly Claim[]): boolean {
+  return earlier.some((claim) => {
+    if (claim.kind === 'refusal') {
+      return claim.term === term && claim.voter === voter && claim.rule === 'already-voted';
+    }
+    if (claim.kind !== 'defeat' || claim.cause.kind !== 'refused') return false;
+    const { voters, rules } = claim.cause;
+    return claim.term === term && voters.includes(voter) && rules.includes('already-voted');
+  });
 }
 
 function describeRefusal(claim: Claim<'refusal'>, context: Context): StepDescription {
@@ -279,6 +306,15 @@ function explainDefeat(claim: Claim<'defeat'>, quorum: number): string {
     case 'other':
       return formatElectionReason(cause.reason, candidate);
   }
+}
+
+function explainRefusers({ cause }: Claim<'defeat'>): string {
+  if (cause.kind !== 'refused' || cause.rules.length === 0) return '';
+
+  // A later release may add rules.
+  const predicates = cause.rules.map((rule) => REFUSAL_PREDICATES[rule] ?? 'has another reason');
+  const subject = cause.voters.length === 1 ? list(cause.voters) : 'Each';
+  return ` ${subject} ${predicates.join(' or ')}.`;
 }
 
 function explainVictory({ supporters }: Tally): string {

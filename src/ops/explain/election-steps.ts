@@ -424,14 +424,22 @@ function findEndOfCampaign(record: ElectionRecord, request: Request): readonly S
   // A rival that has not heard of the victory asks for pre-votes again. The answers to that are not
   // votes of this term.
   const retry = between.find(({ raft }) => raft?.type === 'election');
-  const cause: DefeatCause = retry === undefined ? classifyDefeat(event) : { kind: 'timeout' };
+  const cause: DefeatCause =
+    retry === undefined ? classifyDefeat(record, event) : { kind: 'timeout' };
   const end = retry ?? event;
   return [{ event: end, claim: { kind: 'defeat', ...countUntil(record, request, end), cause } }];
 }
 
-function classifyDefeat({ raft }: RoleChange): DefeatCause {
+function classifyDefeat(record: ElectionRecord, event: RoleChange): DefeatCause {
+  const { node, raft } = event;
   const reason = parseElectionReason(raft.reason);
-  if (reason.kind === 'refused') return { kind: 'refused', voters: reason.voters };
+  if (reason.kind === 'refused') {
+    const { voters } = reason;
+    const rules = record.listReplies(node, event).flatMap((reply) => reply.raft.refusal ?? []);
+    const areAllKnown = rules.length === voters.length;
+    return { kind: 'refused', voters, rules: areAllKnown ? [...new Set(rules)] : [] };
+  }
+
   return raft.leader === null
     ? { kind: 'other', reason: raft.reason }
     : { kind: 'rival-won', winner: raft.leader };

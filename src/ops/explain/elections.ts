@@ -201,7 +201,10 @@ function findContest(
   const opening = loss ?? findFirstReportNear(lossReport, periods);
   const sinceOpening = events.slice(events.indexOf(opening));
   const relevantPeriods = periods.filter((period) => belongsToContest(period, sinceOpening));
-  const raftEvents = new Set(relevantPeriods.flatMap((period) => period.events));
+  const raftEvents = new Set([
+    ...relevantPeriods.flatMap((period) => period.events),
+    ...sinceOpening.filter((event) => isOlderLogRefusedBy(event, relevantPeriods)),
+  ]);
   const isPart = (event: ClusterEvent): boolean =>
     event === loss || event.kind === 'process' || event.kind === 'fault' || raftEvents.has(event);
   return { loss, events: sinceOpening.filter(isPart) };
@@ -247,6 +250,12 @@ function belongsToContest(
   sinceOpening: readonly ClusterEvent[],
 ): boolean {
   return sinceOpening.includes(period.firstEvent) || period.events.some(isCandidacy);
+}
+
+/** This refusal says why a node that was cut off before the election cannot win it. */
+function isOlderLogRefusedBy({ raft }: ClusterEvent, voters: readonly LeaderlessPeriod[]): boolean {
+  if (raft?.type !== 'vote-received' || raft.refusal !== 'log-behind') return false;
+  return voters.some(({ node }) => node === raft.from);
 }
 
 /**

@@ -122,6 +122,29 @@ it('shows both logs beside the refusal of an older log, on every screen', async 
   expect(played.screenAt(step - 1, { columns: 80, rows: 20 })).not.toContain('─ LOG ');
 });
 
+it('shows the refusal of an older log whose node was cut off before the leader died', async () => {
+  const played = await Played.open(3, async (simulation) => {
+    const { env, firstLeader, firstFollowers } = simulation;
+    const [behind, current] = firstFollowers as readonly [NodeId, NodeId];
+    await isolateFollower(simulation);
+    await env.run(env.driver.kv.put('x', '1'));
+    await simulation.setLinks((from) => (from === current ? '--drop 1 --only pre-vote' : null));
+    await simulation.inject('kill', firstLeader);
+    await simulation.pass(1_000);
+    await simulation.heal(1);
+    await env.run(env.driver.act({ type: 'campaign', node: behind }));
+    await simulation.pass(1_000);
+    await simulation.heal(null);
+    await simulation.awaitElection();
+  });
+
+  expect(played.sentences[0]).toContain('is killed');
+  expect(played.sentences.join(' ')).toMatch(/would not vote for n\d: its own log is newer.*wins/);
+  expect([...checkLanes(played.simulation, played.moments, { columns: 120, rows: 48 })]).toEqual(
+    [],
+  );
+});
+
 it('fits a split vote into 120x40', async () => {
   const played = await Played.open(5, async (simulation) => {
     await simulation.setLinks(() => '--delay 60ms');
