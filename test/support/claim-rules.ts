@@ -116,10 +116,15 @@ function isTrueDefeat(claim: Claim<'defeat'>, truth: Truth): boolean {
   const lateAnswers = listAnswers(truth, candidate, term - 1, false).filter(
     ({ refusal }) => refusal === 'older-term',
   );
-  const refusers = [...listAnswers(truth, candidate, term, false), ...lateAnswers].flatMap(
-    ({ node, granted }) => (granted ? [] : [node]),
+  const refusals = [...listAnswers(truth, candidate, term, false), ...lateAnswers].filter(
+    ({ granted }) => !granted,
   );
-  return cause.kind !== 'refused' || cause.voters.every((node) => refusers.includes(node));
+  if (cause.kind !== 'refused') return true;
+  return (
+    cause.voters.every((voter) => refusals.some(({ node }) => node === voter)) &&
+    cause.rules.length > 0 &&
+    cause.rules.every((rule) => refusals.some(({ refusal }) => refusal === rule))
+  );
 }
 
 function isTrueFollowing(
@@ -182,6 +187,10 @@ const RULES: { readonly [Kind in ClaimKind]: (claim: Claim<Kind>, truth: Truth) 
     ),
   'no-majority': ({ candidates }, truth) =>
     candidates.every((node) => statusOf(truth, node)?.leader === null),
+  rejoin: ({ leader, term, followers }, truth) =>
+    [leader, ...followers].every(
+      (node) => statusOf(truth, node)?.leader === leader && statusOf(truth, node)?.term === term,
+    ),
   withdrawal: ({ candidate, term }, truth) =>
     hasAsked(truth, candidate, term, true) && !hasAsked(truth, candidate, term, false),
   defeat: isTrueDefeat,

@@ -30,7 +30,12 @@ export type PreVoteCause =
   | { readonly kind: 'silence'; readonly leader: NodeId; readonly silenceMs: number };
 
 export type DefeatCause =
-  | { readonly kind: 'refused'; readonly voters: readonly NodeId[] }
+  | {
+      readonly kind: 'refused';
+      readonly voters: readonly NodeId[];
+      /** Each voter has refused by one of these. Empty unless all of their reasons are known. */
+      readonly rules: readonly VoteRefusalReason[];
+    }
   | { readonly kind: 'rival-won'; readonly winner: NodeId }
   | { readonly kind: 'timeout' }
   | { readonly kind: 'other'; readonly reason: string };
@@ -64,6 +69,8 @@ interface ClaimFields {
   /** The terms between the first and the last one that failed. */
   'more-failed-terms': { firstTerm: number; lastTerm: number };
   'no-majority': { candidates: readonly NodeId[] };
+  /** The attempts end, because their nodes follow the former leader again. */
+  rejoin: Leadership & { followers: readonly NodeId[] };
   /** A node gives up its pre-vote, because another node has started that term. */
   withdrawal: { candidate: NodeId; term: number };
   defeat: Tally & { cause: DefeatCause };

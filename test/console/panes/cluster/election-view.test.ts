@@ -122,6 +122,29 @@ it('shows both logs beside the refusal of an older log, on every screen', async 
   expect(played.screenAt(step - 1, { columns: 80, rows: 20 })).not.toContain('─ LOG ');
 });
 
+it('shows the refusal of an older log whose node was cut off before the leader died', async () => {
+  const played = await Played.open(3, async (simulation) => {
+    const { env, firstLeader, firstFollowers } = simulation;
+    const [behind, current] = firstFollowers as readonly [NodeId, NodeId];
+    await isolateFollower(simulation);
+    await env.run(env.driver.kv.put('x', '1'));
+    await simulation.setLinks((from) => (from === current ? '--drop 1 --only pre-vote' : null));
+    await simulation.inject('kill', firstLeader);
+    await simulation.pass(1_000);
+    await simulation.heal(1);
+    await env.run(env.driver.act({ type: 'campaign', node: behind }));
+    await simulation.pass(1_000);
+    await simulation.heal(null);
+    await simulation.awaitElection();
+  });
+
+  expect(played.sentences[0]).toContain('is killed');
+  expect(played.sentences.join(' ')).toMatch(/would not vote for n\d: its own log is newer.*wins/);
+  expect([...checkLanes(played.simulation, played.moments, { columns: 120, rows: 48 })]).toEqual(
+    [],
+  );
+});
+
 it('fits a split vote into 120x40', async () => {
   const played = await Played.open(5, async (simulation) => {
     await simulation.setLinks(() => '--delay 60ms');
@@ -136,28 +159,36 @@ it('fits a split vote into 120x40', async () => {
 });
 
 describe('failed attempts', () => {
-  const endings: readonly (readonly [string, Run])[] = [
-    ['the fault is healed', (simulation) => simulation.heal(null)],
+  const endings: readonly (readonly [string, Run, RegExp])[] = [
+    [
+      'the fault is healed',
+      (simulation) => simulation.heal(null),
+      /no node can win.*\nA fault ends.*\n(.*\n)?n\d hears n\d again.*still leads term 1\.$/,
+    ],
     [
       'their node is killed',
       (simulation) => simulation.inject('kill', simulation.firstFollowers[0] as NodeId),
+      /no node can win.*$/,
     ],
   ];
 
-  it.each(endings)('are played after %s, and stay before a later election', async (_, end) => {
-    const { simulation, sentences } = await Played.open(5, async (each) => {
-      await isolateFollower(each);
-      await end(each);
-      await each.pass(3_000);
-    });
-    expect(sentences[0]).toMatch(/A fault begins.*isolate/);
-    expect(sentences.at(-1)).toContain('no node can win');
+  it.each(endings)(
+    'are played after %s, and stay before a later election',
+    async (_, end, last) => {
+      const { simulation, sentences } = await Played.open(5, async (each) => {
+        await isolateFollower(each);
+        await end(each);
+        await each.pass(3_000);
+      });
+      expect(sentences[0]).toMatch(/A fault begins.*isolate/);
+      expect(sentences.join('\n')).toMatch(last);
 
-    await loseLeader('kill')(simulation);
-    const navigator = new RecordingNavigator(simulation.recording);
-    const beginnings = [1, 2].map(() => navigator.go('election-back')?.election?.steps[0]?.text);
-    expect(beginnings).toEqual([expect.stringContaining('is killed'), sentences[0]]);
-  });
+      await loseLeader('kill')(simulation);
+      const navigator = new RecordingNavigator(simulation.recording);
+      const beginnings = [1, 2].map(() => navigator.go('election-back')?.election?.steps[0]?.text);
+      expect(beginnings).toEqual([expect.stringContaining('is killed'), sentences[0]]);
+    },
+  );
 
   it('do not include the single request of a node that still has its leader', async () => {
     const played = await Played.open(3, async (simulation) => {
