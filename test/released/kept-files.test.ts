@@ -6,6 +6,7 @@ import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { asNodeId } from '../../src/base/brand.ts';
 import { loadBackupFile } from '../../src/ops/backup/backup-file.ts';
 import { readDeployment } from '../../src/ops/cluster/deployment/deployment.ts';
 import { readLedger } from '../../src/ops/cluster/faults/ledger.ts';
@@ -114,7 +115,9 @@ describe.each(listSamples('files'))('the sample %s', (name) => {
     const read = (file: string) => JSON.parse(readFileSync(join(data, file), 'utf8'));
 
     expect(Object.fromEntries(readFeatures(realFiles, data))).toEqual(read('features.json'));
-    expect(readKnownDisk(realFiles, data, 'n2')).toMatchObject(read('peer-disks.json').peers.n2);
+    expect(readKnownDisk(realFiles, data, asNodeId('n2'))).toMatchObject(
+      read('peer-disks.json').peers.n2,
+    );
   });
 
   it('has the files of a deployment', async () => {
