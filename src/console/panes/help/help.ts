@@ -12,7 +12,7 @@ import {
 import { editAtEnd } from '../../../ops/shell/line-editor.ts';
 import { bind } from '../../actions/keys.ts';
 import { moveHint, pageKey } from '../../actions/list.ts';
-import { type Area, scrollTop } from '../../drawing/layout.ts';
+import { type Area, clampIndex, scrollTop } from '../../drawing/layout.ts';
 import { panelTitle, paragraph } from '../../drawing/panel.ts';
 import {
   clickable,
@@ -48,22 +48,48 @@ interface Help {
   readonly filter: string;
   readonly filtering: boolean;
   readonly cursor: number;
+  /** The entry under the cursor. Keys come and go with the cluster's state, so its row can change. */
+  readonly entryId: string | null;
 }
 
 /** With fewer rows for the keys, the help is a list. */
 const MIN_SHEET_ROWS = 5;
 const SHEET_MOVES = ['left', 'right', 'page-up', 'page-down'];
 
-const open = (state: State, palette = false): State =>
-  withOverlay<Help>(state, { type: 'help', palette, filter: '', filtering: palette, cursor: 0 });
+const idOf = ({ group, left, right }: HelpEntry): string => `${group} ${left} ${right}`;
 
-const list = (state: State, own: Help): List => ({
-  cursor: own.cursor,
-  count: listHelp(state, own.filter, own.palette).length,
-  // Many entries take two rows.
-  page: Math.floor((state.size.rows - 8) / 2),
-  select: (cursor) => withOverlay(state, { ...own, cursor }),
-});
+function select(state: State, own: Help, cursor = 0): State {
+  const entry = listHelp(state, own.filter, own.palette)[cursor];
+  return withOverlay(state, { ...own, cursor, entryId: entry === undefined ? null : idOf(entry) });
+}
+
+/** The row of the selected entry. If that entry is gone, it is the row that it had. */
+function findCursor(entries: readonly HelpEntry[], { cursor, entryId }: Help): number {
+  const ids: readonly (string | null)[] = entries.map(idOf);
+  const found = ids[cursor] === entryId ? cursor : ids.indexOf(entryId);
+  return found >= 0 ? found : clampIndex(cursor, ids.length);
+}
+
+const open = (state: State, palette = false): State =>
+  select(state, {
+    type: 'help',
+    palette,
+    filter: '',
+    filtering: palette,
+    cursor: 0,
+    entryId: null,
+  });
+
+function list(state: State, own: Help): List {
+  const entries = listHelp(state, own.filter, own.palette);
+  return {
+    cursor: findCursor(entries, own),
+    count: entries.length,
+    // Many entries take two rows.
+    page: Math.floor((state.size.rows - 8) / 2),
+    select: (cursor) => select(state, own, cursor),
+  };
+}
 
 export const helpPage: Overlay<Help> = {
   type: 'help',
@@ -101,9 +127,8 @@ export const helpPage: Overlay<Help> = {
   onKey: (state, own, key) => {
     const name = keyName(key);
     if (name === 'enter') {
-      return (
-        listHelp(state, own.filter, own.palette)[own.cursor]?.run(closed(state)) ?? closed(state)
-      );
+      const entries = listHelp(state, own.filter, own.palette);
+      return entries[findCursor(entries, own)]?.run(closed(state)) ?? closed(state);
     }
     if (name === 'escape' || (!own.filtering && (name === 'q' || name === '?'))) {
       return own.filter === '' || own.palette ? closed(state) : open(state);
@@ -115,7 +140,7 @@ export const helpPage: Overlay<Help> = {
       return moveInSheet(state, own, name ?? '') ?? pageKey(state, list(state, own), key);
     }
 
-    return withOverlay(state, { ...own, filter, cursor: 0 });
+    return select(state, { ...own, filter });
   },
   hints: (state) => [['Enter', 'run'], ['/', 'filter'], moveHint(state), ['Esc', 'close']],
 };
@@ -146,16 +171,17 @@ function moveInSheet(state: State, own: Help, name: string): State | null {
   const move = binding?.action ?? (name === 'space' ? 'page-down' : name);
   if (!SHEET_MOVES.includes(move)) return null;
 
-  const { pages } = planSheet(listHelp(state, own.filter, own.palette), own, viewArea(state));
+  const entries = listHelp(state, own.filter, own.palette);
+  const cursor = findCursor(entries, own);
+  const { pages } = planSheet(entries, own, viewArea(state));
   const shown = pages.map((page) => entriesOf(page.flat()));
-  const at = shown.findIndex((entries) => entries.includes(own.cursor));
+  const at = shown.findIndex((page) => page.includes(cursor));
   if (at < 0) return null;
 
-  const select = (cursor = 0): State => withOverlay(state, { ...own, cursor });
-  if (move === 'page-up') return select(shown[at - 1]?.[0]);
-  if (move === 'page-down') return select((shown[at]?.at(-1) ?? 0) + 1);
+  if (move === 'page-up') return select(state, own, shown[at - 1]?.[0]);
+  if (move === 'page-down') return select(state, own, (shown[at]?.at(-1) ?? 0) + 1);
 
-  return select(findNeighbour(pages, own.cursor, move === 'left' ? -1 : 1));
+  return select(state, own, findNeighbour(pages, cursor, move === 'left' ? -1 : 1));
 }
 
 function helpRow(lead: string, name: string, nameWidth: number, summary: string): Row {
@@ -238,12 +264,18 @@ function drawEntries(
   glyphs: Glyphs,
 ): readonly Row[] {
   const entries = listHelp(state, overlay.filter, overlay.palette);
-  const { cursor } = overlay;
+  const cursor = findCursor(entries, overlay);
   const selected = entries[cursor];
   if (entries.length === 0) return [textRow(' Nothing matches.', 'dim')];
 
   const { pages, room } = planSheet(entries, overlay, { width, height });
-  const lines = listLines(entries, entriesOf(pages.flat(2)).length, overlay, width, glyphs);
+  const lines = listLines(
+    entries,
+    entriesOf(pages.flat(2)).length,
+    { ...overlay, cursor },
+    width,
+    glyphs,
+  );
   const rows = lines.map(({ row }) => row);
   const page = pages.find((each) => entriesOf(each.flat()).includes(cursor));
   if (page === undefined || selected === undefined) {

@@ -80,3 +80,17 @@ it("shows the user's keys, and finds a key by its label", () => {
   expect(wordsOf(open({ keymap }))).toContain('Ctrl-G heal all faults');
   expect(wordsOf(open({ keymap }, '/', 'heal all'))).toContain('▸ Ctrl-G End all faults.');
 });
+
+it.each([
+  ['the cheat sheet', ['?']],
+  ['the palette', ['ctrl-p']],
+])('keeps the cursor of %s on its entry when the entries change', (name, keys) => {
+  const start = consoleState();
+  const row = listHelp(start, '', name === 'the palette').findIndex(({ left }) => left === ':');
+  const before = press(start, [...keys, ...Array<string>(row).fill('down')]).state;
+  const after = { ...before, capabilities: new Set<never>() };
+  expect(listHelp(after, '', name === 'the palette')[row]?.left).not.toBe(':');
+
+  expect(wordsOf(after)).toContain('▸ : ');
+  expect(press(after, ['enter']).state.overlay).toEqual(press(start, [':']).state.overlay);
+});

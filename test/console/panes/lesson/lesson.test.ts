@@ -185,6 +185,7 @@ describe('the keys of a lesson', () => {
       filter: '',
       filtering: false,
       cursor: at,
+      entryId: null,
     } as const;
     const { state: closed, effects } = press({ ...state, overlay: help }, ['enter']);
     expect(closed.overlay).toBeNull();
