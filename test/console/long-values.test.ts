@@ -95,6 +95,20 @@ describe('an open key', () => {
     expect(session.store.rows.get('k')?.value).toBe(settings('old'));
   });
 
+  it('restores the exact value after letters were typed in the preview', async () => {
+    const session = await opened(['old', 'new']);
+    await session.press('j', 'r');
+    await session.press('y', 'j', 'enter');
+    expect(session.store.rows.get('k')?.value).toBe('old');
+  });
+
+  it('says that Esc keeps a draft once an old version is being edited', async () => {
+    const session = await opened(['old', 'new']);
+    expect(await session.press('j', 'r')).toContain('Esc close');
+    expect(await session.press('right', 'x')).toContain('Esc keep draft');
+    expect(await session.press('escape')).toContain('Your draft is kept.');
+  });
+
   it.each([
     ['JSON', JSON.stringify({ items: Array(60_000).fill('fourteen bytes'), last: 'END' })],
     ['text', `${'拉萨'.repeat(170_000)}END`],

@@ -45,6 +45,8 @@ export const draftOf = ({ origin, layout, line }: KeyEdit): Draft => ({
 export const valueOfEdit = (edit: KeyEdit): string => valueOfDraft(draftOf(edit));
 export const isChanged = (edit: KeyEdit): boolean =>
   valueOfEdit(edit) !== (edit.origin?.value ?? '');
+export const hasDraft = (edit: KeyEdit): boolean =>
+  isChanged(edit) && (edit.purpose === 'edit' || edit.stage === 'typing');
 export const isPreviewed = ({ stage }: KeyEdit): boolean => stage !== 'typing' && stage !== 'busy';
 export const isEditable = ({ line }: KeyEdit): boolean => findEditProblem(line.text) === null;
 

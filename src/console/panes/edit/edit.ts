@@ -49,6 +49,7 @@ import { renderSearchLine } from '../../widgets/pager.ts';
 import {
   draftOf,
   entersNewLine,
+  hasDraft,
   isChanged,
   isEditable,
   isPreviewed,
@@ -115,6 +116,8 @@ export const valueEditor: Overlay<KeyEdit> = {
     }
     if (name === 'ctrl-o' && !isNonUtf8ByteText(edit.line.text)) return openEditor(state, edit);
     if (!isEditable(edit)) return state;
+    // People answer with y, or scroll with j. Neither may end up in the restored value.
+    if (edit.purpose === 'restore' && isPreviewed(edit) && key.type === 'text') return state;
 
     const line = applyValueEditorInput(edit.line, key, edit.base?.value);
     return withOverlay<KeyEdit>(state, {
@@ -215,9 +218,6 @@ function findMatchOffset(
 
 const dropDraft = (state: State, { key, purpose }: KeyEdit): State =>
   purpose === 'edit' ? setDraft(state, key, null) : state;
-
-const hasDraft = (edit: KeyEdit): boolean =>
-  isChanged(edit) && (edit.purpose === 'edit' || edit.stage === 'typing');
 
 const discard = (state: State, edit: KeyEdit): State =>
   notify(closed(dropDraft(state, edit)), 'The edit was discarded.');

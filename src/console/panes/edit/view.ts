@@ -15,6 +15,7 @@ import type { State } from '../../state/state.ts';
 import { readValueChange, renderValueChange } from '../../widgets/key-parts.ts';
 import {
   entersNewLine,
+  hasDraft,
   isChanged,
   isEditable,
   isPreviewed,
@@ -110,7 +111,7 @@ export function listEditHints(state: State, edit: KeyEdit): readonly Hint[] {
   }
 
   const submit: Hint = [entersNewLine(edit) ? 'Ctrl-S' : 'Enter', save];
-  const close: Hint = ['Esc', isChanged(edit) && edit.purpose === 'edit' ? 'keep draft' : 'close'];
+  const close: Hint = ['Esc', hasDraft(edit) ? 'keep draft' : 'close'];
   const others: readonly Hint[] = [
     ['Ctrl-X', 'exit'],
     ['Ctrl-O', 'editor'],
