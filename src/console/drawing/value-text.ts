@@ -98,11 +98,25 @@ function layOutJson(json: string): ValueText {
   if (isNestedTooDeeply(json)) return unindented('it is nested too deeply');
 
   const readable = toReadableText(json);
-  const lines = indentJson(readable, MAX_JSON_LINES);
+  const lines = indentNatively(readable) ?? indentJson(readable, MAX_JSON_LINES);
   if (lines.length > MAX_JSON_LINES) return unindented('it would have too many lines');
 
   const escaped = isSingleWidthText(readable) ? lines : escapeLines(lines);
   return { kind: 'JSON', wrapping: 'value', lines: escaped, findStyles: styleJsonName };
+}
+
+/**
+ * Gives the lines of `indentJson` at a fraction of its cost. Null if parsing would change the JSON,
+ * for example by rounding a number.
+ */
+function indentNatively(json: string): readonly string[] | null {
+  const compact = json.trim();
+  if (compact.includes('\n')) return null;
+
+  const parsed: unknown = JSON.parse(compact);
+  return JSON.stringify(parsed) === compact
+    ? JSON.stringify(parsed, null, 2).split('\n', MAX_JSON_LINES + 1)
+    : null;
 }
 
 function styleJsonName(line: string): readonly StyledRange[] {

@@ -31,6 +31,17 @@ describe('a value that is not UTF-8', () => {
 });
 
 describe('a value that is JSON', () => {
+  it('has the same lines whether or not it is stored without spaces', () => {
+    fc.assert(
+      fc.property(fc.array(fc.jsonValue({ maxDepth: 4 })), (items) => {
+        expect(textsOf(JSON.stringify(items), 80)).toEqual(
+          textsOf(JSON.stringify(items, null, 1), 80),
+        );
+      }),
+      { seed: 1 },
+    );
+  });
+
   it('keeps its numbers, order and repeated names', () => {
     const value = '{"b":12345678901234567890,"2":1.0,"1":[1e400,-0,{ }],"b":"\\u00e9 ,:"}';
     expect(textsOf(value, 80)).toEqual([
