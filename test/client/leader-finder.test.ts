@@ -191,13 +191,11 @@ describe('members that have changed', () => {
                 },
         };
       },
-      ...{
-        token: 'token',
-        ca: null,
-        dialTimeoutMs: 1_000,
-        onNotification: () => {},
-        onClose: () => {},
-      },
+      token: 'token',
+      ca: null,
+      dialTimeoutMs: 1_000,
+      onNotification: () => {},
+      onClose: () => {},
       onOpen: (endpoint, connection) => void finder.learnMembers(endpoint, connection),
     });
     const finder: LeaderFinder = new LeaderFinder(
@@ -259,13 +257,11 @@ describe('members that have moved', () => {
           },
         };
       },
-      ...{
-        token: 'token',
-        ca: null,
-        dialTimeoutMs: 1_000,
-        onNotification: () => {},
-        onClose: () => {},
-      },
+      token: 'token',
+      ca: null,
+      dialTimeoutMs: 1_000,
+      onNotification: () => {},
+      onClose: () => {},
       onOpen: (endpoint, connection) => void finder.learnMembers(endpoint, connection),
     });
     const finder: LeaderFinder = new LeaderFinder(

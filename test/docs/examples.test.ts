@@ -7,16 +7,18 @@ const FENCE = '```';
 
 it('reads files and commands in the order of the page, and skips other blocks', () => {
   const page = [
-    ...[`${FENCE}js title="a.mjs"`, 'one();', FENCE],
-    ...[`${FENCE}sh`, '$ skipped', FENCE],
-    ...[
-      `  ${FENCE}console`,
-      '  $ first \\',
-      '    continued',
-      '  $ second   # exit code 3',
-      '  (nil)',
-      `  ${FENCE}`,
-    ],
+    `${FENCE}js title="a.mjs"`,
+    'one();',
+    FENCE,
+    `${FENCE}sh`,
+    '$ skipped',
+    FENCE,
+    `  ${FENCE}console`,
+    '  $ first \\',
+    '    continued',
+    '  $ second   # exit code 3',
+    '  (nil)',
+    `  ${FENCE}`,
   ].join('\n');
   expect(parseExamples(page)).toMatchObject([
     { name: 'a.mjs', text: 'one();\n' },

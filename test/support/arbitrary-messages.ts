@@ -86,8 +86,12 @@ const configurations = fc
       .map(([host, path]) => `wss://${host}/${encodeURI(path)}`),
   })
   .map(({ names: [learner = FROM, ...voters], url }) => ({
-    ...{ voters, outgoing: voters.slice(1), learners: [learner], joining: [learner] },
-    ...{ addresses: { [learner]: url }, removed: [asNodeId('n6')] },
+    voters,
+    outgoing: voters.slice(1),
+    learners: [learner],
+    joining: [learner],
+    addresses: { [learner]: url },
+    removed: [asNodeId('n6')],
   }));
 
 /** Any message that a correct node may send. */

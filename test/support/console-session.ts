@@ -54,19 +54,15 @@ export class ConsoleSession {
       },
       openEditor: async (text) => this.editor(text),
       navigator: new RecordingNavigator(this.#recording),
-      ...{
-        quit: nothing,
-        suspend: nothing,
-        redraw: nothing,
-        copy: nothing,
-        lesson: nothing,
-        record: nothing,
-      },
-      ...{
-        openLesson: async () => '',
-        playScenario: async () => '',
-        saveRecording: async (file) => file ?? 'recording.ndjson',
-      },
+      quit: nothing,
+      suspend: nothing,
+      redraw: nothing,
+      copy: nothing,
+      lesson: nothing,
+      record: nothing,
+      openLesson: async () => '',
+      playScenario: async () => '',
+      saveRecording: async (file) => file ?? 'recording.ndjson',
     });
     const start = { ...consoleState(undefined, this.driver.status()), ...changes };
     this.#console = new Store(

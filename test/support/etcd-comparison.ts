@@ -230,12 +230,10 @@ export class Comparison {
     const { draw } = this;
     const drawn = draw.is(0.3) ? 0 : draw.someRevision();
     await this.openWatch({
-      ...{
-        key: draw.key(),
-        range_end: draw.rangeEnd(),
-        prev_kv: draw.is(0.5),
-        watch_id: draw.pick([0, 7]),
-      },
+      key: draw.key(),
+      range_end: draw.rangeEnd(),
+      prev_kv: draw.is(0.5),
+      watch_id: draw.pick([0, 7]),
       start_revision: drawn === this.#compacted && drawn > 0 ? drawn + 1 : drawn,
       filters: draw.pick([[], [], ['NOPUT'], ['NODELETE']] as const),
     });

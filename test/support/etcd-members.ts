@@ -93,11 +93,9 @@ export async function startEtcdMembers(options: EtcdMembersOptions = {}): Promis
   const commandLines: (readonly string[])[] = [];
   for (const [at, name] of names.entries()) {
     const identity = [
-      ...[
-        `--name=${name}`,
-        `--data-dir=${file(name)}`,
-        `--initial-advertise-peer-urls=${peers[at]}`,
-      ],
+      `--name=${name}`,
+      `--data-dir=${file(name)}`,
+      `--initial-advertise-peer-urls=${peers[at]}`,
       `--initial-cluster=${names.map((each, place) => `${each}=${peers[place]}`).join(',')}`,
     ];
     const snapshot = snapshots[at];

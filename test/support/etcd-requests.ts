@@ -97,22 +97,18 @@ export class EtcdRequests {
         : (['ASCEND', 'DESCEND'] as const),
     );
     return {
-      ...{
-        ...this.#bounds(),
-        limit,
-        sort_target,
-        sort_order,
-        serializable: this.is(0.3),
-        keys_only: this.is(0.2),
-        count_only: this.is(0.1),
-      },
+      ...this.#bounds(),
+      limit,
+      sort_target,
+      sort_order,
+      serializable: this.is(0.3),
+      keys_only: this.is(0.2),
+      count_only: this.is(0.1),
       revision: this.is(0.3) ? this.someRevision() : this.pick([0, 0, 0, -1]),
-      ...{
-        min_mod_revision: filter(),
-        max_mod_revision: filter(),
-        min_create_revision: filter(),
-        max_create_revision: filter(),
-      },
+      min_mod_revision: filter(),
+      max_mod_revision: filter(),
+      min_create_revision: filter(),
+      max_create_revision: filter(),
     };
   }
 
@@ -120,12 +116,10 @@ export class EtcdRequests {
     const ignore_value = this.is(0.08);
     const ignore_lease = this.is(0.08);
     return {
-      ...{
-        key: this.is(0.005) ? NONE : this.key(),
-        prev_kv: this.is(0.3),
-        ignore_value,
-        ignore_lease,
-      },
+      key: this.is(0.005) ? NONE : this.key(),
+      prev_kv: this.is(0.3),
+      ignore_value,
+      ignore_lease,
       value: ignore_value && this.is(0.9) ? NONE : this.pick(VALUES),
       lease: this.is(ignore_lease ? 0.05 : 0.2) ? this.lease() : 0,
     };

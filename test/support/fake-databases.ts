@@ -22,20 +22,17 @@ export const databaseOfMiB = (
 /** n1 leads, and all is well. */
 export function statusesOfDatabases(): ClusterStatus {
   const progress: Partial<MemberStatus> = {
-    ...{
-      term: asTerm(3),
-      commitIndex: asLogIndex(36_118),
-      appliedIndex: asLogIndex(36_118),
-      lastIndex: asLogIndex(36_118),
-    },
-    ...{
-      durableIndex: asLogIndex(36_118),
-      revision: asRevision(24_700),
-      keys: 2_001,
-      version: '3.4.23',
-      sessions: 0,
-    },
-    ...{ tail: { first: asLogIndex(0), terms: [] }, election: null },
+    term: asTerm(3),
+    commitIndex: asLogIndex(36_118),
+    appliedIndex: asLogIndex(36_118),
+    lastIndex: asLogIndex(36_118),
+    durableIndex: asLogIndex(36_118),
+    revision: asRevision(24_700),
+    keys: 2_001,
+    version: '3.4.23',
+    sessions: 0,
+    tail: { first: asLogIndex(0), terms: [] },
+    election: null,
     configuration: { voters: fakeIds(3), outgoing: [], learners: [] },
   };
   const peers = ['n2', 'n3'].map((id) => fakePeer(id, 36_118));

@@ -13,8 +13,22 @@ const FONTS =
 const BACKGROUND = '#161b22';
 const FOREGROUND = '#d6dde5';
 const SIXTEEN = [
-  ...['#161b22', '#ff7b72', '#56d364', '#e3b341', '#79b8ff', '#d2a8ff', '#56d4dd', '#d6dde5'],
-  ...['#8b96a3', '#ffa198', '#7ee787', '#f2cc60', '#a5d0ff', '#e2c5ff', '#8be9f0', '#ffffff'],
+  '#161b22',
+  '#ff7b72',
+  '#56d364',
+  '#e3b341',
+  '#79b8ff',
+  '#d2a8ff',
+  '#56d4dd',
+  '#d6dde5',
+  '#8b96a3',
+  '#ffa198',
+  '#7ee787',
+  '#f2cc60',
+  '#a5d0ff',
+  '#e2c5ff',
+  '#8be9f0',
+  '#ffffff',
 ];
 
 interface CellStyle {

@@ -95,7 +95,8 @@ export function dialWebSocket<Taken>(
       socket = new WebSocket(url, {
         ...webSocketLimitOptions(LIMITS.replyFrameBytes),
         ...webSocketMaskOptions(url),
-        ...{ lookup, ...tls },
+        lookup,
+        ...tls,
         ...(node === undefined ? {} : { checkServerIdentity: createCertificateVerifier(node) }),
         headers: handshakeHeadersOf(options),
         followRedirects: false,

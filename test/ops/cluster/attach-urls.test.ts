@@ -23,16 +23,15 @@ let server: NodeWebSocketServer;
 beforeEach(async () => {
   dir = await mkdtemp(join(tmpdir(), 'raftkv-attach-'));
   server = await startWebSocketServer({
-    ...{
-      self: asNodeId('n1'),
-      clusterId: CLUSTER,
-      members: MEMBERS,
-      tokens: accessTokens(TOKENS),
-      hostNames: [],
-      host: '127.0.0.1',
-      port: 0,
-    },
-    ...{ tls: null, log: () => {} },
+    self: asNodeId('n1'),
+    clusterId: CLUSTER,
+    members: MEMBERS,
+    tokens: accessTokens(TOKENS),
+    hostNames: [],
+    host: '127.0.0.1',
+    port: 0,
+    tls: null,
+    log: () => {},
     onConnection: (socket, { role }) =>
       void new RpcSocket(socket, { role, handlers: new Map(), log: () => {}, clock: realClock }),
   });

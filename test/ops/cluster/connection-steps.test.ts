@@ -19,7 +19,11 @@ beforeEach(async () => {
     hostNames: [],
   };
   server = await startWebSocketServer({
-    ...{ ...self, host: '127.0.0.1', port: 0, tls: null, log: () => {} },
+    ...self,
+    host: '127.0.0.1',
+    port: 0,
+    tls: null,
+    log: () => {},
     onConnection: (socket, { role }) =>
       void new RpcSocket(socket, { role, handlers: new Map(), log: () => {}, clock: realClock }),
   });

@@ -55,18 +55,19 @@ it('takes the state of its own processes from the system, and of a member that w
     { ID: 4, name: 'n4', clientURLs: [running.url] },
   ];
   const local: LocalEtcdMemberController = {
-    ...{
-      handlers: {},
-      ownsNodes: false,
-      retire: async () => [],
-      reviveProxy: async () => false,
-      poll: async () => ({ faults: [] }),
-      detach: () => {},
-      close: async () => {},
-    },
+    handlers: {},
+    ownsNodes: false,
+    retire: async () => [],
+    reviveProxy: async () => false,
+    poll: async () => ({ faults: [] }),
+    detach: () => {},
+    close: async () => {},
   };
   const driver = new EtcdDriver({
-    ...{ name: 'lab', dir: '/lab', local, watch: false },
+    name: 'lab',
+    dir: '/lab',
+    local,
+    watch: false,
     caller: new EtcdCaller(new EtcdTransport([stopped, running.url], NO_CREDENTIALS), []),
     findProcess: async (id) => (id === 'n1' ? { state: 'paused', pid: 4_211 } : null),
   });

@@ -26,14 +26,14 @@ const MEMBERS = [member('n1', 'bdae9bbc11dd390d'), member('n2', '2943212f5e2cf73
 /** As etcd 3.4.23 answers. */
 const LEADER_VARIABLES = {
   'raft.status': {
-    ...{
-      id: '3760a4ec3b84f7fa',
-      term: 2,
-      vote: '3760a4ec3b84f7fa',
-      commit: 13,
-      lead: '3760a4ec3b84f7fa',
-    },
-    ...{ raftState: 'StateLeader', applied: 13, leadtransferee: '0' },
+    id: '3760a4ec3b84f7fa',
+    term: 2,
+    vote: '3760a4ec3b84f7fa',
+    commit: 13,
+    lead: '3760a4ec3b84f7fa',
+    raftState: 'StateLeader',
+    applied: 13,
+    leadtransferee: '0',
     progress: {
       '2943212f5e2cf73': { match: 8, next: 14, state: 'StateReplicate' },
       '3760a4ec3b84f7fa': { match: 13, next: 14, state: 'StateReplicate' },

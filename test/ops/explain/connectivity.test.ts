@@ -35,13 +35,11 @@ it('leaves out nodes that run and could not replace another yet', () => {
     id: string,
     changes: Partial<PeerReplicationStatus> = {},
   ): PeerReplicationStatus => ({
-    ...{
-      id: asNodeId(id),
-      state: 'replicate',
-      matchIndex: asLogIndex(100_000),
-      nextIndex: asLogIndex(100_001),
-      inflight: 0,
-    },
+    id: asNodeId(id),
+    state: 'replicate',
+    matchIndex: asLogIndex(100_000),
+    nextIndex: asLogIndex(100_001),
+    inflight: 0,
     heardAgoMs: asMillis(5),
     ...changes,
   });

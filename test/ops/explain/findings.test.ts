@@ -12,15 +12,13 @@ import {
 import { examine } from '../../support/findings.ts';
 
 const won = (ageMs: number, node: string, term: number): ClusterEvent => ({
-  ...{
-    seq: ageMs,
-    time: FAKE_NOW - ageMs,
-    node: asNodeId(node),
-    kind: 'role',
-    severity: 'info',
-    text: '',
-    fault: null,
-  },
+  seq: ageMs,
+  time: FAKE_NOW - ageMs,
+  node: asNodeId(node),
+  kind: 'role',
+  severity: 'info',
+  text: '',
+  fault: null,
   raft: {
     type: 'role',
     role: 'leader',

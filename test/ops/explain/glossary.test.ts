@@ -17,24 +17,20 @@ const why = (about: string): string =>
 
 describe('the glossary', () => {
   it.each([
-    ...[
-      'log matching',
-      'election restriction',
-      'snapshot',
-      'prevote',
-      'random timeouts',
-      'AppendEntries',
-      'nextIndex',
-      'split brain',
-    ],
-    ...[
-      'what is persisted',
-      'learner',
-      'log compaction',
-      'majority',
-      'What is the Log Matching property?',
-      'append entries RPC',
-    ],
+    'log matching',
+    'election restriction',
+    'snapshot',
+    'prevote',
+    'random timeouts',
+    'AppendEntries',
+    'nextIndex',
+    'split brain',
+    'what is persisted',
+    'learner',
+    'log compaction',
+    'majority',
+    'What is the Log Matching property?',
+    'append entries RPC',
   ])('answers why %s', (question) => {
     expect(why(question)).toMatch(/\)\. To see it: raftkv-tui (learn|scenario) /);
   });

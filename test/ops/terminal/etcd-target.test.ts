@@ -30,8 +30,11 @@ describe('the login for etcd', () => {
       ETCDCTL_USER: 'root:a:b',
     };
     expect(await readEtcdCredentials(NONE, null, env)).toEqual({
-      ...{ ca: `${PEM}ca`, cert: `${PEM}cert`, key: `${PEM}key` },
-      ...{ user: 'root', password: 'a:b' },
+      ca: `${PEM}ca`,
+      cert: `${PEM}cert`,
+      key: `${PEM}key`,
+      user: 'root',
+      password: 'a:b',
     });
     const options = { ...NONE, user: 'ann', passwordFile: file('password') };
     expect(await readEtcdCredentials(options, null, env)).toMatchObject({

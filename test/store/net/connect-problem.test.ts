@@ -36,16 +36,15 @@ afterEach(async () => {
 
 async function serve(tls: TlsCredentials | null): Promise<number> {
   const server = await startWebSocketServer({
-    ...{
-      self: asNodeId('n1'),
-      clusterId: CLUSTER,
-      members: MEMBERS,
-      tokens: accessTokens(TOKENS),
-      hostNames: [],
-      host: '127.0.0.1',
-      port: 0,
-    },
-    ...{ tls, log: () => {} },
+    self: asNodeId('n1'),
+    clusterId: CLUSTER,
+    members: MEMBERS,
+    tokens: accessTokens(TOKENS),
+    hostNames: [],
+    host: '127.0.0.1',
+    port: 0,
+    tls,
+    log: () => {},
     onConnection: (socket, { role }) =>
       void new RpcSocket(socket, { role, handlers: new Map(), log: () => {}, clock: realClock }),
   });

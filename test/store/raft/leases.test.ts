@@ -140,9 +140,19 @@ describe('a lease among members with different election timeouts', () => {
       electionMs: asMillis(ELECTION_MS),
     } as const;
     members.cluster.hand({
-      ...{ ...greeting, incarnation: 77, round: 1, answers: null, asks: true },
-      ...{ disk: 'empty', lastIndex: asLogIndex(0), lastTerm: asTerm(0), leads: false },
-      ...{ features: [], version: '0.1.0', members: null, isFirstStart: false },
+      ...greeting,
+      incarnation: 77,
+      round: 1,
+      answers: null,
+      asks: true,
+      disk: 'empty',
+      lastIndex: asLogIndex(0),
+      lastTerm: asTerm(0),
+      leads: false,
+      features: [],
+      version: '0.1.0',
+      members: null,
+      isFirstStart: false,
     });
     expect(members.readsAlone(N1)).toBe(false);
   });

@@ -28,14 +28,12 @@ it.each<[string, Partial<FaultHost>]>([
       now: () => 0,
       members: async () => NODES,
       state: async () => 'up',
-      ...{
-        write: unused,
-        recordEnded: unused,
-        control: unused,
-        losePower: unused,
-        corrupt: unused,
-        push: unused,
-      },
+      write: unused,
+      recordEnded: unused,
+      control: unused,
+      losePower: unused,
+      corrupt: unused,
+      push: unused,
       ...abilities,
     };
     const action = {

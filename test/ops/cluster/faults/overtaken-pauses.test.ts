@@ -29,7 +29,9 @@ function fakeHost() {
     push: async (node) => {
       if (states.get(node) === 'down') throw new Error('It is not running.');
     },
-    ...{ recordEnded: unused, losePower: unused, corrupt: unused },
+    recordEnded: unused,
+    losePower: unused,
+    corrupt: unused,
   };
   return { host, states, commands: () => ledger.faults.map(({ command }) => command) };
 }

@@ -156,12 +156,12 @@ describe('a client with an invalid :authority', () => {
 
     const session = open();
     const call = session.request({
-      ...{
-        ':method': 'POST',
-        ':path': '/etcdserverpb.KV/Range',
-        ':authority': `#initially=[${endpoint}]`,
-      },
-      ...{ 'content-type': 'application/grpc', 'user-agent': 'grpc-go/1.38.0', te: 'trailers' },
+      ':method': 'POST',
+      ':path': '/etcdserverpb.KV/Range',
+      ':authority': `#initially=[${endpoint}]`,
+      'content-type': 'application/grpc',
+      'user-agent': 'grpc-go/1.38.0',
+      te: 'trailers',
     });
     await expect(once(call.end(Buffer.alloc(5)), 'response')).rejects.toThrow('PROTOCOL_ERROR');
     await expect

@@ -200,13 +200,11 @@ describe('two members', () => {
     const { a, b } = await pair();
     const reply = (matched: number | null, readRound: number, term = 1): RaftMessage => ({
       type: 'append-reply',
-      ...{
-        from: n1,
-        to: n2,
-        term: asTerm(term),
-        readRound,
-        hint: { index: asLogIndex(9), term: asTerm(1) },
-      },
+      from: n1,
+      to: n2,
+      term: asTerm(term),
+      readRound,
+      hint: { index: asLogIndex(9), term: asTerm(1) },
       matched: matched === null ? null : asLogIndex(matched),
     });
     const last = timeoutNow(n1, n2);

@@ -10,15 +10,13 @@ import type { ConnectionQueue } from '../../../../src/store/net/rpc/connection-q
 import { FrameAdmission } from '../../../../src/store/net/rpc/frame-admission.ts';
 
 const BOUNDS: CallAdmissionLimits = {
-  ...{
-    calls: [20, 100],
-    targetMs: 100,
-    reservedCalls: 2,
-    turnFrames: 10,
-    turnMs: 10,
-    maxWaitMs: 50,
-    refusalShare: 0.1,
-  },
+  calls: [20, 100],
+  targetMs: 100,
+  reservedCalls: 2,
+  turnFrames: 10,
+  turnMs: 10,
+  maxWaitMs: 50,
+  refusalShare: 0.1,
 };
 
 /** A node whose clock and turns are moved by hand. */

@@ -13,16 +13,18 @@ import {
 } from '../../../../src/store/storage/snapshots/snapshot-format.ts';
 
 const LOG = [
-  ...[
-    'o',
-    'p 1 1 0 1 aone',
-    'p 0 0 0 2 ézwei',
-    'p 1 2 1 1 athree',
-    'o',
-    'c 5 1 0 2 - 😀😀',
-    'c 5 2 0 1 5 athreefour',
-  ],
-  ...['c 5 3 0 1 5 athreefive', 'p 0 0 0 1 b', 'd 1 3 2 b', 'p 0 0 0 1 \uffff\0"', 'd 0 0 0 none'],
+  'o',
+  'p 1 1 0 1 aone',
+  'p 0 0 0 2 ézwei',
+  'p 1 2 1 1 athree',
+  'o',
+  'c 5 1 0 2 - 😀😀',
+  'c 5 2 0 1 5 athreefour',
+  'c 5 3 0 1 5 athreefive',
+  'p 0 0 0 1 b',
+  'd 1 3 2 b',
+  'p 0 0 0 1 \uffff\0"',
+  'd 0 0 0 none',
 ];
 const STATE_HASH = 7_645_963_574_602_523;
 const CLUSTER_ID = '0123456789abcdef0123456789abcdef';
