@@ -16,6 +16,7 @@ export function argumentsOf<Options extends ParseArgsOptionsConfig>(
     console.log(describedAtTop(file));
     process.exit(0);
   }
+
   try {
     return parseArgs<{ options: Options; allowPositionals: true }>({
       options,

@@ -61,6 +61,7 @@ async function startCluster(
     home,
     ...(values['etcd-api'] ? ['--etcd-api', '--etcd-no-login'] : []),
   ];
+
   await promisify(execFile)(process.execPath, [resolve(build, 'bin/raftkv-tui.js'), ...start]);
   const client = await RaftKvClient.local({ home });
   const statuses = () => Promise.all(NODES.map((id) => client.status(id)));
@@ -71,16 +72,19 @@ async function startCluster(
   const close = (): void => {
     for (const each of [client, ...targets]) each.close();
   };
+
   cleanup.add(close);
   const processorMs = async (): Promise<number> =>
     (await statuses()).reduce(
       (sum, { processor }) => sum + (processor?.userMs ?? 0) + (processor?.systemMs ?? 0),
       0,
     );
+
   const stop = (): Promise<unknown> => {
     close();
     return stopCluster({ home, name: 'default' });
   };
+
   await client.put('key', VALUE);
   const turn = async (): Promise<Cost> => {
     const before = await processorMs();
@@ -94,12 +98,14 @@ async function startCluster(
           : target.put(`key/${left % 1_000}`, VALUE));
       }
     };
+
     await Promise.all(Array.from({ length: clients }, work));
     return {
       elapsedMs: performance.now() - startedAt,
       processorMs: (await processorMs()) - before,
     };
   };
+
   return { turn, stop };
 }
 
@@ -109,11 +115,13 @@ async function measureSet(ownStartsFirst: boolean): Promise<readonly [Cost, Cost
     ...(await startCluster(build)),
     cost: { processorMs: 0, elapsedMs: 0 },
   });
+
   const builds = [positionals[0] ?? HERE, HERE] as const;
   const sides = [
     await side(builds[ownStartsFirst ? 1 : 0]),
     await side(builds[ownStartsFirst ? 0 : 1]),
   ] as const;
+
   for (let at = -WARM_UP_TURNS; at < turns; at += 1) {
     for (const { cost, turn } of at % 2 === 0 ? sides : sides.toReversed()) {
       const { elapsedMs, processorMs } = await turn();
@@ -122,6 +130,7 @@ async function measureSet(ownStartsFirst: boolean): Promise<readonly [Cost, Cost
       cost.processorMs += processorMs;
     }
   }
+
   await Promise.all(sides.map(({ stop }) => stop()));
   return ownStartsFirst ? [sides[1].cost, sides[0].cost] : [sides[0].cost, sides[1].cost];
 }

@@ -92,6 +92,7 @@ function honest(
     free[client] = end;
     return { process: `c${client}`, call, at, end, number };
   });
+
   plans.sort((a, b) => a.at - b.at);
   const data = new Map<string, string>();
   let stored = 0;
@@ -106,6 +107,7 @@ function honest(
       data.set(key, value);
       stored += 1;
     }
+
     const base = {
       process,
       call,
@@ -113,11 +115,13 @@ function honest(
       stale: false,
       revision: revisions && !lost ? stored : null,
     } as const;
+
     const outcome = lost ? 'unknown' : 'ok';
     if (kind >= 0.5) {
       return { ...base, outcome, op: 'get', key, result: lost ? null : { value: current } };
     }
     if (kind < 0.35) return { ...base, outcome, op: 'put', key, value };
+
     return {
       ...base,
       outcome,

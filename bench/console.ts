@@ -78,11 +78,13 @@ class Watched {
       cwd: home,
       env,
     });
+
     this.#pty.onData((data) => {
       this.bytes += data.length;
       this.#tail = (this.#tail + data).slice(-65_536);
       this.#heard();
     });
+
     this.exited = new Promise((resolve) => this.#pty.onExit(() => resolve()));
   }
 
@@ -145,6 +147,7 @@ async function opening(): Promise<void> {
     await sleep(300);
     await screen.leave();
   }
+
   record('`attach` to the first frame with all five nodes', times, 'ms');
   console.log(`attach to the first frame with all five nodes: ${summary(times)}`);
   console.log(`  processor time until then: ${summary(processor)}`);
@@ -164,6 +167,7 @@ async function watching(name: string, columns: number, rows: number): Promise<vo
   console.log(
     `${name}, ${columns}x${rows}: ${Math.round(perSecond)} bytes/s, ${share.toFixed(1)} % of a core`,
   );
+
   await screen.leave();
 }
 
@@ -177,15 +181,18 @@ async function keys(name: string): Promise<void> {
     pressed.push(await screen.press('1', 'EVENTS'));
     await sleep(30);
   }
+
   record(
     `key to the output of the view, ${name}`,
     pressed.map(({ tookMs }) => tookMs),
     'ms',
   );
+
   const late = pressed.filter(({ tookMs }) => tookMs > 50).length;
   console.log(
     `key to the bytes of the view, ${name}, 120x40: ${summary(pressed.map(({ tookMs }) => tookMs))}, ${late} over 50 ms`,
   );
+
   console.log(`  of that the console ran: ${summary(pressed.map(({ ranMs }) => ranMs))}`);
   console.log(`  and waited for a processor: ${summary(pressed.map(({ waitedMs }) => waitedMs))}`);
   await screen.leave();

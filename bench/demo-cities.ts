@@ -71,6 +71,7 @@ async function run(limit: number): Promise<Figures> {
     input,
     [...records].map(([key, value]) => `${JSON.stringify({ key, value })}\n`).join(''),
   );
+
   say(`${records.size} cities; starting ${NODES} nodes`);
   await end(program(['start', String(NODES), '--detach', '--quiet']));
   const driver = await openLocalCluster('default', { home, watch: false });
@@ -138,6 +139,7 @@ async function killTwice(
     );
     if (part < 0.5) await driver.act({ type: 'restart', nodes: [leader] });
   }
+
   return kills;
 }
 
@@ -157,6 +159,7 @@ function compare(
     if (found.has(key) || !records.has(key)) extra += 1;
     found.set(key, value);
   }
+
   const keys = [...records.keys()];
   const missing = keys.filter((key) => !found.has(key)).length;
   return {

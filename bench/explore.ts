@@ -31,12 +31,14 @@ async function measureRates(): Promise<void> {
   const { explore, startCluster }: typeof Testing = await import(
     new URL('../dist/testing.js', import.meta.url).href
   );
+
   const test = (world: Testing.World): unknown => world.spawn('app', twentyCalls);
   const search = async (options: Testing.ExploreOptions): Promise<number> => {
     const startedAt = performance.now();
     const { runs } = await explore(test, { ...QUIET, ...options });
     return (1_000 * runs) / (performance.now() - startedAt);
   };
+
   // The first search includes loading and compiling the simulator.
   const whole = await search({});
   const delaysOnly = await search({ faults: ['delay'] });
@@ -44,6 +46,7 @@ async function measureRates(): Promise<void> {
     await using cluster = await startCluster();
     await twentyCalls(await cluster.client());
   });
+
   console.log(`startCluster: ${real.toFixed(2)} runs/s`);
   for (const [name, rate] of Object.entries({
     'a whole first search': whole,

@@ -75,6 +75,7 @@ async function startup(): Promise<void> {
     kv.close();
     await stopCluster({ home, name });
   }
+
   console.log(`start ${nodes} --detach to the first accepted put: ${summary(times)}`);
 }
 
@@ -95,6 +96,7 @@ async function failover(how: Loss): Promise<void> {
     await regain(how, dir, leader);
     await untilCaughtUp(kv, ids, leader);
   }
+
   kv.close();
   await stopCluster({ home, name });
   const what = `${how === 'cut' ? 'isolation' : how} of the leader to the next acknowledged write, ${nodes} nodes`;
@@ -138,6 +140,7 @@ async function idle(): Promise<void> {
       ),
     );
   }
+
   await sleep(IDLE_WARM_UP_MS);
   const seconds = Number(values.seconds);
   const usedSeconds = (pids: readonly number[]): number =>
@@ -150,24 +153,28 @@ async function idle(): Promise<void> {
       shares[at]?.push((100 * (usedSeconds(pids) - (before[at] ?? 0))) / seconds);
     }
   }
+
   printMarkdown(
     tableHead([
       `${nodes} idle nodes, median (range)`,
       ...['this store', 'etcd'].slice(0, engines.length),
     ]),
   );
+
   printMarkdown(
     tableRow([
       'processor time of all nodes',
       ...shares.map((each) => formatSamples(each, '% of a core')),
     ]),
   );
+
   printMarkdown(
     tableRow([
       'memory of each node',
       ...clusters.map((pids) => formatSamples(pids.map(residentMiB), 'MiB')),
     ]),
   );
+
   for (const name of names) await stopCluster({ home, name });
 }
 

@@ -58,6 +58,7 @@ function waitForOutput(terminal: IPty, pattern: RegExp): Promise<void> {
       () => reject(new Error(`The console did not show ${pattern}:\n${output}`)),
       TIMEOUT_MS,
     );
+
     const listener = terminal.onData((data) => {
       output += data;
       if (!pattern.test(output)) return;

@@ -59,11 +59,13 @@ async function back(): Promise<void> {
       `${name}: median ${median(ms).toFixed(0)} ms, worst ${Math.max(...ms).toFixed(0)}; CPU ${median(cpuMs).toFixed(0)} ms`,
     );
   };
+
   for (let done = 0; done < Number(values.steps); done += 1_000) {
     await session.timeline.act(`begin put-${done}: put k${done} v`);
     await go(Math.min(1_000, Number(values.steps) - done));
     await session.idle();
   }
+
   const times: Time[] = [];
   for (let round = 0; round < rounds; round += 1) times.push(await timed(() => go(-1)));
   await session.close();
@@ -79,9 +81,11 @@ async function tracer(): Promise<void> {
   const { run } = await Timeline.open(`cluster ${values.nodes}`);
   const status = run.env.driver.status().nodes[0]?.status;
   if (status == null) throw new Error('the virtual node does not run');
+
   const entries = [
     { index, term, time: asWallClockTime(0), kind: 'command', data: 'x'.repeat(100) },
   ] as const;
+
   const pairs = Array.from({ length: Number(values.nodes) - 1 }, (_, i) =>
     asNodeId(`n${i + 2}`),
   ).map((peer) => ({
@@ -105,6 +109,7 @@ async function tracer(): Promise<void> {
       readRound: 0,
     } as const,
   }));
+
   for (const isOpen of [false, true]) {
     const clock = createTraceClock();
     let sent = 0;
@@ -146,6 +151,7 @@ async function measure(
       home,
       ...words,
     ]);
+
   await run('start', values.nodes, '--detach');
   const dir = join(home, 'default');
   const nodes = (await readClusterConfig(dir))?.nodes ?? [];
@@ -183,11 +189,13 @@ async function cost(): Promise<void> {
     { name: 'view closed', root: ROOT, detail: 'elections' as const },
     { name: 'view open', root: ROOT, detail: 'all' as const },
   ].map((each) => ({ ...each, runs: [] as (readonly [number, number])[] }));
+
   for (let round = 0; round < rounds; round += 1) {
     for (const each of round % 2 === 0 ? cases : cases.toReversed()) {
       each.runs.push(await measure(home, each.root, each.detail));
     }
   }
+
   for (const { name, runs } of cases) {
     const micros = runs.map(([cpu]) => cpu);
     const range = `${Math.min(...micros).toFixed(1)} to ${Math.max(...micros).toFixed(1)}`;
@@ -196,6 +204,7 @@ async function cost(): Promise<void> {
       `${name}: ${median(micros).toFixed(1)} µs of the nodes' CPU per put (${range}), ${rate} puts/s`,
     );
   }
+
   await cleanup.run();
 }
 

@@ -127,6 +127,7 @@ async function importKeys(cluster: Cluster): Promise<Record<string, unknown>> {
       done = count;
       latencies.add(ms);
       if (done - marked < part && done < keys) return;
+
       const now = performance.now();
       const { p50Ms, p99Ms, maxMs } = latencies.take();
       parts.push({
@@ -136,6 +137,7 @@ async function importKeys(cluster: Cluster): Promise<Record<string, unknown>> {
         p99Ms,
         maxMs,
       });
+
       say('import', parts.at(-1) ?? {});
       markAt = now;
       marked = done;
@@ -143,22 +145,26 @@ async function importKeys(cluster: Cluster): Promise<Record<string, unknown>> {
     },
     signal,
   );
+
   const seconds = (performance.now() - startedAt) / 1_000;
   const after = await usage(cluster);
   const cpuMicros = after.map(({ cpuSeconds }, i) =>
     round(((cpuSeconds - (before[i]?.cpuSeconds ?? 0)) / (done - begun)) * 1e6),
   );
+
   recordGrowth(await Promise.all(marks));
   record(
     'import: each part',
     parts.map(({ perSecond = 0 }) => perSecond),
     'puts/s',
   );
+
   record(
     'import: p99 of each part',
     parts.map(({ p99Ms = 0 }) => p99Ms),
     'ms',
   );
+
   return {
     done,
     seconds: round(seconds),
@@ -216,12 +222,14 @@ async function snapshotUnderLoad(cluster: Cluster): Promise<Record<string, unkno
     const seen = load.latencies.take();
     (taking && isTaking(cluster) ? busy : quiet)?.push(seen);
   }
+
   await load.stop();
   const after = await usage(cluster);
   const seconds = (performance.now() - startedAt) / 1_000;
   const cpu = after.map(({ cpuSeconds }, i) =>
     round((cpuSeconds - (before[i]?.cpuSeconds ?? 0)) / seconds),
   );
+
   const what = `snapshot at ${perSecond.toLocaleString('en')} puts/s`;
   record(
     `${what}: duration`,
@@ -230,6 +238,7 @@ async function snapshotUnderLoad(cluster: Cluster): Promise<Record<string, unkno
       .map(({ tookMs }) => tookMs),
     'ms',
   );
+
   record(`${what}: p99 of each second without`, quiet?.map(({ p99Ms }) => p99Ms) ?? [], 'ms');
   record(`${what}: p99 of each second with one`, busy?.map(({ p99Ms }) => p99Ms) ?? [], 'ms');
   return {

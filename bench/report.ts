@@ -67,6 +67,7 @@ async function runOnce({ command, seconds }: Run): Promise<readonly Result[] | n
   const child = fork(join(ROOT, 'bench/run.ts'), command.split(' '), {
     timeout: Math.ceil(60 + 3 * seconds) * 1_000,
   });
+
   const results: Result[] = [];
   child.on('message', (result: Result) => results.push(result));
   closed = once(child, 'close');
@@ -85,6 +86,7 @@ async function measure(runs: readonly Run[]): Promise<string | null> {
       results.push(...more);
     }
   }
+
   const lines = results.flatMap((result) => ('line' in result ? result.line : []));
   const samples = results.filter((result) => 'what' in result);
   const date = new Date().toISOString().slice(0, 10);

@@ -46,6 +46,7 @@ export function medianInterval(
 ): readonly [low: number, high: number] | null {
   const sorted = numbers.toSorted((a, b) => a - b);
   const count = sorted.length;
+
   // The probability that exactly `below` numbers are below the median, and that at most so many
   // are.
   let below = 0;
@@ -56,6 +57,7 @@ export function medianInterval(
     exactly *= (count - below + 1) / below;
     atMost += exactly;
   }
+
   return below === 0 ? null : [sorted[below - 1] ?? 0, sorted[count - below] ?? 0];
 }
 

@@ -65,6 +65,7 @@ async function take(opened: OpenedRaftLogStore): Promise<StoredSnapshot> {
     time: asWallClockTime(1),
     configuration: { voters: [N1], outgoing: [], learners: [] },
   };
+
   using cut = createSnapshotChunkSource(machine, LIMITS.snapshotChunkBytes);
   let longest = 0;
   const timed = {
@@ -79,10 +80,12 @@ async function take(opened: OpenedRaftLogStore): Promise<StoredSnapshot> {
     },
     [Symbol.dispose]: () => {},
   };
+
   const before = writes;
   const load = setInterval(() => {
     for (let each = 0; each < WRITES_PER_MS; each += 1) put((writes * 31) % KEYS);
   }, 1);
+
   const loop = watched();
   const begun = performance.now();
   const taken = await new Promise<StoredSnapshot | null>((resolve, reject) => {
@@ -90,13 +93,16 @@ async function take(opened: OpenedRaftLogStore): Promise<StoredSnapshot> {
       error === null ? resolve(snapshot) : reject(error),
     );
   });
+
   const took = performance.now() - begun;
   loop.disable();
   clearInterval(load);
   if (taken === null) throw new Error('the snapshot was cancelled');
+
   console.log(
     `snapshot      ${took.toFixed(0)} ms, ${megabytes(taken.sizeBytes)}, ${writes - before} writes meanwhile`,
   );
+
   console.log(`slice         longest ${longest.toFixed(1)} ms`);
   console.log(`event loop    longest ${ms(loop.max)}, p99 ${ms(loop.percentile(99))}`);
   record(`a snapshot of ${KEYS.toLocaleString('en')} keys under writes, by the clock`, took, 'ms');

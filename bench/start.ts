@@ -80,6 +80,7 @@ async function prepare(dir: string): Promise<void> {
   await new Promise<void>((resolve) =>
     opened.store.append({ hardState, entries: [], commit: asLogIndex(0) }, () => resolve()),
   );
+
   const append = (from: number, to: number): Promise<void> =>
     new Promise((resolve, reject) => {
       const entries = Array.from({ length: to - from }, (_, i) => entryAt(from + i));
@@ -87,15 +88,18 @@ async function prepare(dir: string): Promise<void> {
         error ? reject(error) : resolve(),
       );
     });
+
   const write = async (first: number, last: number): Promise<void> => {
     for (let from = first; from <= last; from += BATCH) {
       await append(from, Math.min(last + 1, from + BATCH));
     }
   };
+
   const whole = Array.from(
     { length: keys },
     (_, at) => ({ type: 'put', key: keyAt(at, keys), value: valueAt(at), request: null }) as const,
   );
+
   for (const [at, put] of whole.entries()) machine.apply(asLogIndex(at + 1), encodeKvCommand(put));
   await write(1, after);
   machine.apply(asLogIndex(after), 'o');
@@ -106,11 +110,13 @@ async function prepare(dir: string): Promise<void> {
     time: asWallClockTime(1),
     configuration,
   };
+
   await new Promise<void>((resolve, reject) => {
     opened.snapshots.write(head, cut, (error, _taken) =>
       error === null ? resolve() : reject(error),
     );
   });
+
   await write(after + 1, 2 * after);
   await close(opened);
 }
@@ -123,6 +129,7 @@ async function measure(dir: string): Promise<void> {
       pauses.push({ ms: entry.duration, major: kind !== 1 });
     }
   });
+
   observer.observe({ entryTypes: ['gc'] });
   const loop = monitorEventLoopDelay({ resolution: 1 });
   loop.enable();
@@ -136,6 +143,7 @@ async function measure(dir: string): Promise<void> {
       atHistory = process.cpuUsage();
     }
   });
+
   const atApply = process.cpuUsage();
   const machine = opened.recovered.snapshot?.machine ?? new KvMachine();
   machine.limitHistory(HISTORY_LIMITS);
@@ -147,6 +155,7 @@ async function measure(dir: string): Promise<void> {
     applied += 1;
     if (applied % 512 === 0) await new Promise((resolve) => setImmediate(resolve));
   }
+
   const atEnd = process.cpuUsage();
   const ms = performance.now() - begun;
   await new Promise((resolve) => setTimeout(resolve, 10));
@@ -173,6 +182,7 @@ async function measure(dir: string): Promise<void> {
       rssMiB: Math.round(process.memoryUsage.rss() / 1_048_576),
     }),
   );
+
   await close(opened);
 }
 

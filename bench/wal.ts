@@ -69,6 +69,7 @@ async function measure(inflight: number, aheadBytes: number): Promise<Result> {
       },
       () => {},
     );
+
     const send = (): void => {
       index += 1;
       waiting += 1;
@@ -83,8 +84,10 @@ async function measure(inflight: number, aheadBytes: number): Promise<Result> {
         },
       );
     };
+
     for (let i = 0; i < inflight; i += 1) send();
   });
+
   const elapsedS = (performance.now() - startedAt) / 1_000;
   loop.disable();
   const { p50Ms, p99Ms } = store.syncTimes();

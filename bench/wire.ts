@@ -54,10 +54,12 @@ async function serve(): Promise<void> {
     modRevision: asRevision(1),
     version: 1,
   };
+
   const replies = {
     put: { type: 'put', revision: asRevision(1) },
     session: { type: 'session', session: 1 },
   } as const;
+
   const service = {
     // As a replica does it: all that arrived in this turn is answered in a later one.
     propose: ({ type }: KvCommand): Promise<AppliedCommandReply> =>
@@ -70,6 +72,7 @@ async function serve(): Promise<void> {
     store: () => ({ get: () => kv, revision: 1 }),
     leader: () => ({ id: self, url: '' }),
   } as unknown as NodeKvService;
+
   const forwarder = { call: () => Promise.reject(new Error('unused')) };
   const handlers = createPublicRpcHandlers({
     self,
@@ -79,6 +82,7 @@ async function serve(): Promise<void> {
     forwarder,
     clock: realClock,
   });
+
   const server = await startWebSocketServer({
     self,
     clusterId: 'c',
@@ -92,6 +96,7 @@ async function serve(): Promise<void> {
     onConnection: (socket) =>
       void new RpcSocket(socket, { role: 'client', handlers, log: () => {}, clock: realClock }),
   });
+
   process.send?.(server.port);
   process.on('message', () => process.send?.(cpuMicros()));
   process.on('disconnect', () => process.exit());
@@ -125,6 +130,7 @@ async function measure(
     { length: connections },
     () => new ClusterClient({ endpoints, token: TOKEN }),
   );
+
   const run = async (calls: number): Promise<void> => {
     let begun = 0;
     const worker = async (_: unknown, i: number): Promise<void> => {
@@ -136,6 +142,7 @@ async function measure(
     };
     await Promise.all(Array.from({ length: clients }, worker));
   };
+
   // One after the other, so that none waits for its handshake among hundreds.
   for (const kv of kvs) await kv.put(put.key, VALUE);
   await run(CALLS / 2);
@@ -148,12 +155,14 @@ async function measure(
     (cpuMicros() - client) / CALLS,
     ((await serverMicros(child)) - server) / CALLS,
   ].map((each) => each.toFixed(1));
+
   for (const kv of kvs) kv.close();
   if (method === 'put' && connections === 1) {
     const what = `a put without a store, ${clients} in flight on one connection`;
     record(`${what}: client`, Number(micros[0]), 'µs');
     record(`${what}: server`, Number(micros[1]), 'µs');
   }
+
   const load = `${String(clients).padStart(3)} clients over ${String(connections).padStart(3)} connections`;
   const rate = Math.round(CALLS / seconds).toLocaleString('en');
   console.log(
@@ -177,6 +186,7 @@ function measureFrames(): void {
   time(`guard, put frame of ${frame.length} bytes`, () =>
     parseRpcFrame(frame, CLIENT_FRAME_LIMITS),
   );
+
   time('JSON.parse alone, same frame', () => JSON.parse(frame));
   time('schema check of its params', () => parseRpcParams('kv.put', put));
   const entries = Array.from(
@@ -189,6 +199,7 @@ function measureFrames(): void {
       data: 'd'.repeat(300),
     }),
   );
+
   const from = asNodeId('n1');
   const to = asNodeId('n2');
   const message: AppendRequest = {
@@ -201,6 +212,7 @@ function measureFrames(): void {
     commit: asLogIndex(0),
     readRound: 0,
   };
+
   const encode = (): string => JSON.stringify({ jsonrpc: '2.0', ...encodeRaftMessage(message) });
   const text = encode();
   time(`encode an append of 64 entries, ${text.length} bytes`, encode);
@@ -209,6 +221,7 @@ function measureFrames(): void {
     const call = guarded.type === 'calls' ? guarded.calls[0] : undefined;
     return decodeRaftMessage(call?.method ?? '', call?.params, from, to);
   };
+
   time('guard and decode it', decode);
 }
 

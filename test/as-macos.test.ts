@@ -22,6 +22,7 @@ it.runIf(process.platform === 'linux')('the simulation of macOS hides what a Mac
     '-e',
     PROBE,
   ];
+
   expect(JSON.parse(execFileSync(process.execPath, args, { encoding: 'utf8' }))).toEqual({
     platform: 'darwin',
     status: 'ENOENT',

@@ -73,6 +73,7 @@ describe('on Windows', () => {
       for (const folder of ['node/bin', '.bin']) {
         mkdirSync(join(clone, 'node_modules', folder), { recursive: true });
       }
+
       rmSync(join(clone, 'node_modules/node/bin/node.exe'), { force: true });
       writeFileSync(join(clone, 'node_modules/node/bin/node.exe'), version);
       const variables = {
@@ -80,6 +81,7 @@ describe('on Windows', () => {
         npm_execpath: join(clone, 'npm-cli.js'),
         npm_config_local_prefix: clone,
       };
+
       const preload = `data:text/javascript,import fs from 'node:fs'; ${breakLinks}`;
       expect(runScript('prepare', variables, ['--import', preload])).toMatchObject({ status: 0 });
       expect(readFileSync(join(clone, 'node_modules/.bin/node.exe'), 'utf8')).toBe(version);
@@ -124,6 +126,7 @@ it('npm test lints, builds, and passes its arguments and the exit code on', () =
   writeFileSync(join(clone, 'vitest'), '#!/bin/sh\necho "vitest $* $TEST_BUNDLES"; exit 3', {
     mode: 0o755,
   });
+
   const env = { PATH: clone, npm_execpath: join(clone, 'npm-cli.js') };
   expect(
     spawnSync(process.execPath, ['build/test.mjs', 'test/base'], {
@@ -166,6 +169,7 @@ describe('npm run executable', () => {
       clone,
       `node_modules/.cache/executable/node-${process.version}-linux-x64/bin`,
     );
+
     mkdirSync(folder, { recursive: true });
     writeFileSync(join(folder, 'node'), 'another binary');
     writeFileSync(join(clone, 'file'), 'old');
@@ -173,6 +177,7 @@ describe('npm run executable', () => {
       status: 1,
       stderr: expect.stringContaining('node.sha256'),
     });
+
     expect(readFileSync(join(clone, 'file'), 'utf8')).toBe('old');
   });
 });

@@ -14,10 +14,12 @@ it('fails a file that leaves a timer, socket or process behind, and no other', (
       spawn('cat');
       vi.useFakeTimers();
     });`;
+
   const clean = `
     const timer = setInterval(() => {}, 1_000);
     afterAll(() => clearInterval(timer));
     it('cleans up', () => {});`;
+
   expect(runVitest({ leaky, clean })).toEqual([
     expect.stringMatching(
       /^FAILED leaky.test.js: left behind: fake timers; timer at .*leaky.*; server.*; socket.*; process/,

@@ -32,12 +32,14 @@ it('ws queues nothing of its own, so a burst does not overtake the frames before
     port: 0,
     ...webSocketLimitOptions(1_024),
   });
+
   await once(server, 'listening');
   const client = new WebSocket(`ws://127.0.0.1:${(server.address() as AddressInfo).port}`);
   onTestFinished(async () => {
     client.terminate();
     await new Promise((resolve) => server.close(resolve));
   });
+
   const messages = on(client, 'message');
   const [socket, request] = await once(server, 'connection');
   rememberConnectionFeatures(socket, request.socket, {}, { isServer: true });
@@ -51,10 +53,12 @@ it('ws queues nothing of its own, so a burst does not overtake the frames before
     burst,
     ['last'],
   ];
+
   for (const texts of turns) {
     for (const text of texts) writer.write(text);
     writer.flush();
   }
+
   expect(socket.bufferedAmount).toBeGreaterThan(0);
   for (const text of turns.flat()) {
     expect(String((await messages.next()).value?.[0]).slice(-300)).toBe(text.slice(-300));

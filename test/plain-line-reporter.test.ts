@@ -25,6 +25,7 @@ it('names the tests and suites that lack a program, and no other skipped test', 
     describe('a model', () => { it.runIf(true)('holds', model, () => {}); it('passes', needs(), () => {}); });
     describe('etcd', etcd, () => { it('starts', () => {}); it('stops', () => {}); });
     it.skip('is slow', () => {});`;
+
   expect(runVitest({ a: source })).toEqual([
     'SKIPPED without spin, cc: a.test.js > a model > holds',
     'SKIPPED without etcd: a.test.js > etcd',
@@ -42,6 +43,7 @@ it('names the tests that lack root or its rights, and advises no installation fo
     process.getuid = () => 0;
     it('runs as root', needsRoot(), () => {});
     describe('hosts', needsRoot([], false), () => { it('start', () => {}); });`;
+
   expect(runVitest({ a: source })).toEqual([
     'SKIPPED without root: a.test.js > changes an owner',
     'SKIPPED without the right to create namespaces: a.test.js > hosts',

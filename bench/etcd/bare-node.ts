@@ -28,6 +28,7 @@ function sync(bytes: Buffer, done: () => void): void {
     queue.push({ bytes, done });
     return;
   }
+
   const at = position;
   position = (position + bytes.length) % (LOG_BYTES / 2);
   if (writer === 'loop') {
@@ -35,6 +36,7 @@ function sync(bytes: Buffer, done: () => void): void {
     done();
     return;
   }
+
   queue = [];
   write(log, bytes, 0, bytes.length, at, (error) => {
     if (error !== null) throw error;

@@ -24,11 +24,13 @@ export async function startBare(
     ]);
     return { child, port: String((await once(child, 'message'))[0]) };
   };
+
   const followers = await Promise.all([start('2', []), start('3', [])]);
   const leader = await start(
     '1',
     followers.map(({ port }) => port),
   );
+
   return {
     open: async () => {
       const socket = new WebSocket(`ws://127.0.0.1:${leader.port}`);
@@ -40,6 +42,7 @@ export async function startBare(
           answered = resolve;
           socket.send(text);
         });
+
       return {
         put: (key, value) => call(key + value),
         get: () => call('get'),

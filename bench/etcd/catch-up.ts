@@ -53,6 +53,7 @@ async function fill(client: EtcdClient): Promise<void> {
       for (let at = first; at < KEYS; at += LOADERS) await client.put('filler', '');
     }
   };
+
   await Promise.all(Array.from({ length: LOADERS }, (_, first) => load(first)));
   await client.put('last', 'v');
 }
@@ -63,11 +64,13 @@ function keepWriting(client: EtcdClient): { completed: number; isOver: boolean }
   const count = (): void => {
     writes.completed += 1;
   };
+
   const write = async (key: string): Promise<void> => {
     while (!writes.isOver) {
       await client.put(key, value).then(count, () => sleep(100, undefined, { ref: false }));
     }
   };
+
   for (let writer = 0; writer < Number(values.writers); writer += 1) void write(`writer-${writer}`);
   return writes;
 }
@@ -83,6 +86,7 @@ async function measure(build: string, flags: readonly string[]): Promise<readonl
         { env },
       )
     ).stdout;
+
   const status = async (): Promise<{ leader: string; term: number }> =>
     JSON.parse(await run('status --json'));
   await run(`start 3 --detach --snapshot-entries ${SNAPSHOT_ENTRIES} ${flags.join(' ')}`);
@@ -93,11 +97,13 @@ async function measure(build: string, flags: readonly string[]): Promise<readonl
   const [returning = ''] = ['n1', 'n2', 'n3'].filter((id) => id !== leader);
   const client = open(leader);
   const reader = open(returning);
+
   // A node without any revision would propose one for each read below.
   await client.put('first', 'v');
   await run(`fault isolate ${returning}`);
   await fill(client);
   await sleep(3_000);
+
   // The members of etcd reach each other through their proxies.
   const { file } = await findCluster({ home: env.RAFTKV_HOME });
   const peerPorts = file.nodes.map(({ peerPort, port }) => peerPort ?? port);
@@ -113,6 +119,7 @@ async function measure(build: string, flags: readonly string[]): Promise<readonl
     if (performance.now() - startedAt > LIMIT_MS) throw new Error(`${returning} has not caught up`);
     await sleep(20);
   }
+
   const seconds = (performance.now() - startedAt) / 1_000;
   const rate = (writes.completed - before) / seconds;
   writes.isOver = true;
@@ -132,6 +139,7 @@ async function compare(): Promise<void> {
     clone ?? HERE,
     clone === undefined ? ['--engine', 'etcd'] : ownFlags,
   );
+
   const columns = ['seconds', 'puts/s', 'elections'].slice(0, values.writers === '0' ? 1 : 3);
   const otherName = clone === undefined ? 'etcd' : 'other build';
   printMarkdown(
@@ -142,6 +150,7 @@ async function compare(): Promise<void> {
       ...columns.flatMap((name) => [name, `${name}, ${otherName}`]),
     ]),
   );
+
   const cells = columns.flatMap((_, at) => [ours[at] ?? '', theirs[at] ?? '']);
   printMarkdown(tableRow([values.from, values.megabytes, values['round-trip-ms'], ...cells]));
 }

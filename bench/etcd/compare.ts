@@ -136,6 +136,7 @@ async function measureAlone(
       measured.push(await measure(store).finally(() => store.stop()));
     }
   }
+
   return { nodes, against: 'etcd', first, second };
 }
 
@@ -154,6 +155,7 @@ async function compareLargePuts(nodes: number, size: string): Promise<void> {
     Math.min(MAX_LONG_ROUNDS, Number(values.rounds)),
     (store) => measureLongRun(randomPuts(store, clients, connections), puts),
   );
+
   report({
     ...rounds,
     load: `${formatFigure(puts)} puts of 2 KiB of random bytes`,
@@ -167,11 +169,13 @@ async function compareAt(nodes: number): Promise<void> {
     if (name === 'cold') await compareCold(nodes);
     if (name === 'put-2k') for (const size of clients) await compareLargePuts(nodes, size);
   }
+
   if (warm.length === 0) return;
   const stores = await Promise.all([
     startOurs(home, nodes, { etcdApi: values['etcd-api'] }),
     startEtcd(home, nodes, cleanup),
   ]);
+
   try {
     for (const store of stores) await prepare(store);
     for (const { name, clients } of warm) {
@@ -201,6 +205,7 @@ async function* compare(
       second,
     };
   };
+
   if (name === 'limit') {
     yield* compareWithLimit(stores);
   } else if (name === 'idle-watches') {
@@ -264,16 +269,19 @@ function rowText({ against, clients, first, load, nodes, second }: Row): string 
   const both = (name: keyof Measured, summarize = median): string =>
     [first, second].map((each) => formatFigure(summarize(of(each, name)))).join('; ');
   const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
+
   // The kernel counts processor time in steps of 10 ms, which even out only in a mean.
   const costs = (['leader', 'follower', 'client'] as const).map((name) =>
     both(name, (all) => sum(all) / all.length),
   );
+
   const errors =
     sum(of([...first, ...second], 'errors')) > 0 ? `, with ${both('errors', sum)} errors` : '';
   const speeds = [
     formatRatios(of(first, 'perSecond'), of(second, 'perSecond')),
     both('perSecond') + errors,
   ];
+
   return tableRow([
     `${nodes}`,
     load,

@@ -56,6 +56,7 @@ export async function startOurs(
     leaseReads,
     ...(etcdApi && { etcdApi: { noLogin: true } }),
   });
+
   const token = await readAccessToken(dir, 'client');
   const open = (): ClusterClient => new ClusterClient({ endpoints: file.nodes, token });
   const watcher = open();
@@ -79,8 +80,10 @@ export async function startOurs(
         };
       }
     }
+
     throw new Error('no node leads');
   };
+
   return {
     leader,
     open: async () => (etcdApi ? new EtcdClient((await leader()).url) : open()),
@@ -96,6 +99,7 @@ export async function startOurs(
           };
           read().catch(reject);
         });
+
       for (const some of perConnection(keys)) await Promise.all(some.map(watch));
       return () => client.close();
     },
@@ -123,6 +127,7 @@ export async function startEtcd(home: string, nodes: number, cleanup: Cleanup): 
     await freePort(2 * nodes),
     cleanup,
   );
+
   await cluster.leader();
   return {
     leader: async () => {

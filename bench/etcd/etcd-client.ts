@@ -55,6 +55,7 @@ export class EtcdClient implements BenchmarkTarget {
     const compares = compare.map(({ key }) =>
       bytesField(1, Buffer.concat([varintField(1, 1), bytesField(3, key)])),
     );
+
     const steps = (field: number, list: readonly TransactionStep[]): readonly Buffer[] =>
       list.map((step) => {
         if ('put' in step) {
@@ -64,6 +65,7 @@ export class EtcdClient implements BenchmarkTarget {
         if ('get' in step) return bytesField(field, bytesField(1, bytesField(1, step.get)));
         throw new TypeError('the benchmark has no such step');
       });
+
     await this.#call(
       '/etcdserverpb.KV/Txn',
       Buffer.concat([...compares, ...steps(2, success), ...steps(3, failure)]),
@@ -109,6 +111,7 @@ export class EtcdClient implements BenchmarkTarget {
         }
         if (created === keys.length) resolve();
       });
+
       stream.write(Buffer.concat(keys.map((key) => framed(bytesField(1, bytesField(1, key))))));
     });
   }
@@ -148,6 +151,7 @@ export class EtcdClient implements BenchmarkTarget {
           status = `${String(headers['grpc-status'])} ${String(headers['grpc-message'] ?? '')}`;
         }
       };
+
       stream.on('response', judge);
       stream.on('trailers', judge);
       stream.on('data', (chunk: Buffer) => chunks.push(chunk));
@@ -166,6 +170,7 @@ export class EtcdClient implements BenchmarkTarget {
           );
         }
       });
+
       stream.end(framed(message));
     });
   }
@@ -183,6 +188,7 @@ class KeepAliveStream {
       oldest.missing -= 1;
       if (oldest.missing === 0) this.#waiting.shift()?.resolve();
     });
+
     stream.on('error', () => {});
     stream.on('close', () => {
       for (const { reject } of this.#waiting.splice(0)) {

@@ -68,6 +68,7 @@ export class EtcdCluster {
       const quiet = ['--initial-cluster', all, '--logger', 'zap', '--log-level', 'error'];
       return spawn('etcd', [...folder, ...clients, ...peers, ...quiet], { stdio: 'ignore' });
     });
+
     this.#children = this.#spawn.map((run) => run());
     this.members = names.map((name, i) => ({
       name,

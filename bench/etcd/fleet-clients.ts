@@ -89,6 +89,7 @@ function ownMember({ id, token, url }: Leader): Member {
     token: token ?? '',
     defaultDeadlineMs: DEADLINE_MS,
   });
+
   /** For each watch: resolves when it has started on a second node. */
   const moves: Promise<void>[] = [];
   let watched: readonly string[] = [];
@@ -106,6 +107,7 @@ function ownMember({ id, token, url }: Leader): Member {
     moves.push(moved.promise);
     return Promise.race([started.promise, moved.promise]);
   };
+
   let socket: RpcSocket | null = null;
   const reconnect = async (url: string): Promise<unknown> => {
     socket?.terminate();
@@ -114,14 +116,17 @@ function ownMember({ id, token, url }: Leader): Member {
       { handlers: new Map(), log: () => {} },
       REAL_DIAL_HOST,
     );
+
     socket = open;
     const start = (key: string) =>
       retry(
         () => open.request('kv.watch', { key }, DEADLINE_MS),
         () => open.isOpen,
       );
+
     return Promise.all([...watched.map(start), get()]);
   };
+
   const get = (): Promise<unknown> => {
     const open = socket;
     return open === null
@@ -131,6 +136,7 @@ function ownMember({ id, token, url }: Leader): Member {
           () => open.isOpen,
         );
   };
+
   return {
     get,
     watch: (keys) => {
@@ -181,6 +187,7 @@ function etcdMember({ url }: Leader): Member {
     client = new EtcdClient(survivor);
     return client.watch(watched.length > 0 ? watched : ['key'], () => {});
   };
+
   return {
     get: () => connected().get('key'),
     watch: (keys) => {

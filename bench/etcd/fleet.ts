@@ -101,6 +101,7 @@ async function measure(
   let failed = 0;
   let isSound = true;
   let { term } = await store.leader();
+
   /** Resolves with the seconds that all processes took. */
   const run = async (order: Order): Promise<number> => {
     const began = performance.now();
@@ -109,6 +110,7 @@ async function measure(
     for (const [failures] of await Promise.all(answers)) failed += Number(failures);
     return (performance.now() - began) / 1_000;
   };
+
   const report = async (step: string, seconds: number, expectedElections = 0): Promise<void> => {
     const { followers, leader: pid } = await store.servers();
     const before = cpuMicros([pid]);
@@ -127,9 +129,11 @@ async function measure(
         ...[seconds, ...costs, elections, failed].map(formatFigure),
       ]),
     );
+
     term = now.term;
     failed = 0;
   };
+
   let connectSeconds = 0;
   // Waits until the processes have started.
   await run({ type: 'get' });
@@ -142,6 +146,7 @@ async function measure(
     clients = level;
     await report('connect', connectSeconds);
   }
+
   const each = Math.ceil(Number(values.watches) / clients);
   watches = each * clients;
   if (each > 0) await report('watch', await run({ type: 'watch', each }));

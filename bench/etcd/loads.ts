@@ -40,12 +40,14 @@ export async function renewals(store: Contender): Promise<Load> {
     );
     ids.push(...granted.map(({ id }) => id));
   }
+
   const weight = LIMITS.leasesPerCall;
   let next = 0;
   const operation = (): Promise<unknown> => {
     next = (next + weight) % LEASES;
     return client.keepLeasesAlive(ids.slice(next, next + weight));
   };
+
   return {
     store,
     clients: LEASES / weight,
@@ -65,6 +67,7 @@ export async function fanOut(store: Contender): Promise<Load> {
     missing -= 1;
     if (missing === 0) allSeen();
   });
+
   const operation: Trial['operation'] = (kv) => {
     missing = FAN_OUT_WATCHES;
     return Promise.all([
@@ -72,6 +75,7 @@ export async function fanOut(store: Contender): Promise<Load> {
       kv.put(key, 'x'.repeat(256)),
     ]);
   };
+
   return { store, clients: 1, connections: 1, operation, close };
 }
 

@@ -85,6 +85,7 @@ export async function measureInTurn(
       measured: [] as Measured[],
     })),
   );
+
   try {
     // Opens the connections.
     await Promise.all(
@@ -197,16 +198,19 @@ async function measure(
       client: user + system,
     });
   };
+
   const { perSecond, latency, errors } = await runBenchmarkLoad(
     targets,
     options,
     { ...callbacks, measured },
     operation,
   );
+
   const [from, to] = usages;
   if (from === undefined || to === undefined) {
     throw new Error('the load was not measured to its end');
   }
+
   const each = (name: keyof Usage): number =>
     (to[name] - from[name]) / (to.completed - from.completed) / weight;
   return {

@@ -17,12 +17,14 @@ export function narrow(mbits: number, clientUrls: readonly string[]): () => void
       `class add dev lo parent 1: classid ${id} htb rate 100gbit burst 1m cburst 1m quantum 65536`,
     );
   }
+
   tc(`qdisc add dev lo parent 1:2 tbf rate ${mbits}mbit burst ${2 + mbits}k latency 100ms`);
   for (const url of clientUrls) {
     for (const end of ['sport', 'dport']) {
       tc(`filter add dev lo parent 1: u32 match ip ${end} ${new URL(url).port} 0xffff flowid 1:1`);
     }
   }
+
   return () => tc('qdisc del dev lo root');
 }
 
@@ -37,6 +39,7 @@ export async function runInNamespace(
     console.error(missing);
     process.exit(2);
   }
+
   // A new namespace has no interface that is up.
   if (Object.keys(networkInterfaces()).length > 0) {
     const execArgv = ['--net', '--map-root-user', process.execPath];

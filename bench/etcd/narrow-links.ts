@@ -62,6 +62,7 @@ async function measure(store: Contender, { mbits, valueBytes, writers }: Load): 
       }
     }
   };
+
   for (let writer = 0; writer < writers; writer += 1) void write(`key-${writer}`);
   await sleep(Number(values.seconds) * 1_000);
   isOver = true;
@@ -88,6 +89,7 @@ async function compare(): Promise<void> {
     ETCD_ELECTION_TIMEOUT: electionMs,
     ETCD_PRE_VOTE: true,
   });
+
   const figures = ['completed', 'failed', 'elections'] as const;
   printMarkdown(
     tableHead([
@@ -97,6 +99,7 @@ async function compare(): Promise<void> {
       ...figures.flatMap((name) => [name, `${name}, etcd`]),
     ]),
   );
+
   for (const load of values.mbits.split(',').map(Number).flatMap(loadsAt)) {
     const home = cleanup.home('raftkv-narrow-');
     const ours = await measure(await startOurs(home, 3, { etcdApi: true }), load);

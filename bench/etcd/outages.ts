@@ -84,12 +84,15 @@ async function losses(): Promise<void> {
     await subject.launch();
     await subject.put('before', VALUE);
   }
+
   if (wanted.includes('kill')) {
     tell('SIGKILL of the leader to the next acknowledged put', await inTurn(loss('SIGKILL')));
   }
+
   if (wanted.includes('pause')) {
     tell('SIGSTOP of the leader to the next acknowledged put', await inTurn(loss('SIGSTOP')));
   }
+
   for (const subject of subjects) {
     await subject.stop();
     subject.erase();
@@ -128,6 +131,7 @@ async function restarts(): Promise<void> {
     await subject.stop();
     subject.erase();
   }
+
   tell(`restart with ${keys.toLocaleString('en')} keys to the first accepted put`, times);
   tell(`the same after ${QUIET_SECONDS} s without writes`, quietTimes);
   tell('resident with these keys, a tenth of them written again', loaded, 'MiB');

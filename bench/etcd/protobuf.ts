@@ -37,6 +37,7 @@ export function* fieldsOf(
       if (byte < 128) return value;
     }
   };
+
   while (at < message.length) {
     const tag = readVarint();
     const kind = tag & 7;

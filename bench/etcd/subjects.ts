@@ -165,11 +165,13 @@ export class Etcds implements Subject {
         clearTimeout(patience);
         settle();
       };
+
       const ask = (): void => {
         const there = this.#members().filter((member) => member !== this.#lost);
         const member = there[turn % there.length];
         turn += 1;
         if (member === undefined) return;
+
         this.#clientOf(member)
           .put(key, value)
           .then(
@@ -181,11 +183,13 @@ export class Etcds implements Subject {
             },
           );
       };
+
       const asking = setInterval(ask, ASK_AGAIN_MS);
       const patience = setTimeout(
         () => end(() => reject(new Error('etcd took no put'))),
         PATIENCE_MS,
       );
+
       ask();
     });
   }
@@ -206,6 +210,7 @@ export class Etcds implements Subject {
   async loseLeader(how: Exclude<Loss, 'cut'>): Promise<() => Promise<void>> {
     const cluster = this.#cluster;
     if (cluster === null) throw new Error('it was not launched');
+
     const leader = await cluster.leader();
     cluster.signal(leader, how);
     this.#lost = leader;

@@ -120,12 +120,14 @@ async function compareImports(ownFlags: readonly string[], maxInFlight: number):
   const lines = Array.from({ length: records }, (_, at) =>
     JSON.stringify({ key: keyAt(at, records), value: valueAt(at) }),
   );
+
   writeFileSync(file, `${lines.join('\n')}\n`);
   const rates = await measureNewClusters((store, side) =>
     store instanceof BuildCluster
       ? store.import(file, side === 'own' ? ownFlags : [])
       : importIntoEtcd(store, file, maxInFlight),
   );
+
   printRow(
     `${['import', ...ownFlags].join(' ')} of ${formatFigure(records)} records, per second`,
     rates,
@@ -145,10 +147,12 @@ async function compareSettledMemory(): Promise<void> {
     await sleep(1_000 * IDLE_SECONDS);
     return residentMiB(leader);
   });
+
   printRow(
     `the leader after ${formatFigure(FULL_LOAD.count)} puts of ${FULL_LOAD.clients} clients, MiB`,
     loaded,
   );
+
   printRow(`the same after ${IDLE_SECONDS} idle seconds, MiB`, settled);
 }
 
@@ -195,6 +199,7 @@ async function importIntoEtcd(etcd: Contender, file: string, maxInFlight: number
     if (inFlight.length >= maxInFlight) await inFlight.shift();
     inFlight.push(client.putAll(batch.splice(0)));
   }
+
   await Promise.all([...inFlight, client.putAll(batch)]);
   client.close();
   return (1_000 * records) / (performance.now() - startedAt);
@@ -215,6 +220,7 @@ async function comparePuts(): Promise<void> {
     { what: '256 clients on 16 connections', clients: 256, connections: 16 },
     { what: 'one client', clients: 1, connections: 1 },
   ];
+
   for (const { what, ...load } of loads) {
     const trials = stores.map((store) => ({ store, ...load }));
     const measured = await measureInTurn(trials, PUT_ROUNDS, PUT_SECONDS);
@@ -231,6 +237,7 @@ async function comparePuts(): Promise<void> {
       figuresOf(({ client, follower, leader }) => client + leader + 2 * follower),
     );
   }
+
   await Promise.all([own.remove(), other.remove(), removeEtcd(etcd)]);
 }
 
@@ -246,6 +253,7 @@ async function fill(cluster: BuildCluster): Promise<void> {
       success: places.map((at) => ({ put: keyAt(at, keys), value: valueAt(at) })),
     });
   });
+
   filler.close();
 }
 
@@ -265,6 +273,7 @@ async function compareRestarts(): Promise<void> {
     await client.put('first', 'put');
     times[side].push(performance.now() - startedAt);
   }
+
   await cluster.stop();
   printRow(`restart with ${formatFigure(keys)} keys, ms to the first put`, times);
 }

@@ -54,6 +54,7 @@ async function measure(
     await run();
     return;
   }
+
   const term = async (): Promise<number> =>
     Math.max(...(await cluster.settle()).map((status) => status.term));
   const before = await term();
@@ -66,6 +67,7 @@ async function measure(
   const turns = readFileSync(turnsFile, 'utf8')
     .split('\n')
     .map((line) => line.split(' ').map(Number));
+
   const [longestMs = 0, , waitMs = 0] = turns.reduce((a, b) => ((b[0] ?? 0) > (a[0] ?? 0) ? b : a));
   const processorMs = Math.max(...turns.map((turn) => turn[1] ?? 0));
   if (elections > 0 || (flags.busy ? processorMs : longestMs) > MAX_TURN_MS) process.exitCode = 1;
@@ -103,6 +105,7 @@ async function watch(
       await socket.request('kv.watch', range);
     }
   }
+
   return async (count) => {
     if ((await poll(() => events >= count, { timeoutMs: 60_000 })) === null) {
       throw new Error(`${events} of ${count} events came`);
@@ -124,11 +127,13 @@ const GROUPS: Record<string, (cluster: RawCluster, client: ClusterClient) => Pro
         }
       });
     }
+
     const swap = { key: 'zeros', expect: ZEROS, value: ZEROS.slice(0, 524_000) };
     await measure(cluster, 'cas of 1.5 MiB of zeros', () => cluster.call('kv.cas', swap));
     await measure(cluster, 'the same through a follower', () =>
       cluster.call('kv.cas', swap, (cluster.leader + 1) % 3),
     );
+
     for (const each of [
       { target: 'version', operand: 0 },
       { target: 'value', value: '' },
@@ -142,6 +147,7 @@ const GROUPS: Record<string, (cluster: RawCluster, client: ClusterClient) => Pro
         cluster.call('kv.txn', { compare, success: [{ type: 'delete', key: 'a' }] }),
       );
     }
+
     await measure(cluster, 'a page of the log with these entries', () =>
       cluster.call('node.log', { from: 12, limit: 256 }),
     );
@@ -150,25 +156,31 @@ const GROUPS: Record<string, (cluster: RawCluster, client: ClusterClient) => Pro
     await measure(cluster, '100 puts of 1 MiB at once', () =>
       Promise.all(times(100, (at) => client.put(`file/${at}`, RANDOM))),
     );
+
     await measure(cluster, '100 gets of 1 MiB at once', () =>
       Promise.all(times(100, (at) => cluster.call('kv.get', { key: `file/${at}` }))),
     );
+
     await measure(cluster, '100 swaps that fail and return 1 MiB', () =>
       Promise.all(
         times(100, () => cluster.call('kv.cas', { key: 'file/0', expect: '', value: '' })),
       ),
     );
+
     await measure(cluster, 'a page of these keys, and of their values', () =>
       Promise.all([true, false].map((keysOnly) => cluster.call('kv.range', { keysOnly }))),
     );
+
     const events = await watch(
       cluster,
       // Watches of the same range would share one notification.
       times(100, (at) => ({ start: 'watched', end: `watched${at}` })),
     );
+
     await measure(cluster, 'a put of 1 MiB with 100 watches', () =>
       Promise.all([client.put('watched', TEXT), events(100)]),
     );
+
     await measure(cluster, 'a delete of 100 MiB', () => client.deleteRange({ prefix: 'file/' }));
   },
   async deletes(cluster) {
@@ -179,23 +191,29 @@ const GROUPS: Record<string, (cluster: RawCluster, client: ClusterClient) => Pro
     await measure(cluster, 'usage of keys of 1 KiB with 4,096 separators', () =>
       cluster.call('kv.usage', { separators: '€'.repeat(4_096) }),
     );
+
     await measure(cluster, 'the keys of a lease with 10,000 keys of 1 KiB', () =>
       cluster.call('lease.timeToLive', { lease, keys: true }),
     );
+
     await measure(cluster, 'its revocation, with values of 2 KiB', () =>
       cluster.call('lease.revoke', { lease }),
     );
+
     await fill(cluster, count, (at) => ({ key: `d/${at}`, value: 'v' }));
     const success = times(128, (at) =>
       at % 2 === 0 ? { type: 'delete', prefix: '' } : { type: 'range' },
     );
+
     await measure(cluster, '128 deletes and reads of the same 10,000 keys', () =>
       cluster.call('kv.txn', { success }),
     );
+
     await fill(cluster, count, (at) => ({ key: `d/${at}`, base64 }));
     const ranges = times(LIMITS.minWatches - 1, (at) =>
       at < 2_000 ? { key: `d/${at}` } : { prefix: `idle/${at}` },
     );
+
     const events = await watch(cluster, [...ranges, { prefix: '', prevKv: true }]);
     await measure(cluster, 'a delete of 10,000 keys with 4,096 watches', () =>
       Promise.all([
@@ -211,9 +229,11 @@ const GROUPS: Record<string, (cluster: RawCluster, client: ClusterClient) => Pro
       key: `${at % 2 === 0 ? at : at % 1_000}`,
       value: 'new',
     }));
+
     await measure(cluster, '1,000 keys from before 49,000 changes', () =>
       cluster.call('kv.range', { revision }),
     );
+
     await measure(cluster, '10 of them', () => cluster.call('kv.range', { revision, limit: 10 }));
     await measure(cluster, 'a view of that revision', () =>
       cluster.call('view.open', { revision }),

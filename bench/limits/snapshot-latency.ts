@@ -25,6 +25,7 @@ export async function describeSnapshotLatency(
     await load.stop();
     return latencies;
   };
+
   const peak = (await run(Number.POSITIVE_INFINITY)).count / SECONDS;
   const rate = Math.ceil(SHARE_OF_PEAK * peak);
   const { count, p50Ms, p99Ms, maxMs } = await run(rate);

@@ -61,12 +61,14 @@ export async function late(cluster: Cluster, asked: Asked): Promise<Record<strin
     const now = (await statuses(cluster)).find(({ id }) => id === leader.id);
     if ((now?.compactedIndex ?? 0) > follower.lastIndex) passed.abort();
   }, 1_000);
+
   const wanted = {
     from: 0,
     to: Number.MAX_SAFE_INTEGER,
     keys: asked.keys,
     inFlight: asked.inFlight,
   };
+
   let wrote = 0;
   await putAll(
     cluster.kv,
@@ -74,6 +76,7 @@ export async function late(cluster: Cluster, asked: Asked): Promise<Record<strin
     (count) => (wrote = count),
     AbortSignal.any([asked.timeIsUp(), passed.signal]),
   );
+
   clearInterval(checking);
   return {
     wrote,
@@ -100,11 +103,13 @@ async function comesBack(
   while (!(await statuses(cluster)).some(({ id }) => id === behind) && !signal.aborted) {
     await sleep(START_LOOK_MS);
   }
+
   watch.began(behind);
   const during: (ReturnType<Latencies['take']> & {
     readonly state: string;
     readonly behind: number;
   })[] = [];
+
   let isBack = false;
   while (!isBack && !signal.aborted) {
     await sleep(1_000);
@@ -120,16 +125,19 @@ async function comesBack(
     });
     isBack = (during.at(-1)?.behind ?? 0) < Math.min(rate / 2, FEW_BEHIND);
   }
+
   const tookMs = Math.round(performance.now() - startedAt);
   await load.stop();
   if (isBack) {
     record(`catch-up at ${rate.toLocaleString('en')} puts/s: complete after`, tookMs / 1_000, 's');
   }
+
   record(
     'catch-up: p99 of each second',
     during.map(({ p99Ms }) => p99Ms),
     'ms',
   );
+
   const times = {
     rate: Number.isFinite(rate) ? rate : 'most',
     without,
@@ -137,5 +145,6 @@ async function comesBack(
     seconds: during,
     errors: load.latencies.errors,
   };
+
   return { node: behind, leader, isBack, tookMs, ...times, ...(await watch.stop('catch-up')) };
 }

@@ -47,6 +47,7 @@ export function summary(
   const sorted = (seconds ?? [])
     .filter(({ count }) => count > 0)
     .toSorted((a, b) => a.p99Ms - b.p99Ms);
+
   const middle = sorted[sorted.length >> 1];
   return {
     seconds: sorted.length,
@@ -91,6 +92,7 @@ export async function putAll(
       onPut(done, performance.now() - startedAt);
     }
   };
+
   await Promise.all(Array.from({ length: range.inFlight }, worker));
 }
 
@@ -155,12 +157,14 @@ export class PacedLoad {
     const dueAt = Number.isFinite(this.#perSecond)
       ? this.#startedAt + (at / this.#perSecond) * 1_000
       : performance.now();
+
     try {
       await this.#kv.put(keyAt(at * 31, this.#keys), valueAt(at), { deadlineMs: DEADLINE_MS });
       this.latencies.add(performance.now() - dueAt);
     } catch {
       this.latencies.errors += 1;
     }
+
     this.#inFlight -= 1;
     if (this.#inFlight === 0) this.#drained?.();
     if (!Number.isFinite(this.#perSecond)) this.#send();

@@ -73,6 +73,7 @@ function summary(all: readonly Late[]): Stalls {
       (worst, each) => (worst === null || of(each) > of(worst) ? each : worst),
       null,
     );
+
   const longest = (of: (each: Late) => number): number => round(Math.max(0, ...all.map(of)));
   const kinds = [...new Set(all.flatMap(({ gc }) => Object.keys(gc)))] as (keyof Collections)[];
   return {

@@ -57,6 +57,7 @@ export async function usage({ dir, file }: Cluster): Promise<readonly Usage[]> {
       cpuSeconds: (Number(fields[11]) + Number(fields[12])) / 100,
     });
   }
+
   return found;
 }
 
@@ -77,6 +78,7 @@ export function snapshotFiles({ dir, file }: Cluster): readonly SnapshotFile[] {
       .flatMap((name) => {
         const found = statSync(join(folder, name), { throwIfNoEntry: false });
         if (found === undefined) return [];
+
         const { size, birthtimeMs, ctimeMs } = found;
         return [
           {
@@ -145,12 +147,14 @@ export class Watch {
       this.#cluster.probes,
       (id) => this.#startedAt.get(id) ?? this.#begunAt,
     );
+
     record(`${step}: elections`, elections, '');
     record(
       `${step}: each node's longest own lateness`,
       Object.values(stalls).map(({ longestMs }) => longestMs.own),
       'ms',
     );
+
     return { elections, nodes: Object.fromEntries(this.#worst), stalls };
   }
 

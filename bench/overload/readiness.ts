@@ -34,6 +34,7 @@ export function watchReadiness(
       if (failure !== null) failures.push(`${id}: ${failure}`);
     }
   });
+
   return async () => {
     isStopped = true;
     await Promise.all(loops);

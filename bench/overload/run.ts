@@ -142,6 +142,7 @@ async function overload(senders: string, window?: number): Promise<void> {
   await flood.press(times * peak, seconds / 2);
   const pressed = less(flood.counts, before);
   const spentUnderFlood = spent();
+
   // The senders stay, and with them all that still stands in the buffers of the system.
   const left = flood.unanswered;
   const [recovered, answered] = await Promise.all([recovery(), flood.settled(20_000)]);
@@ -154,14 +155,17 @@ async function overload(senders: string, window?: number): Promise<void> {
   console.log(
     `\npeak ${peak.toFixed(0)} puts/s, 256 in flight over ${connections} connections; then ${times} times that for ${seconds} s:`,
   );
+
   console.log(
     `${(pressed.offered / seconds).toFixed(0)}/s offered, ${(pressed.heldBack / seconds).toFixed(0)}/s not taken by the connections, ` +
       `${(answers / seconds).toFixed(0)}/s answered: ${pressed.overloaded} OVERLOADED, ${pressed.otherErrors} other errors, ${pressed.closed} connections closed`,
   );
+
   console.log(`processor time at the peak: ${spentAtPeak}; under the flood: ${spentUnderFlood}`);
   console.log(
     `accepted: p50 ${flood.latency.percentile(0.5).toFixed(0)} ms, p99 ${flood.latency.percentile(0.99).toFixed(0)} ms\n`,
   );
+
   record(`${senders}: peak`, peak, 'puts/s');
   record(`${senders}: goodput at ${times} times the peak`, (goodput / peak) * 100, '% of the peak');
   record(`${senders}: elections`, elections, '');
@@ -176,11 +180,13 @@ async function overload(senders: string, window?: number): Promise<void> {
     `${pressed.overloaded - pressed.withoutHint} of ${pressed.overloaded}`,
     pressed.withoutHint === 0,
   );
+
   bound(
     'refused or held back',
     `${pressed.overloaded + pressed.heldBack}`,
     pressed.overloaded + pressed.heldBack > 0,
   );
+
   bound('elections', `${elections}`, elections === 0);
   boundReadiness(senders, readiness);
   bound('longest silence that a follower told of', `${quietMs} ms`, quietMs < 500);
@@ -192,11 +198,13 @@ async function overload(senders: string, window?: number): Promise<void> {
       grown < 48 * MIB,
     );
   }
+
   bound(
     'first of ten puts in a row under 50 ms after the end',
     `${recovered.toFixed(0)} ms`,
     recovered < 2_000,
   );
+
   bound(
     `the ${left} that were sent and not answered then are`,
     `${answered.toFixed(0)} ms`,
@@ -219,6 +227,7 @@ async function recovery(): Promise<number> {
     }
     if (performance.now() - from > 20_000) return performance.now() - from;
   }
+
   return since - from;
 }
 
@@ -242,6 +251,7 @@ async function stoppedFollower(): Promise<void> {
   const readiness = await stopProbes();
   await resumeNode(dir, victim);
   flood.close();
+
   // The next load must not count this node's catch-up.
   const { commitIndex } = await client.status(asNodeId(leader));
   const hasCaughtUp = async (): Promise<boolean> =>
@@ -249,6 +259,7 @@ async function stoppedFollower(): Promise<void> {
   for (let second = 0; second < CATCH_UP_SECONDS && !(await hasCaughtUp()); second += 1) {
     await sleep(1_000);
   }
+
   console.log(`\n| ${victim} stands still for ${seconds} s | figure | |\n|---|---|---|`);
   bound('puts/s meanwhile', accepted.toFixed(0), accepted > 0);
   bound('elections', `${elections}`, elections === 0);
@@ -269,6 +280,7 @@ async function deafWatchers(): Promise<void> {
   await Promise.all(
     Array.from({ length: 500 }, (_, i) => client.put(`deaf:${String(i).padStart(4, '0')}`, page)),
   );
+
   const memory = watch.resident()[leader] ?? 0;
   const deaf = await Promise.all(
     Array.from({ length: DEAF }, () =>
@@ -279,6 +291,7 @@ async function deafWatchers(): Promise<void> {
       }),
     ),
   );
+
   for (const [i, socket] of deaf.entries()) {
     socket.send(
       '{"jsonrpc":"2.0","id":1,"method":"node.subscribe","params":{"topics":["raft","status","fault"]}}',
@@ -291,6 +304,7 @@ async function deafWatchers(): Promise<void> {
       );
     }
   }
+
   watch.start();
   const flood = new Flood(valueBytes);
   await flood.open(urlOf(leader), token, 4);
@@ -304,11 +318,13 @@ async function deafWatchers(): Promise<void> {
   console.log(
     `\n| ${deaf.length} watchers of ${leader} read nothing for ${seconds} s | figure | |\n|---|---|---|`,
   );
+
   bound(
     'puts/s meanwhile',
     (flood.counts.accepted / seconds).toFixed(0),
     flood.counts.accepted > 0,
   );
+
   bound('elections', `${elections}`, elections === 0);
   const grown = (maxBytes[leader] ?? 0) - memory;
   bound('memory of their node, the log included', `+${mib(grown)}`, grown < 160 * MIB);

@@ -71,6 +71,7 @@ export class Sender {
         `GET / HTTP/1.1\r\nHost: ${hostname}:${port}\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n` +
           `Sec-WebSocket-Key: ${randomBytes(16).toString('base64')}\r\nAuthorization: Bearer ${token}\r\n\r\n`,
       );
+
       socket.once('data', (chunk: Buffer) => {
         const text = chunk.toString('latin1');
         if (!text.startsWith('HTTP/1.1 101')) return reject(new Error(text.split('\r\n')[0]));
@@ -121,6 +122,7 @@ export class Sender {
       else this.#answered(chunk, start, end);
       at = end;
     }
+
     this.#rest = at < chunk.length ? chunk.subarray(at) : null;
   }
 

@@ -24,6 +24,7 @@ export function sectionsFor({
 }: Settings): Readonly<Record<string, readonly Run[]>> {
   const trials = `--trials ${rounds}`;
   const millions = keys / 1e6;
+
   // Comparisons with etcd take more and shorter rounds.
   const pairs = { rounds: 4 * rounds, seconds: Number((seconds / 7.5).toPrecision(2)) };
   const paired = pairs.rounds * (pairs.seconds + 0.15) + 3;

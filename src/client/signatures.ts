@@ -166,6 +166,7 @@ function keys(what: string, ...advice: readonly Advice[]): Check {
     { prefix: bound('prefix'), start: bound('start'), end: bound('end') },
     [[/^(rangeend|to)$/, 'use end'], [/^(fromkey|from)$/, 'use start'], ...advice],
   );
+
   // In etcd, the end "\0" means all further keys, and an empty one the start alone.
   const isEtcdEnd: Check = (value) => {
     const { start, end } = propertiesOf(value);
@@ -173,6 +174,7 @@ function keys(what: string, ...advice: readonly Advice[]): Check {
       ? 'No key sorts before this end; omit end to include all remaining keys'
       : null;
   };
+
   return all(query(what), fields, isEtcdEnd);
 }
 
@@ -181,12 +183,14 @@ const hasBounds: Check = (value) => {
   const range = propertiesOf(value);
   const { key, prefix, start, end } = range;
   if ((key ?? prefix ?? null) !== null) return null;
+
   const lost = ['prefix', 'start', 'end'].find(
     (name) => name in range && range[name] === undefined,
   );
   if ((start ?? end ?? null) === null) {
     return "The range selects no keys; use { prefix: '' } for all keys";
   }
+
   return lost === undefined || (start != null && end != null)
     ? null
     : `${lost} is undefined; pass null or leave it out for an open range`;

@@ -55,6 +55,7 @@ describe('on Windows', () => {
         released: await codeOf(() => files.renameSync('b', 'c')),
         removed: await codeOf(() => files.removeFolder('c')),
       };`);
+
     expect(results).toEqual({
       broken: 'EIO',
       busy: 'ok',
@@ -62,6 +63,7 @@ describe('on Windows', () => {
       released: 'ok',
       removed: 'ok',
     });
+
     expect(readdirSync(dir)).toEqual([]);
   });
 
@@ -69,10 +71,12 @@ describe('on Windows', () => {
     for (const name of ['new/a', 'full/b', 'empty']) {
       mkdirSync(join(dir, name), { recursive: true });
     }
+
     const results = onWindows(`
       const { rename } = fs.promises;
       fs.promises.rename = (from, to) => (fs.existsSync(to) ? Promise.reject({ code: 'EPERM' }) : rename(from, to));
       return { full: await codeOf(() => files.rename('new', 'full')), empty: await codeOf(() => files.rename('new', 'empty')) };`);
+
     expect(results).toEqual({ full: 'ENOTEMPTY', empty: 'ok' });
     expect(readdirSync(dir, { recursive: true }).toSorted()).toEqual([
       'empty',
@@ -93,6 +97,7 @@ describe('on Windows', () => {
         results[code] = [await codeOf(() => files.fsyncFile('a')), await codeOf(() => files.fsyncDir('a'))];
       }
       return results;`);
+
     expect(results).toEqual({
       EPERM: ['EPERM', 'ok'],
       EINVAL: ['EINVAL', 'ok'],

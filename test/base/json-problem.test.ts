@@ -58,6 +58,7 @@ describe('a problem of JSON', () => {
         const at = place % (text.length + 1);
         return text.slice(0, at) + added + text.slice(at + gone);
       });
+
     fc.assert(
       fc.property(fc.oneof(fc.json(), edited), (text) => {
         expect(findJsonSyntaxProblem(text) === null).toBe(isJson(text));

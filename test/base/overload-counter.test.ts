@@ -21,6 +21,7 @@ it('keeps the delays and reasons on which released clients act', () => {
     cause,
     counter.refuse(cause).retryAfterMs ?? counter.error(cause).data.reason,
   ]);
+
   expect(Object.fromEntries(hints)).toEqual({
     connections: 'client-limit',
     watches: 'client-limit',

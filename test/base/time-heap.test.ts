@@ -7,6 +7,7 @@ describe('a heap of timed items', () => {
     const steps = fc.array(fc.option(fc.record({ at: fc.nat(9), order: fc.nat(9) }), { freq: 3 }), {
       maxLength: 60,
     });
+
     fc.assert(
       fc.property(steps, (items) => {
         const heap = new TimeHeap();

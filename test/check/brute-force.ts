@@ -30,6 +30,7 @@ function place(left: readonly RecordedOperation[], state: State): boolean {
       (other) => other.outcome === 'ok' && (other.return ?? 0) < operation.call,
     );
     if (before) return false;
+
     const next = happen(operation, state);
     return (
       next !== null &&
@@ -45,16 +46,20 @@ function place(left: readonly RecordedOperation[], state: State): boolean {
 function happen(operation: RecordedOperation, state: State): State | null {
   if (operation.op === 'txn') return transact(operation, state);
   if (operation.op === 'revoke') return revoke(operation, state);
+
   const data = changed(operation, state.data);
   if (data === null || operation.op === 'range' || data === state.data) return data && state;
+
   const leases = new Map(state.leases);
   // A cas that was refused keeps the lease.
   if (operation.op !== 'cas' || operation.expect === (state.data.get(operation.key) ?? null)) {
     leases.delete(operation.key);
   }
+
   if (operation.op === 'put' && operation.lease !== undefined) {
     leases.set(operation.key, operation.lease);
   }
+
   return { data, leases };
 }
 
@@ -76,6 +81,7 @@ function transact(
     ({ equal, key, value }) => ((state.data.get(key) ?? null) === value) === equal,
   );
   if (result !== null && result.succeeded !== succeeded) return null;
+
   let next = state;
   for (const [at, step] of (succeeded ? success : failure).entries()) {
     const told = result?.results[at] ?? {};
@@ -100,6 +106,7 @@ function transact(
     if (after === null) return null;
     next = after;
   }
+
   return next;
 }
 
@@ -113,6 +120,7 @@ function changed(
       ? data
       : null;
   }
+
   const { key } = operation;
   const current = data.get(key) ?? null;
   const next = new Map(data);
@@ -156,6 +164,7 @@ function isTold(
     return false;
   }
   if (asked.countOnly) return true;
+
   const most = asked.limit === 0 ? Number(count) : asked.limit;
   return (
     rows <= most &&

@@ -132,6 +132,7 @@ export function life(random: RandomSource, options: LifeOptions): RecordedOperat
     free[process] = end + 1;
     plans.push({ process: `c${process}`, call, at, end, number });
   }
+
   plans.sort((a, b) => a.at - b.at || a.number - b.number);
   const copy = new Copy(random, options);
   return plans
@@ -147,6 +148,7 @@ export function life(random: RandomSource, options: LifeOptions): RecordedOperat
         revision: stored,
       } as const;
       if (!mayBeLost || !writes(operation)) return { ...base, ...operation } as RecordedOperation;
+
       return {
         ...base,
         ...operation,
@@ -190,6 +192,7 @@ class Copy {
     const value = this.#options.unique ? `v${number}` : `v${random.integer(0, 3)}`;
     const current = this.#data.get(key) ?? null;
     if (this.#options.transactions === true && random.next() < 0.5) return this.#several(number);
+
     const choice = random.next();
     if (choice < 0.3) {
       this.#set(key, value);
@@ -218,6 +221,7 @@ class Copy {
       };
     }
     if (choice < 0.75 && this.#options.ranges) return this.#range();
+
     return { op: 'get', key, result: { value: current } };
   }
 
@@ -259,6 +263,7 @@ class Copy {
         result: { deleted: random.next() < 0.3 ? null : ended.length },
       };
     }
+
     return this.#transaction(number);
   }
 
@@ -271,9 +276,11 @@ class Copy {
         if (choice < 0.4) return [];
         if (choice < 0.55) return [{ op: 'get', key }];
         if (choice < 0.7) return [{ op: 'delete', key }];
+
         const value = this.#options.unique
           ? `v${number}.${list}.${key}`
           : `v${random.integer(0, 3)}`;
+
         return [
           {
             op: 'put',
@@ -283,24 +290,29 @@ class Copy {
           },
         ];
       });
+
     const compare = keys.flatMap((key): RecordedComparison[] => {
       const value = random.next() < 0.7 ? (this.#data.get(key) ?? null) : 'v0';
       return random.next() < 0.5 ? [] : [{ key, value, equal: random.next() < 0.8 }];
     });
+
     const success = steps(0);
     const failure = steps(1);
     const succeeded = compare.every(
       ({ equal, key, value }) => ((this.#data.get(key) ?? null) === value) === equal,
     );
+
     const before = new Map(this.#data);
     const taken = succeeded ? success : failure;
     const results = taken.map((step): RecordedStepResult => {
       if (step.op === 'get') return { value: before.get(step.key) ?? null };
       return step.op === 'put' || random.next() < 0.2 ? {} : { deleted: before.has(step.key) };
     });
+
     const changes = taken.filter(
       (step) => step.op === 'put' || (step.op === 'delete' && before.has(step.key)),
     );
+
     if (!this.#inVain && changes.length > 0) {
       this.#revision += 1;
       for (const step of changes) {
@@ -308,6 +320,7 @@ class Copy {
         else this.#change(step.key, null);
       }
     }
+
     return { op: 'txn', compare, success, failure, result: { succeeded, results } };
   }
 
@@ -354,6 +367,7 @@ export function mutate(
   const at = random.integer(0, copy.length);
   const operation = copy[at];
   if (operation === undefined) return copy;
+
   if (operation.op === 'get' && operation.result !== null) {
     const other = copy[random.integer(0, copy.length)];
     const value = other === undefined ? null : (writtenValue(other) ?? null);
@@ -381,6 +395,7 @@ export function mutate(
   } else {
     copy.splice(at, 1);
   }
+
   return copy;
 }
 
@@ -398,6 +413,7 @@ export const LIES: Readonly<
     const reads = history.flatMap((each, at) =>
       each.op === 'get' && each.result !== null ? [{ at, each }] : [],
     );
+
     const first = drawn(reads, random);
     const second = drawn(
       reads.filter(
@@ -407,6 +423,7 @@ export const LIES: Readonly<
       random,
     );
     if (first === undefined || second === undefined) return null;
+
     return history.with(first.at, { ...first.each, result: second.each.result }).with(second.at, {
       ...second.each,
       result: first.each.result,

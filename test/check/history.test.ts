@@ -26,6 +26,7 @@ describe('the format', () => {
       revisions: true,
       transactions: true,
     };
+
     fc.assert(
       fc.property(fc.integer(), fc.integer({ min: 1, max: 50 }), (seed, size) => {
         const history = life(createSeededRandom(seed), options);
@@ -121,6 +122,7 @@ describe('the recorder', () => {
         range: { kvs: [{ key: 'x', value: '1' }], count: 1, more: false },
       });
     });
+
     expect(operations).toMatchObject([
       {
         process: 'c2',
@@ -136,6 +138,7 @@ describe('the recorder', () => {
       { op: 'cas', outcome: 'failed', result: null, return: 15, revision: null },
       { op: 'range', range: { prefix: 'x', start: '', limit: 0 }, result: { count: 1 } },
     ]);
+
     expect(parseOperationHistory(operations.map(encodeRecordedOperation).join('\n'))).toEqual(
       operations,
     );

@@ -58,6 +58,7 @@ describe('the order that revisions suggest', () => {
       }),
       { numRuns: runs },
     );
+
     expect(seen.explained).toBeGreaterThan(seen.honest * 0.8);
     expect(seen.liesExplained).toBeGreaterThan(runs / 40);
     expect(seen.liesRefused).toBeGreaterThan(runs / 8);
@@ -74,12 +75,15 @@ describe('the order that revisions suggest', () => {
       unique: true,
       transactions: true,
     };
+
     const histories = Array.from({ length: 10 }, (_, at) =>
       life(createSeededRandom(at + 1), { ...options, revisions: true }),
     );
+
     const explained = histories.filter((history) =>
       splitByKeys(history).every(isLinearizableByRevision),
     );
+
     expect(explained.length).toBeGreaterThanOrEqual(8);
   });
 });
@@ -116,6 +120,7 @@ describe('the search', () => {
       }),
       { numRuns: runs },
     );
+
     // A property that never meets a bad history would prove nothing.
     expect(rejected).toBeGreaterThan(runs / 8);
   }, 60_000);
@@ -142,6 +147,7 @@ describe('the search', () => {
         expect(searched(lie), `seed ${seed}`).toBe(truth);
         seen[truth ? 'accepted' : 'rejected'] += 1;
       }
+
       // Some lies cannot be told from the truth; hundreds can.
       expect(seen.rejected).toBeGreaterThan(seeds / 12);
     },
@@ -167,6 +173,7 @@ describe('the search', () => {
             unique: seed % 2 === 0,
             revisions: true,
           };
+
           expect(checkLinearizability(life(createSeededRandom(seed), options))).toMatchObject({
             verdict: 'linearizable',
             violations: [],
@@ -185,6 +192,7 @@ describe('the search', () => {
       kvs: keys.slice(from).map((key) => ({ key, value: key })),
       more: false,
     });
+
     const history = [
       ...keys.map((key, at) => put('c1', [at * 2, at * 2 + 1], key, key)),
       ...keys.map((key, at) => del(`d${at}`, [50, null], key, null)),
@@ -193,9 +201,11 @@ describe('the search', () => {
       ),
       ...keys.map((_, at) => range('c1', [200 + at * 2, 201 + at * 2], {}, rows(at + 1))),
     ];
+
     expect(checkLinearizability(history, { budget: 100 })).toMatchObject({
       verdict: 'linearizable',
     });
+
     const back = range('c1', [300, 301], {}, rows(11));
     expect(checkLinearizability([...history, back], { budget: 1_000 })).toMatchObject({
       verdict: 'not-linearizable',

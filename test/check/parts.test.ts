@@ -47,6 +47,7 @@ describe('the set of placed operations', () => {
           written.set(words, name);
           hashes.set(name, placed.hash);
         });
+
         expect(new Set(written.values()).size).toBe(written.size);
       }),
       { numRuns: 5 },
@@ -81,6 +82,7 @@ describe('the cache of configurations', () => {
         return at + 1;
       },
     });
+
     for (let word = 0; word < 2_000; word += 1) expect(cache.add(forged(word), 0)).toBe(true);
     for (let word = 0; word < 2_000; word += 1) expect(cache.add(forged(word), 0)).toBe(false);
     expect(cache.add(forged(5), 1)).toBe(true);

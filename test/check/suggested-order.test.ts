@@ -21,6 +21,7 @@ function addLie(history: History, random: RandomSource): History {
   const at = random.integer(0, history.length);
   const operation = history[at];
   if (operation === undefined) return history;
+
   const choice = random.next();
   if (choice < 0.25) return mutate(history, random);
   if (choice < 0.5) {
@@ -29,6 +30,7 @@ function addLie(history: History, random: RandomSource): History {
       revision: operation.revision === null ? null : random.integer(0, 8),
     });
   }
+
   const end = Math.max(...history.map((each) => each.return ?? each.call));
   const call = random.integer(0, Math.ceil(end) + 2);
   return history.with(at, {
@@ -50,6 +52,7 @@ function createLyingHistory(random: RandomSource): History {
     transactions: flipCoin(),
     revisions: true,
   });
+
   for (let lies = random.integer(1, 4); lies > 0; lies -= 1) history = addLie(history, random);
   return history;
 }
@@ -66,6 +69,7 @@ it('accepts only what brute force accepts, when histories lie about results, rev
       seen.accepted += 1;
     }
   }
+
   expect(seen.accepted).toBeGreaterThan(seeds / 2);
   expect(seen.wrong).toBeGreaterThan(seeds / 10);
 });

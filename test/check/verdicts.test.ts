@@ -398,6 +398,7 @@ describe('the budget', () => {
         get('d', [20 + at * 2, 21 + at * 2], 'y', at % 2 === 0 ? '1' : '2'),
       ),
     ];
+
     expect(
       checkLinearizability([...puzzle, ...readers, ...end, ...broken], { budget: 40_000 }),
     ).toMatchObject({

@@ -51,6 +51,7 @@ function record(random: RandomSource, count: number): RecordedOperation[] {
       if (to === null) store.delete(key);
       else store.set(key, to);
     };
+
     switch (chance.integer(0, 5)) {
       case 0:
         write(value);
@@ -125,6 +126,7 @@ describe('windows of a history with other writers', () => {
       history[at] = { ...get, result: { value: 'another' } };
       if (checkInWindows(history, BUDGET).culprit !== null) found += 1;
     }
+
     expect(changed).toBeGreaterThan(250);
     // Where no other read comes before the next write of the key, nothing contradicts the answer.
     expect(found / changed).toBeGreaterThan(0.5);
@@ -141,11 +143,14 @@ describe('windows of a history with other writers', () => {
       return: 10,
       revision: 5,
     };
+
     const get = (value: string | null, revision: number): RecordedOperation => {
       return { ...base, op: 'get', key: 'k', call: 20, return: 30, revision, result: { value } };
     };
+
     expect(checkInWindows([put, get('x', 5)], BUDGET).culprit).toBeNull();
     expect(checkInWindows([put, get(null, 5)], BUDGET).culprit).not.toBeNull();
+
     // At revision 6 another client deleted it.
     expect(checkInWindows([put, get(null, 6)], BUDGET).culprit).toBeNull();
   });

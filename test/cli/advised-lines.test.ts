@@ -126,6 +126,7 @@ it.each(['R&D', '$HOME x', '-p', 'a:b'])('copies the folder %j of init with scp'
     parseMachineAddresses(['n1=[::1]:7000']),
     null,
   );
+
   const path = /^-|:/.test(name) ? dir : name;
   expect(readInBash(lines.find((line) => line.includes('scp ')) ?? '')).toEqual([
     '-r',

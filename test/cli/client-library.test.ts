@@ -64,13 +64,16 @@ describe('RaftKvClient.local without a cluster that runs', () => {
       ...['given', 'environment', 'preferred'].map((name) => join(folder, name)),
       join(userDataDir(), 'raftkv-tui'),
     ];
+
     const [given = '', environment = '', preferred = '', standard = ''] = homes;
     for (const [place, home] of homes.entries()) {
       await makeCluster(home, place === 2 ? 'chosen' : 'default');
     }
+
     expect(await problem()).toContain(
       "'default' runs. Start it with: raftkv-tui start --cluster default",
     );
+
     await prefer(JSON.stringify({ home: preferred, cluster: 'chosen' }));
     expect(await problem()).toContain(`--cluster chosen --home ${preferred}`);
     expect(await problem({ home: standard, cluster: 'default' })).not.toContain('--home');
@@ -78,6 +81,7 @@ describe('RaftKvClient.local without a cluster that runs', () => {
     expect(await problem({ cluster: 'default' })).toBe(
       "No node of 'default' runs. Start it with: raftkv-tui start --cluster default",
     );
+
     expect(await problem({ home: given, cluster: 'default' })).toContain(`--home ${given}`);
   });
 

@@ -31,6 +31,7 @@ describe.each<[string, (text: string) => string | Buffer]>([
       out: join(dir, 'prod'),
       machines: parseMachineAddresses(['n1=127.0.0.1:7000']),
     });
+
     const path = (name: string): string => join(dir, 'prod', 'n1', name);
     const before = await loadNodeConfig(path('node.json'));
     const tokens = `# the team\n${before.tokens.client}\n`;
@@ -38,10 +39,12 @@ describe.each<[string, (text: string) => string | Buffer]>([
     for (const name of ['node.json', 'node.crt', 'node.key']) {
       writeFileSync(path(name), save(readFileSync(path(name), 'utf8')));
     }
+
     expect(await loadNodeConfig(path('node.json'))).toEqual({
       ...before,
       credentialFiles: expect.any(Map),
     });
+
     expect(await readPrivateFile(path('client.token'), 1_000)).toBe(tokens);
   });
 

@@ -39,9 +39,11 @@ it('reports a port that is taken, and does not recommend other ports, which etcd
   expect
     .soft([restart.exit, restart.err])
     .toEqual([1, expect.stringContaining(`n1 cannot start: port ${port} is in use`)]);
+
   await expect
     .soft(startCluster({ home, engine, basePort: port }))
     .rejects.toThrow('Leave out --base-port');
+
   await expect(startCluster({ home, engine })).rejects.toThrow(
     /End that program, and start it again\.$/,
   );

@@ -75,6 +75,7 @@ export async function cli(
       return options.opensRealClusters === true ? createProcessIo().open(target, how) : cluster;
     },
   };
+
   const exit = await runCli(argv, io);
   return { exit, out: out.text, err: err.text };
 }

@@ -66,6 +66,7 @@ describe('a command that fails because of full-width characters', () => {
         next: expect.stringMatching(/^the nodes/),
       });
     }
+
     expect((await inShell(`${line} -w json`)).err).not.toContain('full-width');
     expect((await runShellLine(line, contextOf(fakeCluster()))).lines).toHaveLength(2);
   });

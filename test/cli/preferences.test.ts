@@ -131,10 +131,12 @@ it.each([null, '', '{}'])(
         name,
         statSync(join(folder, name)).ctimeMs,
       ]);
+
     const before = listFiles();
     for (const argv of [['config'], ['config', 'keys'], ['learn', 'ls']]) {
       expect(await cli(argv, { env: env() })).toMatchObject({ exit: 0, err: '' });
     }
+
     expect(listFiles()).toEqual(before);
   },
 );

@@ -71,13 +71,16 @@ describe('help', () => {
       exit: 0,
       out: expect.stringContaining('/docs/start/install.md\n'),
     });
+
     expect((await cli(['help', '../start/install.md#use-one-file'])).out).toMatch(
       /docs\/start\/install\.md\n$/,
     );
+
     expect((await cli(['help', 'manual'])).out).toMatch(/docs\/README\.md\n$/);
     expect((await cli(['help', 'client'])).out).toMatch(
       /guides\/client\.md\n.*reference\/client\.md\n$/,
     );
+
     for (const link of ['docs/guides/faults.md', '../guides/faults.md']) {
       expect((await cli(['help', link])).out).toMatch(/:\n.*\/docs\/guides\/faults\.md\n$/);
     }
@@ -122,15 +125,18 @@ describe('start-up', () => {
         visit(target.startsWith('.') ? resolve(dirname(file), target) : target);
       }
     };
+
     visit(resolve(import.meta.dirname, '../../src/cli/program.ts'));
     const packages = [...seen].filter((each) => !each.startsWith('/') && !each.startsWith('node:'));
     expect(packages.sort()).toEqual(['commander', 'damerau-levenshtein']);
+
     // Commands use these small modules, which open no socket and start no process.
     const allowed =
       /\/(?:connect-problem|client-limit|key-rights|client-name|etcd-data-lost|active-fault)\.ts$/;
     const ofCluster = ['launch', 'processes', 'faults', 'watch'].map(
       (name) => `ops/cluster/${name}`,
     );
+
     for (const name of ['console', 'store/net', 'store/node', ...ofCluster]) {
       const folder = resolve(import.meta.dirname, '../../src', name);
       expect(existsSync(folder), `src/${name} has moved`).toBe(true);
@@ -307,6 +313,7 @@ describe('one-shots', () => {
       expect(run.err).toContain("No node of 'test' runs");
       expect(run.err).toContain('raftkv-tui start');
     }
+
     expect(stopped.store.size).toBe(0);
     const half = fakeCluster(clusterStatusOf(2, { states: { n1: 'down' } }));
     expect((await cli(['put', 'k', 'v'], { cluster: half })).exit).toBe(0);
@@ -321,11 +328,13 @@ describe('one-shots', () => {
       out: 'OK\n',
       err: '',
     });
+
     expect(JSON.parse((await cli(['put', 'user:2', 'bo', '--json'], { cluster })).out)).toEqual({
       revision: 2,
       index: 3,
       term: 3,
     });
+
     expect((await cli(['get', 'user:1'], { cluster })).out).toBe('ann');
     expect(JSON.parse((await cli(['--json', 'get', 'user:1'], { cluster })).out)).toEqual({
       key: 'user:1',
@@ -334,13 +343,16 @@ describe('one-shots', () => {
       modRevision: 1,
       version: 1,
     });
+
     const range = JSON.parse(
       (await cli(['range', '--prefix', 'user:', '--limit', '1', '--json'], { cluster })).out,
     );
+
     expect(range).toMatchObject({ count: 2, more: true, revision: 2, kvs: [{ key: 'user:1' }] });
     expect((await cli(['scan', '--keys-only', '--reverse'], { cluster })).out).toBe(
       'user:2\nuser:1\n',
     );
+
     expect(await cli(['cas', 'user:1', 'x', 'y'], { cluster })).toMatchObject({ exit: 3 });
     expect(await cli(['delete', 'user:1'], { cluster })).toMatchObject({ exit: 0, out: '1\n' });
     expect(await cli(['get', 'user:1'], { cluster })).toMatchObject({
@@ -348,6 +360,7 @@ describe('one-shots', () => {
       out: '',
       err: '(nil)\n',
     });
+
     expect(cluster.closed).toBe(true);
   });
 
@@ -388,6 +401,7 @@ describe('one-shots', () => {
       ['history', 'logo'],
       ['watch', 'logo'],
     ];
+
     for (const argv of argvs) {
       const { out } = await cli(argv, { cluster, tty: true });
       expect(out, argv.join(' ')).toContain(shown);
@@ -396,6 +410,7 @@ describe('one-shots', () => {
       expect(json.out, argv.join(' ')).toContain(`"value":"",`);
       expect(json.out, argv.join(' ')).toContain(`"base64":"${status.toString('base64')}"`);
     }
+
     const cas = await cli(['cas', 'logo', 'a', 'b', '--json'], { cluster });
     expect(JSON.parse(cas.out)).toEqual({
       swapped: false,
@@ -403,6 +418,7 @@ describe('one-shots', () => {
       base64: status.toString('base64'),
       revision: 1,
     });
+
     expect((await cli(['cas', 'logo', 'a', 'b'], { cluster, tty: true })).out).toContain(
       `the value is ${shown}`,
     );
@@ -450,6 +466,7 @@ describe('one-shots', () => {
       { type: 'heal', fault: null },
       { type: 'campaign', node: 'n1' },
     ]);
+
     expect((await cli(['fault', 'ls'], { cluster })).out).toBe('no faults are active\n');
     const status = JSON.parse((await cli(['status', '--json'], { cluster })).out);
     expect(status).toMatchObject({ cluster: 'test', leader: 'n3', term: 3 });
@@ -478,6 +495,7 @@ describe('one-shots', () => {
       {},
       opened,
     );
+
     await cli(['get', 'k'], { env: { RAFTKV_HOME: '/from-env' } }, opened);
     expect(opened).toMatchObject([
       { cluster: 'a', home: '/h', watch: false },
@@ -495,10 +513,12 @@ describe('sh', () => {
       exit: 0,
       out: 'OK\n',
     });
+
     const run = await cli(['sh'], {
       cluster,
       input: '# a remark\nget k\nget none\nbogus\nget k\nquit\nput never 1\n',
     });
+
     expect(run.out).toBe('a b\na b\n');
     expect(run.exit).toBe(3);
     expect(run.err).toContain('there is no command "bogus"');
@@ -548,6 +568,7 @@ describe('sh', () => {
       }
       return { text: `did ${type}`, fault: null };
     };
+
     const told = async (input: string, ...more: readonly string[]) =>
       (await cli(['sh', ...more], { cluster, input })).err;
     expect(await told('cut n1 n2\nheal\n')).toBe('');
@@ -556,6 +577,7 @@ describe('sh', () => {
     expect(await told('heal\ncut n1 n2\n')).toBe(
       'fault 8 (cut n1 n2) stays active. To end it: raftkv-tui fault heal 8\n',
     );
+
     expect(await told('cut n1 n2\ncut n1 n2\n', '--cluster', 'demo')).toBe(
       'faults 9 (cut n1 n2), 10 (cut n1 n2) stay active. To end all: raftkv-tui fault heal --cluster demo\n',
     );

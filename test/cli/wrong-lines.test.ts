@@ -67,6 +67,7 @@ function argumentsOf(example: string): readonly string[] {
     csv: 'id,name\na,1\n',
     tsv: 'a\t1\n',
   };
+
   return wordsOf(example)
     .slice(1)
     .filter((word) => word !== '--dry-run')
@@ -105,6 +106,7 @@ describe.each(
         cluster = await seeded();
       }
     }
+
     return writing;
   }
 
@@ -165,6 +167,7 @@ function wrongArguments(spec: CommandSpec): readonly (readonly string[])[] {
   const bare = listFlags(spec.flags).flatMap((flag) =>
     flag.kind === null ? [] : [[`--${flag.name}`]],
   );
+
   return [
     [],
     names.slice(0, -1),
@@ -220,6 +223,7 @@ describe('a refusal', () => {
         for (const part of [spec.summary, ...spec.examples]) expect(text).toContain(part);
       }
     }
+
     for (const example of spec.examples) expectParses(example);
   });
 
@@ -244,6 +248,7 @@ describe('a refusal', () => {
       ...COMMAND_GUESSES.flatMap(([, ...own]) => own),
       ...ARGUMENT_GUESSES.map(([, , answer]) => answer),
     ];
+
     for (const line of answers.map(([, template]) => template.replace('$1', 'n1'))) {
       expectParses(
         formatCommand(

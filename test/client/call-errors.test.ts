@@ -30,19 +30,23 @@ it.each(['put', 'update', 'release'] as const)(
         world.cut();
         return 'v';
       };
+
       const writes = {
         put: () => kv.put('k', 'v'),
         update: () => kv.update('k', update),
         release: () => lock.release(),
       };
+
       if (method !== 'update') world.cut();
       const { error } = await world.failureOf(writes[method]());
       if (!hasRetry(error)) throw error;
+
       kv.close();
       await expect(error.retry()).rejects.toMatchObject({
         kind: 'SESSION_EXPIRED',
         data: { reason: 'client-closed' },
       });
+
       expect(await error.retry().catch(hasRetry)).toBe(false);
     }),
 );
@@ -69,15 +73,18 @@ it.each([
         throw new RpcError('UNKNOWN_OUTCOME');
       },
     );
+
     const soon = { deadlineMs: 200 };
     const error = await kv.put('k', 'v', soon).catch((thrown: unknown) => thrown);
     if (!hasRetry(error)) throw error;
+
     const retried = await error.retry(soon).catch((thrown: unknown) => thrown);
     expect(retried).toMatchObject({ kind: 'UNKNOWN_OUTCOME' });
     expect(hasRetry(retried)).toBe(canRetry);
     await expect(kv.retryUnknown(soon)).rejects.toMatchObject({
       kind: canRetry ? 'UNKNOWN_OUTCOME' : 'SESSION_EXPIRED',
     });
+
     refusal = null;
     expect(await error.retry()).toMatchObject({ revision: 1 });
   }),
@@ -93,9 +100,11 @@ it('lets other work run before a hopeless call fails, so that a loop around it c
       await world.failureOf(call());
       return hasRun;
     };
+
     world.cut();
     const { error } = await world.failureOf(kv.put('k', 'v'));
     if (!hasRetry(error)) throw error;
+
     expect(await yields(() => error.retry({ signal: AbortSignal.abort() }))).toBe(true);
     kv.close();
     const calls = [
@@ -107,6 +116,7 @@ it('lets other work run before a hopeless call fails, so that a loop around it c
       () => kv.mirror('k'),
       () => kv.watch({ key: 'k', fromRevision: 1 })[Symbol.asyncIterator]().next(),
     ];
+
     for (const call of calls) expect(await yields(call), String(call)).toBe(true);
   }));
 
@@ -151,11 +161,13 @@ it.each(Object.entries(CALLS_WITH_RETRY))(
         if (kind === 'UNKNOWN_OUTCOME') await send(method, params, timeoutMs);
         throw new RpcError(kind);
       });
+
       await kv.put('k', 'v');
       const call = await prepare(kv);
       fault = 'UNKNOWN_OUTCOME';
       const { error } = await world.failureOf(call());
       if (!hasRetry(error)) throw error;
+
       for (const [kind, options, expected] of [
         ['NO_QUORUM', {}, { canRetry: true }],
         ['STORAGE_FULL', {}, { canRetry: true }],
@@ -175,6 +187,7 @@ it.each(Object.entries(CALLS_WITH_RETRY))(
         expect(retried).toMatchObject({ outcome: 'unknown', retry: expect.any(Function) });
         expect({ canRetry: hasRetry(retried), retried }).toMatchObject(expected);
       }
+
       fault = null;
       await error.retry();
     }),
@@ -188,8 +201,10 @@ it('reports no definite error for a lease that was granted late and could not be
       if (method === 'lease.grant') await world.sleep(4_500);
       return send(method, params, timeoutMs);
     });
+
     const { error } = await world.failureOf(kv.lease({ ttlMs: 8_000 }));
     if (!hasRetry<KeptLease>(error)) throw error;
+
     await expect(error.retry({ deadlineMs: 200 })).rejects.toMatchObject({ outcome: 'unknown' });
     canRenew = true;
     const { id } = await error.retry();

@@ -15,18 +15,21 @@ it.each(['STORAGE_FULL', 'OVERLOADED'] as const)(
     const request = vi.fn(
       () => new Promise((_, reject) => setTimeout(reject, 40, new RpcError(kind))),
     );
+
     const pool = {
       runtime: REAL_RUNTIME,
       closed: false,
       current: () => ({ request }),
       stretch: (ms: number) => ms,
     };
+
     const finder = {
       target: { id: 'n1', url: '' },
       failures: [],
       isRelay: () => false,
       suspect: () => {},
     };
+
     const executor = new Caller(pool as never, finder as never);
     const kinds = Array.from({ length: 200 }, (_, at) =>
       executor
@@ -39,6 +42,7 @@ it.each(['STORAGE_FULL', 'OVERLOADED'] as const)(
         })
         .catch((error: RpcError) => error.kind),
     );
+
     await vi.runAllTimersAsync();
     expect(new Set(await Promise.all(kinds))).toEqual(new Set([kind]));
     expect(request.mock.calls.length).toBeGreaterThan(5 * kinds.length);
@@ -56,12 +60,14 @@ function overloadedCaller() {
     sentAt.set(key, [...(sentAt.get(key) ?? []), Date.now()]);
     return new Promise((_, reject) => setTimeout(reject, 4, new RpcError('OVERLOADED')));
   };
+
   const pool = {
     runtime: REAL_RUNTIME,
     closed: false,
     current: () => ({ request }),
     stretch: (ms: number) => ms,
   };
+
   const finder = { target: { id: 'n1', url: '' }, failures: [], isRelay: () => false };
   const caller = new Caller(pool as never, finder as never);
   const put = (key: string, deadlineMs: number) =>
@@ -74,6 +80,7 @@ function overloadedCaller() {
         deadline: new ClientDeadline(deadlineMs),
       })
       .catch(() => {});
+
   return { put, sentAt };
 }
 

@@ -185,6 +185,7 @@ describe('finding the leader', () => {
         dialled.push(request.url);
         return dial(request);
       };
+
       const client = clientOf([at(nodes, 1)], spy);
       await client.put('a', '1');
       expect(store.applied).toEqual(['a']);
@@ -192,6 +193,7 @@ describe('finding the leader', () => {
         ...NOT_LEADER,
         data: { leader: 'n9', url: 'ws://evil.example:1/' },
       });
+
       await failure(client.put('b', '1', { deadlineMs: 150 }));
       expect(dialled.filter((url) => url.includes('evil'))).toEqual([]);
     },
@@ -228,11 +230,13 @@ describe('when nodes are gone', () => {
       n1.up = false;
       return { type: 'die', applied: true };
     };
+
     await client.put('b', '2');
     expect(store.applied).toEqual(['a', 'b']);
     const names = store.calls
       .filter(({ params }) => params['key'] === 'b')
       .map(({ params }) => [params['session'], params['sequence']]);
+
     expect(names.length).toBeGreaterThan(1);
     expect(new Set(names.map(String)).size).toBe(1);
   });
@@ -248,6 +252,7 @@ describe('when nodes are gone', () => {
       at(nodes, 2).term = 2;
       return { type: 'hang', applied: false };
     };
+
     await expect(client.put('b', '2')).resolves.toMatchObject({ term: 2 });
     expect(store.applied).toEqual(['a', 'b']);
   });
@@ -263,6 +268,7 @@ describe('when nodes are gone', () => {
           return { type: 'serve' };
         };
       }
+
       const client = clientOf(nodes, dial);
       for (let i = 0; i < 6; i += 1) await client.get('a', { readFrom: 'any' });
       expect(asked.toSorted()).toEqual([
@@ -273,6 +279,7 @@ describe('when nodes are gone', () => {
         'n3 true',
         'n3 true',
       ]);
+
       asked.length = 0;
       await client.get('a', { node: asNodeId('n2') });
       await client.get('a');
@@ -352,6 +359,7 @@ describe('the outcome of a write', () => {
           return statement;
         };
       }
+
       await expect(failure(client.put('b', '2', { deadlineMs: 200 }))).resolves.toMatchObject({
         outcome: 'unknown',
       });
@@ -375,11 +383,13 @@ describe('the outcome of a write', () => {
       { type: 'die', applied: true },
       { type: 'error', kind: 'FORBIDDEN' },
     ];
+
     at(nodes, 0).script = () => statements.shift() ?? { type: 'serve' };
     await expect(failure(client.put('b', '2'))).resolves.toMatchObject({
       kind: 'UNKNOWN_OUTCOME',
       outcome: 'unknown',
     });
+
     expect(store.applied).toEqual(['a', 'b']);
   });
 
@@ -392,6 +402,7 @@ describe('the outcome of a write', () => {
       sent.reach();
       return { type: 'hang', applied: true };
     };
+
     const abort = new AbortController();
     const write = failure(client.put('b', '2', { signal: abort.signal }));
     await sent.reached;
@@ -411,6 +422,7 @@ describe('the outcome of a write', () => {
       sent.reach();
       return { type: 'hang', applied: true };
     };
+
     const write = failure(client.put('b', '2'));
     await sent.reached;
     client.close();
@@ -450,10 +462,12 @@ describe('the outcome of a write', () => {
             node.script = () =>
               left.shift() ?? (ends ? { type: 'serve' } : { type: 'error', kind: 'NO_QUORUM' });
           }
+
           const error = await client.put('second', '2', { deadlineMs: 150 }).then(
             () => null,
             (thrown: unknown) => thrown,
           );
+
           client.close();
           const times = store.applied.filter((key) => key === 'second').length;
           expect(times).toBeLessThanOrEqual(1);
@@ -546,10 +560,12 @@ describe('sessions', () => {
       first = false;
       return statement;
     };
+
     await expect(failure(client.put('b', '2'))).resolves.toMatchObject({
       kind: 'SESSION_EXPIRED',
       outcome: 'unknown',
     });
+
     expect(store.applied).toEqual(['a', 'b']);
     expect(written(store.calls, 'b')).toEqual([1, 1]);
   });
@@ -566,6 +582,7 @@ describe('sessions', () => {
         ? { type: 'wait', until: reopened.reached, next: expired }
         : expired;
     };
+
     const late = client.put('c', '3');
     await client.put('b', '2');
     reopened.reach();
@@ -588,10 +605,12 @@ describe('sessions', () => {
           ? [{ sequence, acknowledged }]
           : [];
       });
+
       expect(requests).toHaveLength(count);
       for (const { sequence, acknowledged } of requests) {
         expect(sequence - acknowledged).toBeLessThanOrEqual(LIMITS.sessionReplies / 2);
       }
+
       expect(Math.max(...requests.map(({ acknowledged }) => acknowledged))).toBeGreaterThan(
         count - LIMITS.sessionReplies,
       );
@@ -626,6 +645,7 @@ describe('one node', () => {
         const client = clientOf([at(nodes, 0)], dial);
         await failure(client.get('a', { consistency: 'stale', readFrom, deadlineMs: 100 }));
       }
+
       const began = performance.now();
       for (let i = 0; i < 12; i += 1) {
         const client = clientOf(nodes, dial);
@@ -634,9 +654,11 @@ describe('one node', () => {
           readFrom: i % 2 === 0 ? 'leader' : 'any',
         });
       }
+
       const refusal = await failure(
         clientOf(nodes, dial).get('a', { consistency: 'stale', node: asNodeId('n1') }),
       );
+
       expect(refusal).toMatchObject({ kind: 'NO_QUORUM', outcome: 'definite', message: detail });
       // Without a single wait for a deadline.
       expect(performance.now() - began).toBeLessThan(1_000);
@@ -690,6 +712,7 @@ describe('one node', () => {
       onEvent: (event) => events.push(event),
       onEnd: ended.reach,
     });
+
     const event = { topic: 'fault', seq: 1, node: 'n2', time: 5, text: 'cut' };
     at(nodes, 1).notify(event);
     expect(events).toEqual([event]);

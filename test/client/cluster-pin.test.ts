@@ -12,6 +12,7 @@ function setUp(ids: (string | undefined)[], clusterId?: string) {
     Object.assign(await cluster.dial(request), {
       clusterId: ids[cluster.nodes.findIndex(({ url }) => url === request.url)],
     });
+
   const client = new ClusterClient({ endpoints: cluster.nodes, token: 'secret', clusterId, dial });
   onTestFinished(() => client.close());
   const node = (place: number) => cluster.nodes[place] ?? expect.fail('no such node');
@@ -20,6 +21,7 @@ function setUp(ids: (string | undefined)[], clusterId?: string) {
     ids[place] = id;
     node(place).up = true;
   };
+
   return { ...cluster, client, node, restart };
 }
 

@@ -23,6 +23,7 @@ it('reports a late close once, before the successor opens, and keeps the success
     onOpen: () => events.push('open'),
     onClose: () => events.push('close'),
   });
+
   const endpoint = { url: 'ws://n1', id: 'n1' };
   (await pool.connect(endpoint)).close();
   const successor = await pool.connect(endpoint);

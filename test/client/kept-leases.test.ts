@@ -66,19 +66,23 @@ describe('leases that are kept alive', () => {
       await vi.advanceTimersByTimeAsync(900);
       return store.grant(1_000);
     });
+
     vi.spyOn(store, 'grantLease').mockRejectedValue(unknown);
     const renewal = vi
       .spyOn(store, 'keepLeasesAlive')
       .mockRejectedValueOnce(new RpcError('NO_QUORUM'));
+
     const renewer = new LeaseRenewer(store as never);
     await expect(renewer.grant(1_000, { deadlineMs: 500 })).rejects.toBe(unknown);
     await expect(unknown.retry?.({ deadlineMs: 1_000 })).rejects.toMatchObject({
       kind: 'UNKNOWN_OUTCOME',
     });
+
     expect(renewal).toHaveBeenCalledExactlyOnceWith(
       [1],
       expect.objectContaining({ deadlineMs: 100 }),
     );
+
     // A failed renewal does not spoil the next retry.
     expect(await unknown.retry?.({ deadlineMs: 1_000 })).toMatchObject({ ttlMs: 1_000 });
     renewer.close();

@@ -27,10 +27,12 @@ const run = (test: (rig: Rig) => Promise<void>): Promise<void> =>
       }
       return send(method, params, timeoutMs);
     });
+
     await kv.openSession({});
     const refuse: Rig['refuse'] = (methods) => {
       refused = methods;
     };
+
     const putUnknown: Rig['putUnknown'] = async (keys) => {
       const heal = world.cut();
       const failures = await Promise.all(
@@ -39,6 +41,7 @@ const run = (test: (rig: Rig) => Promise<void>): Promise<void> =>
       heal();
       return failures.map(({ error }) => (hasRetry(error) ? error : expect.fail(String(error))));
     };
+
     await test({ kv, world, refuse, putUnknown });
   });
 
@@ -59,6 +62,7 @@ it.each([
           expect(failure).toMatchObject({ error: REFUSAL, afterMs: 0 });
         }
       }
+
       await expect(unknown?.retry()).rejects.toMatchObject({ outcome: 'unknown', cause: REFUSAL });
       refuse(null);
       expect(await kv.put('k', 'w')).toMatchObject({ revision: keys.length + 1 });
@@ -95,6 +99,7 @@ it('renews a lease through refusals until it runs out, and then names the refusa
       message: expect.stringContaining('It is another cluster'),
       cause: REFUSAL,
     });
+
     refuse(null);
     await world.sleep(6_000);
     expect(long.signal.aborted).toBe(false);

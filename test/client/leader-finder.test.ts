@@ -32,6 +32,7 @@ describe('LeaderFinder', () => {
           };
         },
       });
+
       const pool: ConnectionPool = new ConnectionPool({
         dial: async ({ url }) => {
           const self = members.find((member) => member.url === url)?.id;
@@ -52,6 +53,7 @@ describe('LeaderFinder', () => {
         },
         onClose: () => {},
       });
+
       const endpoints = ['n1', 'n2', 'n3'].map((id) => ({ url: urlOf(id), id: null }));
       const finder: LeaderFinder = new LeaderFinder(pool, endpoints);
       onTestFinished(() => finder.close());
@@ -70,6 +72,7 @@ describe('a node of an older release', () => {
       if (method === 'node.role') throw new RpcError('METHOD_NOT_FOUND');
       return { id: 'n1', role: 'leader', term: 1 };
     };
+
     const ignore = () => {};
     const dial = async () => ({ open: true, close: ignore, request });
     const options = {
@@ -80,12 +83,14 @@ describe('a node of an older release', () => {
       onOpen: ignore,
       onClose: ignore,
     };
+
     const endpoint = { url: urlOf('n1'), id: null };
     const finder = new LeaderFinder(new ConnectionPool({ ...options, dial }), [endpoint]);
     for (let search = 0; search < 2; search += 1) {
       finder.lost(endpoint);
       expect(await finder.locate(new ClientDeadline(5_000))).toBe(endpoint);
     }
+
     expect(asked).toEqual(['node.role', 'node.status', 'node.status']);
   });
 });
@@ -108,6 +113,7 @@ describe('a node with 10,000 connections', () => {
         term: 1,
       };
     };
+
     const pool: ConnectionPool = new ConnectionPool({
       dial: async () => ({ open: true, close: () => {}, request }),
       token: 'token',
@@ -117,6 +123,7 @@ describe('a node with 10,000 connections', () => {
       onOpen: (endpoint, connection) => void finder.learnMembers(endpoint, connection),
       onClose: () => {},
     });
+
     const endpoint = { url: urlOf('n1'), id: null };
     const finder: LeaderFinder = new LeaderFinder(pool, [endpoint]);
     finder.lost(endpoint);
@@ -163,6 +170,7 @@ describe('members that have changed', () => {
       onOpen: (endpoint, connection) => void finder.learnMembers(endpoint, connection),
       onClose: () => {},
     });
+
     const finder: LeaderFinder = new LeaderFinder(pool, structuredClone(members.slice(0, 2)));
     for (const endpoint of finder.endpoints) finder.lost(endpoint);
     const leader = await finder.locate(new ClientDeadline(8_000));
@@ -177,6 +185,7 @@ describe('members that have changed', () => {
       dial: async ({ url }) => {
         const self = present.find((id) => urlOf(id) === url);
         if (self === undefined) throw new RpcError('NO_QUORUM', { detail: `cannot reach ${url}` });
+
         return {
           open: true,
           close: () => {},
@@ -198,10 +207,12 @@ describe('members that have changed', () => {
       onClose: () => {},
       onOpen: (endpoint, connection) => void finder.learnMembers(endpoint, connection),
     });
+
     const finder: LeaderFinder = new LeaderFinder(
       pool,
       present.map((id) => ({ url: urlOf(id), id: null })),
     );
+
     onTestFinished(() => finder.close());
     const clock = vi.spyOn(performance, 'now');
     if (finder.target !== null) finder.lost(finder.target);
@@ -231,12 +242,14 @@ describe('members that have moved', () => {
       announced: ids.map(urlOf),
       dialled: new Set<string>(),
     };
+
     const pool: ConnectionPool = new ConnectionPool({
       dial: async ({ url }) => {
         world.dialled.add(url);
         if (!world.listening.has(url)) {
           throw new RpcError('NO_QUORUM', { detail: `cannot reach ${url}` });
         }
+
         const self = `n${url.at(-2)}`;
         return {
           get open() {
@@ -264,15 +277,18 @@ describe('members that have moved', () => {
       onClose: () => {},
       onOpen: (endpoint, connection) => void finder.learnMembers(endpoint, connection),
     });
+
     const finder: LeaderFinder = new LeaderFinder(
       pool,
       ids.map((id) => ({ url: urlOf(id), id: null })),
     );
+
     onTestFinished(() => finder.close());
     const locate = async (): Promise<string | undefined> => {
       if (finder.target !== null) finder.lost(finder.target);
       return (await finder.locate(new ClientDeadline(1_000)))?.url;
     };
+
     expect(await locate()).toBe(urlOf('n1'));
     world.announced = [urlOf('n1'), movedUrl('n2'), movedUrl('n3')];
     await announce(finder);

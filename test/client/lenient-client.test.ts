@@ -50,11 +50,13 @@ describe('a call that its caller aborts', () => {
           return { type: 'hang', applied: false };
         };
       }
+
       const client = new ClusterClient({
         endpoints: nodes.map(({ url }) => url),
         token: 'secret',
         dial,
       });
+
       const abort = new AbortController();
       const options = { signal: abort.signal };
       const call = method === 'put' ? client.put('a', '1', options) : client.get('a', options);
@@ -62,6 +64,7 @@ describe('a call that its caller aborts', () => {
         name: 'AbortError',
         outcome: method === 'put' ? 'unknown' : 'definite',
       });
+
       await asked.promise;
       abort.abort();
       await failure;

@@ -17,6 +17,7 @@ it('pages through keys of the greatest length, and deletes up to one', async () 
     }
     return keys;
   };
+
   expect(await read('k')).toEqual(KEYS);
   for (const key of KEYS) expect(await read(key)).toEqual([key]);
   expect(

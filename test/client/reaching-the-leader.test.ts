@@ -67,6 +67,7 @@ describe('a client with the url of one node', () => {
       dialTimeoutMs: 1_000,
       ...handlers,
     });
+
     const given = { url: first.url, id: null };
     const finder = new LeaderFinder(pool, [given]);
     for (const node of nodes.slice(1)) {
@@ -74,6 +75,7 @@ describe('a client with the url of one node', () => {
       given.id = null;
       await finder.learnMembers(given, await pool.connect(given));
     }
+
     finder.close();
     expect(finder.endpoints.map(({ id }) => id)).toEqual(['n1', 'n60']);
   });
@@ -102,6 +104,7 @@ describe('a client with the url of one node', () => {
         lead(nodes, 1, 2);
         return { type: 'hang', applied: false };
       };
+
       await clientOf(follower, dial).put('a', '1');
       expect(store.applied).toEqual(['a']);
     },
@@ -113,6 +116,7 @@ describe('a client with the url of one node', () => {
     const client = clientOf(leader, async (request) =>
       Object.assign(await dial(request), { stalledMs: 100 }),
     );
+
     await client.openSession({});
     leader.silent = true;
     leader.script = () => ({
@@ -120,6 +124,7 @@ describe('a client with the url of one node', () => {
       until: new Promise((resolve) => setTimeout(resolve, 8_000)),
       next: { type: 'serve' },
     });
+
     await client.put('a', '1', { deadlineMs: 10_000 });
     expect(store.calls.filter(({ method }) => method === 'kv.put')).toHaveLength(1);
   });
@@ -129,11 +134,13 @@ describe('a client with the url of one node', () => {
     at(nodes, 0).unreachable = true;
     at(nodes, 2).unreachable = true;
     const follower = at(nodes, 1);
+
     // It forwards what it may forward, and refuses the rest with the leader's url.
     follower.script = ({ params }) =>
       params['forward'] === true
         ? { type: 'serve' }
         : { type: 'error', kind: 'NOT_LEADER', data: follower.hint };
+
     const client = clientOf(follower, dial);
     await client.put('a', '1', { deadlineMs: 5_000 });
     await client.put('b', '2', { deadlineMs: 1_000 });
@@ -148,11 +155,13 @@ describe('a client with the url of one node', () => {
       params['forward'] === true
         ? { type: 'serve' }
         : { type: 'error', kind: 'NOT_LEADER', data: follower.hint };
+
     const dialled: string[] = [];
     const noting: NodeDialer = (request) => {
       dialled.push(request.url);
       return dial(request);
     };
+
     await clientOf(follower, noting).put('a', '1', { deadlineMs: 2_000 });
     expect(store.applied).toEqual(['a']);
     expect(dialled).toEqual([follower.url]);

@@ -134,9 +134,11 @@ it('has a signature for every public method', () => {
     'runtime',
     'openSession',
   ];
+
   const methods = [RaftKvClient, ClusterClient, KvClient].flatMap(({ prototype }) =>
     Object.getOwnPropertyNames(prototype),
   );
+
   expect(new Set(methods)).toEqual(new Set([...Object.keys(CLIENT_SIGNATURES), ...internal]));
 });
 
@@ -150,12 +152,15 @@ it('refuses what locks, leases and elections would drop', async () => {
   await expect(Reflect.apply(lock.release, lock, [() => {}])).rejects.toThrow(
     'await lock.release(',
   );
+
   await expect(Reflect.apply(lease.revoke, lease, [() => {}])).rejects.toThrow(
     'await lease.revoke(',
   );
+
   await expect(Reflect.apply(election.campaign, election, ['me', () => {}])).rejects.toThrow(
     'campaign(value',
   );
+
   expect(() => Reflect.apply(election.observe, election, [() => {}])).toThrow('for await');
 });
 
@@ -215,6 +220,7 @@ it('obeys all relations of a condition, the key that it names, and the lease of 
         .succeeded,
     );
   }
+
   expect(holds).toEqual([false, true, false]);
   const other = { key: 'other', exists: true };
   expect((await kv.delete('k', { if: other })).deleted).toBe(false);
@@ -239,6 +245,7 @@ it('returns bytes whole from every call', async () => {
     (await watch[Symbol.asyncIterator]().next()).value.previous.value,
     (await kv.election('e').leader())?.value,
   ];
+
   expect(values.map(textToBytes)).toEqual(values.map(() => bytes));
 });
 

@@ -51,6 +51,7 @@ it('does not search for a leader because a program aborts its calls before a hea
           return send(method, ...rest);
         },
     );
+
     await kv.get('k');
     methods.clear();
     for (let round = 0; round < 20; round += 1) {
@@ -60,5 +61,6 @@ it('does not search for a leader because a program aborts its calls before a hea
       await expect(read).rejects.toMatchObject({ name: 'AbortError' });
       await pause(100);
     }
+
     expect([...methods]).toEqual(['kv.get']);
   }));

@@ -7,6 +7,7 @@ it('names nodes in the same problem together, and does not speak of what a quest
     endpoint: { url: 'ws://127.0.0.1:1/', id },
     problem,
   });
+
   const silent = new RpcError('UNKNOWN_OUTCOME');
   expect(
     summarizeNodeFailures([

@@ -14,6 +14,7 @@ describe('transactions on their way to the store', () => {
         { key: 'd', value: 'x', createRevision: { above: 1 }, lease: 7 },
       ],
     });
+
     expect(compare).toEqual([
       { key: 'a', target: 'version', result: 'greater', operand: 0 },
       { key: 'a', target: 'mod-revision', result: 'less', operand: 9 },
@@ -38,6 +39,7 @@ describe('transactions on their way to the store', () => {
       ],
       failure: [{ put: 'a', value: 'text', lease: 6 }],
     });
+
     expect(parseRpcParams('kv.txn', params)).toMatchObject(params);
   });
 
@@ -55,6 +57,7 @@ describe('transactions on their way to the store', () => {
         { put: 'b', value: '' },
       ],
     };
+
     const kv = {
       key: 'a',
       value: '',
@@ -63,6 +66,7 @@ describe('transactions on their way to the store', () => {
       modRevision: 1,
       version: 1,
     };
+
     const answer = parseRpcResult('kv.txn', {
       succeeded: true,
       revision: 4,
@@ -74,6 +78,7 @@ describe('transactions on their way to the store', () => {
         { type: 'put' },
       ],
     });
+
     const decoded = { key: 'a', value: '\udcff', createRevision: 1, modRevision: 1, version: 1 };
     expect(decodeTransactionResult(request, answer)).toEqual({
       succeeded: true,

@@ -66,20 +66,25 @@ function withTwoRivals(replyDelayMs: number): Case['run'] {
     await simulation.setLinks((from) =>
       rivals.includes(from) ? null : '--drop 1 --only pre-vote',
     );
+
     await simulation.setLinks(
       (from) => `--delay ${from === first ? 40 : 100 + 10 * seed}ms --only vote`,
     );
+
     await simulation.setLinks((from, to) =>
       from === first && to === second ? '--delay 700ms' : null,
     );
+
     const slowReplies = await simulation.setLinks(
       () => `--delay ${replyDelayMs}ms --only vote-reply`,
     );
+
     // The first attempts after a kill have short timeouts, so the rivals are held back until those
     // are over.
     const holds = await simulation.setLinks((from) =>
       rivals.includes(from) ? '--drop 1 --only pre-vote' : null,
     );
+
     await simulation.pass(500);
     await simulation.inject('kill', firstLeader);
     await simulation.pass(2_000);
@@ -174,9 +179,11 @@ const CASES: Readonly<Record<string, Case>> = {
         simulation.trace.find(
           (event) => event.type === 'vote-cast' && event.granted && !event.preVote,
         )?.node;
+
       for (let ms = 0; ms < 5_000 && findVoter() === undefined; ms += 5) {
         await simulation.env.pass(5);
       }
+
       await simulation.env.pass(35);
       await simulation.inject('kill', findVoter() as NodeId, 35);
       await simulation.awaitElection();
@@ -196,12 +203,14 @@ function* checkStep(
     step.event === null
       ? [...truthsByTime].find(([time]) => time >= wall)?.[1]
       : truths.get(step.event.seq);
+
   if (
     current === undefined ||
     !isTrueClaim(step.claim, { trace, current, initial: recording.statusAt(0) })
   ) {
     yield 'it is false';
   }
+
   yield* findContradictions(step, earlier);
   const header = whyWritesStop(toShownStatus(status, wall)) ?? '';
   if (header.includes('links are cut')) yield 'no link is cut';
@@ -241,6 +250,7 @@ it.each(selectedCases)('tells an election with %s truly', async (_, { run, shows
       }
     }
   }
+
   expect(wrong).toEqual([]);
   expect(sentences.join('\n')).toMatch(shows);
 });
@@ -293,6 +303,7 @@ describe('a log conflict', () => {
         .catch(() => {});
       await env.pass(1);
     }
+
     await simulation.awaitElection();
     return simulation;
   }
@@ -338,6 +349,7 @@ describe('a log conflict', () => {
         return wall >= healedAt && (type === 'role' || type === 'truncated');
       },
     );
+
     const groupCounts = moments.map(({ status }) => groupNodes(status).length);
     expect(new Set(groupCounts)).toEqual(new Set([1]));
   });
@@ -356,6 +368,7 @@ describe('a log conflict', () => {
         now: env.now,
         wall: env.now,
       });
+
     expect(await refresh()).toContain('x=lost] conflicts');
     await simulation.heal(null);
     await simulation.pass(2_000);

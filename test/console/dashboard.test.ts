@@ -56,10 +56,12 @@ it.each(process.env['UPDATE_GOLDENS'] === '1' ? CASES : searchSample(CASES, 2))(
     for (const fact of FACTS[name] ?? []) {
       for (const drawn of [text, ascii]) expect(drawn).toMatch(fact);
     }
+
     const terminal = new FakeOutput(columns, rows);
     const lines = renderFrame(state, UTF8_GLYPHS).rows.map((row) =>
       toAnsi(row, selectTheme('dark', false)),
     );
+
     await new Promise((resolve) => terminal.write(lines.join('\n'), resolve));
     const file = `dashboard-${name}-${columns}x${rows}`;
     expectScreen(text, file);

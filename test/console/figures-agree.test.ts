@@ -137,6 +137,7 @@ plays(
         }
       }
     };
+
     play.cluster.addMember(N6);
     await play.settle(8_000);
     expect.soft(play.cluster.status.nodes.at(-1)?.status?.role).toBe('follower');
@@ -163,6 +164,7 @@ for (let seed = 1; seed <= searchSize(30, 1); seed += 1) {
       ) {
         cluster.signal(id, verb);
       }
+
       await play.settle(6_000);
       play.note(await (seed % 2 === 0 ? checkSpares(cluster) : followAdvice(cluster)));
       if (play.claims.size > 0) play.note([`after ${line}, and a signal to ${verb} ${id}`]);

@@ -26,6 +26,7 @@ it('draws only states that Raft can reach and that the faults allow', async () =
     const truth = env.driver.status();
     expect(alignStatuses(truth)).toBe(truth);
   };
+
   cluster.hasTraffic = true;
   // The first node reports first, so the statuses of its followers are newer than its own.
   if (driver.status().leader !== 'n1') await cluster.type('transfer n1');
@@ -33,6 +34,7 @@ it('draws only states that Raft can reach and that the faults allow', async () =
   await cluster.type('partition n1,n2 / n3,n4,n5');
   expect(countSpareNodes(driver.status())).toBe(0);
   expect(await cluster.pass(4_000)).not.toContain('all 5');
+
   // A console on another machine has no ledger, and relies on what the nodes hear.
   const heard = observeConnectivity({ ...driver.status(), faults: [] });
   expect([...heard.cuts].sort()).toEqual([...computeConnectivity(driver.status()).cuts].sort());
@@ -40,6 +42,7 @@ it('draws only states that Raft can reach and that the faults allow', async () =
     await cluster.type(command);
     await cluster.pass(1_200);
   }
+
   // A busy console sees no status between the kill and the election.
   await env.run(
     driver.act({
@@ -48,11 +51,13 @@ it('draws only states that Raft can reach and that the faults allow', async () =
       forMs: null,
     }),
   );
+
   await env.pass(3_000);
   cluster.look();
   expect(session.state.events.items.at(-1)?.text).toMatch(
     /^as predicted: .* writes paused for 0\.\d s/,
   );
+
   await cluster.type('pause followers');
   expect(await cluster.pass(3_000)).toMatch(/WRITES STOPPED.*writes are stopped/s);
   expect([...claims, ...findFalseEvents(session.state.events.items)]).toEqual([]);
@@ -73,12 +78,14 @@ it.each([10, 5_000])(
         }),
       );
     }
+
     const rewrite = async (key: string, value: string): Promise<void> => {
       await env.run(driver.kv.put(key, value));
       await env.run(
         Promise.all(Array.from({ length: 92 }, () => driver.kv.put('heartbeat', 'alive'))),
       );
     };
+
     /** A console that opens now has seen none of the changes. */
     const check = async (): Promise<string> => {
       await cluster.pass(1_000);
@@ -90,10 +97,12 @@ it.each([10, 5_000])(
         rows = rows + ((result as { kvs?: unknown[] }).kvs?.length ?? 1);
         return result;
       });
+
       const late = new ConsoleSession(
         { size: cluster.session.state.size, now: env.now },
         { ...driver, kv },
       );
+
       late.take({ type: 'clock', now: env.now, wall: env.now });
       await cluster.pass(3_500);
       const stores = new Map<string, KeyValue[]>();
@@ -110,14 +119,17 @@ it.each([10, 5_000])(
           pages.flatMap(({ kvs }) => kvs),
         );
       }
+
       for (const { state, text } of [cluster.session, late]) {
         for (const size of [state.size, { columns: 80, rows: 24 }]) {
           expect(findFalseKeyClaims({ ...state, size }, stores), text).toEqual([]);
         }
       }
+
       expect([calls < 50, rows < 200], `${calls} calls, ${rows} rows`).toEqual([true, true]);
       return late.text;
     };
+
     await rewrite('zone', 'red');
     expect(await check()).toContain(count === 10 ? 'newest first' : 'a sample');
     await cluster.type('isolate n3');

@@ -48,12 +48,14 @@ function anyClusterStatus(random: RandomSource): ClusterStatus {
       ? sceneStatus()
       : { ...fakeClusterStatus(1), nodes: [], leader: null };
   }
+
   const terms = Array.from({ length: random.integer(0, 300) }, (_, i) => 1 + Math.floor(i / 40));
   let status = fakeClusterStatus(
     count,
     terms.length === 0 ? [1] : terms,
     random.integer(0, terms.length + 1),
   );
+
   for (const { id } of status.nodes) {
     if (random.next() < 0.3) {
       status = withNode(status, id, { state: pick(random, ['up', 'down', 'paused']) });
@@ -77,6 +79,7 @@ function anyClusterStatus(random: RandomSource): ClusterStatus {
     }
     if (random.next() < 0.1) status = withNode(status, id, { url: pick(random, HOSTILE) });
   }
+
   const faults = Array.from({ length: random.integer(0, 6) }, (_, i) =>
     fakeFault(
       i + 1,
@@ -89,6 +92,7 @@ function anyClusterStatus(random: RandomSource): ClusterStatus {
       ]),
     ),
   );
+
   if (random.next() < 0.5) {
     const outgoing = random.next() < 0.3 ? random.integer(1, count + 1) : 0;
     status = withMembers(status, random.integer(1, count + 1), {
@@ -96,6 +100,7 @@ function anyClusterStatus(random: RandomSource): ClusterStatus {
       from: random.integer(1, 9),
     });
   }
+
   return { ...status, faults, leader: random.next() < 0.3 ? null : (status.nodes[0]?.id ?? null) };
 }
 
@@ -106,6 +111,7 @@ function anyEvent(random: RandomSource, wall: number): ClusterEvent {
     time: asWallClockTime(wall - random.integer(0, 3_000)),
     node: random.next() < 0.2 ? null : asNodeId(`n${random.integer(1, 6)}`),
   };
+
   const text = random.next() < 0.3 ? pick(random, HOSTILE) : 'something happened';
   const at = fakeClusterStatus(1).term;
   const raft = pick(random, [
@@ -121,6 +127,7 @@ function anyEvent(random: RandomSource, wall: number): ClusterEvent {
     },
     { type: 'role', role: 'leader', term: at, leader: asNodeId('n1'), reason: '' },
   ] as const);
+
   return fakeEvent(seq, text, {
     ...told,
     kind: pick(random, ['role', 'election', 'fault', 'process', 'note']),
@@ -242,6 +249,7 @@ describe(`a monkey with seed ${SEED}`, () => {
         if (reply !== null) send(reply);
       }
     };
+
     for (let turn = 0; turn < searchSize(4_000); turn += 1) {
       const now = state.now + random.integer(0, 400);
       const wall = FAKE_NOW + now;
@@ -307,6 +315,7 @@ async function play(random: RandomSource, end: number): Promise<void> {
   void bench.ended.then(() => {
     over = true;
   });
+
   let checked = 0;
   while (!over && performance.now() < end) {
     const chance = random.next();
@@ -328,6 +337,7 @@ async function play(random: RandomSource, end: number): Promise<void> {
     if (!/\p{Cc}/u.test(rest)) checked = bench.output.written.length;
     else expect(rest.slice(0, -12), `seed ${SEED}`).not.toMatch(/\p{Cc}/u);
   }
+
   // Esc out of whatever is open; two Ctrl-C leave from anywhere.
   while (!over) {
     bench.input.write('\x1b');
@@ -336,6 +346,7 @@ async function play(random: RandomSource, end: number): Promise<void> {
     bench.input.write('\x03');
     await new Promise((resolve) => setTimeout(resolve, 20));
   }
+
   const ended = await bench.ended;
   expect(ended.exitCode, `seed ${SEED}: ${ended.reason}`).toBe(0);
   await bench.output.until(() => !bench.output.alternate);

@@ -43,6 +43,7 @@ function* checkLeader(moment: Moment, card: MemberStatus, firstTerm: number): Ge
   const own = moment.events.findLast(
     ({ node, kind, raft }) => node === card.id && (kind === 'process' || raft?.type === 'role'),
   );
+
   const hasWon = own !== undefined && isVictory(own);
   if (card.role === 'leader' && card.term > firstTerm && !hasWon) yield 'leads too early';
   if (card.role !== 'leader' && hasWon) yield 'leads too late';
@@ -79,9 +80,11 @@ function* checkSteps(moments: readonly Moment[]): Generator<string> {
   ) {
     yield `the steps are ${story}`;
   }
+
   if (!/^(The leader|A fault)/.test(moments[0]?.election?.steps[0]?.text ?? '')) {
     yield 'the loss is not the first step';
   }
+
   for (const [i, { status, wall }] of moments.entries()) {
     if ((whyWritesStop(toShownStatus(status, wall)) === null) !== (kinds[i] === 'commit')) {
       yield `writes are wrong at the ${kinds[i]}`;
@@ -143,6 +146,7 @@ it.each(Object.entries(CASES))('shows nothing that came later after %s', async (
       }
     }
   }
+
   expect(wrong).toEqual([]);
   if (conditions.skewMs === undefined) expect(seen.exact / seen.cards).toBeGreaterThan(0.7);
   if (conditions.delayMs !== undefined) expect(seen.splits).toBeGreaterThan(0);
@@ -163,6 +167,7 @@ it('draws the cards of restarted nodes whose election was over before their firs
     const own = events.filter((each) => each.frame === frame).map(({ event }) => event);
     recording.append({ ...status, nodes }, own, time, time);
   }
+
   const played = listMoments(new RecordingNavigator(recording), 'play');
   const winnerAt = (moment: Moment) => cardsOf(moment).find(({ id }) => id === victory.event.node);
   expect([...new Set(played.flatMap((moment) => winnerAt(moment)?.role ?? []))].slice(-3)).toEqual([

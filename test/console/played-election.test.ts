@@ -66,6 +66,7 @@ it('has a sentence for each step of the first election, a kill, a cut, a transfe
     for (let left = moment.election.of - 1; left > 0; left -= 1) moment = navigator.go('play');
     elections.push(moment?.election?.steps.map(({ text }) => text).join('\n') ?? '');
   }
+
   expectGolden(elections.join('\n\n'), 'election-sentences');
 });
 
@@ -79,9 +80,11 @@ describe('P', () => {
       expect(session.text).toMatch(/WRITES STOPPED.*PAST/);
       expect(await session.expireTimers()).toContain(`PAST  ELECTION, STEP ${step} OF ${of}`);
     }
+
     expect(await session.expireTimers()).toMatch(
       /n2 leads term 2[\s\S]*Esc returns to the present/,
     );
+
     expect(await session.press('escape')).toContain('LIVE');
     expect(await session.expireTimers()).toContain('LIVE');
   });
@@ -156,6 +159,7 @@ describe('P', () => {
     const nodes = status.nodes.map((node) =>
       node.id === 'n1' ? node : { ...node, state: 'down' as const },
     );
+
     const data = {
       status: { ...status, nodes, leader: null },
       ownsNodes: true,
@@ -164,6 +168,7 @@ describe('P', () => {
       now,
       wall,
     };
+
     expect(await session.send({ type: 'data', ...data })).toContain(
       'in the present, WRITES ARE STOPPED',
     );
@@ -208,6 +213,7 @@ describe('P', () => {
       preVote: true,
       reason: 'no leader in sight',
     } as const;
+
     driver.emit(
       fakeEvent(1_000, 'asks for pre-votes', {
         time: FAKE_NOW + 1,
@@ -216,6 +222,7 @@ describe('P', () => {
         raft,
       }),
     );
+
     // The Events panel leaves pre-votes out.
     driver.emit(fakeEvent(1_001, 'a later event', { time: FAKE_NOW + 2, severity: 'warn' }));
     await bench.output.until(has('a later event'));
@@ -321,6 +328,7 @@ describe('a step', () => {
           ? message.from
           : [];
       });
+
     await stepTo(session, 'n3 votes for n2');
     expect(replies()).toEqual(['n3']);
     await stepTo(session, 'n1 votes for n2');

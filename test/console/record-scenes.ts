@@ -80,6 +80,7 @@ class Run {
       driver
         .readLog(id, asLogIndex(1), 10_000)
         .map((row) => ({ ...row, time: asWallClockTime(driver.appendedAt(row)) }));
+
     const promises = CLUSTER_INVARIANTS.map((invariant) => {
       const checked = invariants.checked(invariant.id);
       const lastAt = checked === 0 ? null : asWallClockTime(env.now);
@@ -91,11 +92,13 @@ class Run {
         detail: null,
       } as const;
     });
+
     const checks = {
       promises,
       coverage: { from: 1, to: invariants.commitIndex, behind: 0, skipped: 0 },
       traffic: NO_TRAFFIC,
     };
+
     const logs = Object.fromEntries(nodes.map(({ id }) => [id, logOf(id)]));
     const scene = {
       run: runs.indexOf(this.#frames),
@@ -104,10 +107,12 @@ class Run {
       checks,
       ...more,
     };
+
     const { kvs } = await env.peek(null)('kv.range', { limit: 1_000, consistency: 'stale' }, {});
     const cutOff = groupNodes(driver.status()).flatMap((group) =>
       group.hasQuorum ? [] : group.nodes,
     );
+
     const readAll = async ({ id }: ObservedNode) =>
       [id, (await env.peek(id)('kv.range', { limit: 1_000 }, {})).kvs] as const;
     const stale = await Promise.all(cutOff.filter(({ state }) => state === 'up').map(readAll));
@@ -133,6 +138,7 @@ async function recordOutages(): Promise<void> {
         ({ status }) => status?.role === 'candidate' && status.votes?.granted.length === 2,
       ),
   );
+
   await run.save('election');
   await cluster.pass(3_000);
   await run.play('heal', 4_000);
@@ -142,6 +148,7 @@ async function recordOutages(): Promise<void> {
     `partition ${others.slice(0, 3)} / ${[run.leader, ...others.slice(3)].sort()}`,
     10_000,
   );
+
   await run.play('put color blue', 2_000);
   await run.save('partitioned');
   await run.play('heal', 5_000);
@@ -170,10 +177,12 @@ async function recordTrouble(): Promise<void> {
     });
     await put(`user:${String(i).padStart(5, '0')}`, i % 3 === 0 ? `plain value ${i}` : json);
   }
+
   await run.play('isolate n4', 100);
   env
     .at(asNodeId('n4'))('kv.put', { key: 'lost', value: '1' }, {})
     .catch(() => {});
+
   await run.cluster.pass(2_000);
   await run.play('kill n4', 100);
   await run.play('heal 1', 500);
@@ -189,23 +198,27 @@ async function recordTrouble(): Promise<void> {
     const { lastIndex = 0, commitIndex = 0 } = findLeaderNode(env.driver.status())?.status ?? {};
     return lastIndex > commitIndex;
   });
+
   const read = { key: 'city:ulm', consistency: 'stale' } as const;
   const { versions } = await env.peek(null)('kv.history', read, {});
   const running = env.driver.status().nodes.filter(({ state }) => state === 'up');
   const copies = await Promise.all(
     running.map(async ({ id }) => [id, await env.peek(id)('kv.get', read, {})] as const),
   );
+
   const times = new Map(
     env.driver
       .readLog(run.leader, asLogIndex(1), 10_000)
       .map((row) => [row.index, env.driver.appendedAt(row)]),
   );
+
   const timed = versions.map((version) => {
     const { origin } = version;
     return origin === null
       ? version
       : { ...version, origin: { ...origin, time: asWallClockTime(times.get(origin.index) ?? 0) } };
   });
+
   await run.save('trouble', { key: { versions: timed, copies: Object.fromEntries(copies) } });
 }
 
@@ -240,6 +253,7 @@ async function recordLesson(language: LessonLanguage): Promise<void> {
       return choosing(0)(page);
     },
   });
+
   await Promise.all(saved.values());
 }
 

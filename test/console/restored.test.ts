@@ -107,6 +107,7 @@ it('explains what a node lacks without counting from index 0', () => {
     wall: FAKE_NOW,
     now: 0,
   });
+
   const lags = (status: ClusterStatus) =>
     listFindings(context(status)).filter(({ kind }) => kind === 'lag');
   expect([UNHEARD, OUTDATED].flatMap(lags)).toEqual([]);

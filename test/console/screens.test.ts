@@ -85,21 +85,25 @@ describe.each(LOOKS)(
         expectScreen(steady(text), `${name}-${columns}x${rows}`);
         expectScreen(steady(bench.output.styled), `${look}/${name}-${columns}x${rows}`);
       };
+
       // The keys, the newest commands and the earlier terms are loaded after the first frame.
       const isComplete = has('4/5 up', '> isolate n5', 'z=3', 'city:ulm');
       shows(
         await bench.output.until((text) => isComplete(text) && !text.includes('earlier')),
         'overview',
       );
+
       shows(await bench.type('jf', has('FAULT ON n2')), 'fault-menu');
       shows(await bench.type('k', has('y/N')), 'confirm');
       await bench.type('n', has('Cancelled'), 250);
+
       // The commands of older entries are loaded after the first frame.
       const isLoaded = (text: string): boolean => !/^│ +\d{3} +\d+ +n1[ n\d!·]*│/m.test(text);
       shows(
         await bench.type('2', (text) => has(`ENTRY ${last}`, 'put z')(text) && isLoaded(text)),
         'log',
       );
+
       shows(await bench.type('hw', has(`why ${last - 1}`, 'does not have it')), 'why');
       await bench.type('\x1b', (text) => !text.includes('does not have it'));
       shows(await bench.type('3', has('FROM')), 'links');
@@ -109,16 +113,19 @@ describe.each(LOOKS)(
         await bench.type('jj', (text) => has('VALUE JSON')(text) && !text.includes('loading')),
         'keys',
       );
+
       shows(await bench.type('5', has('EVENTS', 'following')), 'events');
       await bench.type('9', has('is not checked'));
       driver.setChecks(TROUBLE.checks);
       shows(await bench.output.until(has('invariants verified')), 'checks');
+
       // Correct nodes never violate an invariant, so this verdict is invented.
       driver.setChecks(fakeChecks({ 'state-machine-safety': TORN_STATE }, tornTraffic()));
       shows(
         await bench.output.until(has('INVARIANT VIOLATED', 'NOT LINEARIZABLE')),
         'checks-broken',
       );
+
       shows(await bench.type('\r', has('log-matching: holds')), 'checks-report');
       await bench.type('\x1b', (text) => !text.includes('log-matching: holds'));
       driver.setChecks(fakeChecks({}, NO_TRAFFIC));
@@ -135,6 +142,7 @@ describe.each(LOOKS)(
         ),
         'faults-after-shell',
       );
+
       const help = await bench.type('1?', has('HELP'));
       expect(help.slice(help.indexOf('HELP'), help.indexOf('╰'))).not.toContain('…');
       shows(help, 'help');
@@ -145,6 +153,7 @@ describe.each(LOOKS)(
         await bench.type('\r', (text) => text.includes('NODE n2') && !text.includes('LEADER')),
         'node',
       );
+
       expectGolden(edges.join('\n\n'), `headers-and-footers-${columns}x${rows}`);
       await bench.type('\x1b', has('LEADER'));
       await bench.detach();
@@ -168,6 +177,7 @@ describe.each(LOOKS)(
         expectScreen(text, `${name}-${columns}x${rows}`);
         expectScreen(bench.output.styled, `${look}/${name}-${columns}x${rows}`);
       };
+
       await bench.output.until(has('4/5 up'));
       await bench.type('4', has('city:ulm', 'VALUE JSON'));
       shows(await bench.type('\r', has('VERSIONS 1 of 4', 'against rev 3', 'behind')), 'open-key');
@@ -242,6 +252,7 @@ describe.each(SIZES)('a torture run at %ix%i', (columns, rows) => {
       show = tell;
       return () => {};
     };
+
     const bench = new ConsoleBench(driver, columns, rows, { torture });
     await bench.output.until(has('run is starting', 'read-only'));
     show({ progress: PROGRESS, end: null });
@@ -250,6 +261,7 @@ describe.each(SIZES)('a torture run at %ix%i', (columns, rows) => {
       await bench.output.until(has('epoch 12: recovering', 'active faults')),
       `torture-${size}`,
     );
+
     await bench.type('5', has('Torture, epoch 12: recovering (isolate n1'));
     await bench.type('W', has('Read-only: a torture run'));
     show({ progress: { ...PROGRESS, violations: ['n3 lied\x1b[2J'] }, end: null });
@@ -261,6 +273,7 @@ describe.each(SIZES)('a torture run at %ix%i', (columns, rows) => {
         `torture-${name}-${size}`,
       );
     }
+
     await bench.type('q', () => !bench.output.alternate);
     expect(await bench.ended).toEqual({ exitCode: 0, reason: '' });
   });
@@ -317,6 +330,7 @@ describe('the console', () => {
         );
       }
     }
+
     await bench.detach();
     await bench.output.until(() => !bench.output.alternate);
   });
@@ -355,6 +369,7 @@ describe('the console', () => {
     driver.status = () => {
       throw new Error('the picture is torn');
     };
+
     driver.emit({ text: 'anything' });
     const { exitCode, reason } = await bench.ended;
     expect(exitCode).toBe(70);
@@ -388,6 +403,7 @@ describe('the console', () => {
       driver.setClusterStatus({ ...fakeClusterStatus(3) });
       await new Promise((resolve) => setImmediate(resolve));
     }
+
     driver.emit({ text: 'second' });
     await bench.output.until(has('second'));
     expect(bench.output.written.length - before).toBeLessThan(400);

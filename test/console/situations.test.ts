@@ -50,14 +50,17 @@ async function expectSummary(
     session.text,
     renderFrame(session.state, ASCII_GLYPHS).rows.map(plainText).join('\n'),
   ];
+
   for (const fact of [...shown, /1,200 acknowledged +\S 100 refused +\S 10 unknown/, ...keys]) {
     for (const text of screens) expect(text).toMatch(fact);
   }
+
   expect(firstAnnouncement(cluster)).toMatch(spoken);
   // A long key in a block of the log loses its prefix.
   for (const view of '135679') {
     expect((await cluster.press(view)).replaceAll(/…\/|│ … /g, '')).not.toMatch(/…|--drop/);
   }
+
   await cluster.press('1');
 }
 
@@ -75,6 +78,7 @@ describe('the console', () => {
       ],
       /^n\d leads term 2\. n2 and n5 are cut off .* writes stop\.$/,
     );
+
     const text = await cluster.session.send({ type: 'resize', size: { columns: 200, rows: 60 } });
     expect([...text.matchAll(/^│ (n\d) +term 1/gm)].map(([, id]) => id)).toEqual([
       'n1',
@@ -83,6 +87,7 @@ describe('the console', () => {
       'n2',
       'n5',
     ]);
+
     const commits = cluster.driver.status().nodes.map(({ status }) => status?.commitIndex ?? 0);
     expect(text).toContain(`; ${Math.max(...commits) - Math.min(...commits)} behind`);
     expect(await cluster.press('7')).toMatch(
@@ -116,6 +121,7 @@ describe('the console', () => {
       ],
       /^Writes are stopped: .* n3, n4 and n5 are down\. Next: heal 1$/,
     );
+
     await passWithTraffic(cluster, 2_000);
     expect(await cluster.press('6')).toMatch(/COMMIT TIME ─+ estimated/);
     const { events } = cluster.session.state;
@@ -123,6 +129,7 @@ describe('the console', () => {
     const attempts = events.items.filter(
       ({ node, raft, time }) => node === 'n2' && raft?.type === 'election' && time > since,
     );
+
     expect(await cluster.type('why n2')).toContain(`after ${attempts.length - 1} failed rounds`);
   });
 

@@ -11,6 +11,7 @@ it.each([
   const bench = new ConsoleBench(driver, 80, 24);
   await bench.output.until(has('4/5 up', 'fault'));
   await bench.type('?', has('HELP'));
+
   // The Escape is taken for the key, which closes the help, before the rest comes.
   await bench.type('\x1b', (text) => !text.includes('HELP'));
   bench.input.write(introducer);

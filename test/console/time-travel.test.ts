@@ -44,6 +44,7 @@ const led = (leader: string, at: number): ClusterStatus => {
     leader: asNodeId(leader),
     term: asTerm(at),
   };
+
   for (const id of ['n1', 'n2', 'n3']) {
     status = withNode(
       status,
@@ -52,6 +53,7 @@ const led = (leader: string, at: number): ClusterStatus => {
       { role: id === leader ? 'leader' : 'follower', leader: asNodeId(leader), term: asTerm(at) },
     );
   }
+
   return status;
 };
 const won = (seq: number, ms: number, leader: string, at: number): ClusterEvent =>
@@ -90,12 +92,14 @@ describe('time travel', () => {
       'event-on',
       'event-on',
     ] as const;
+
     const seen = steps.map((move) => {
       const moment = navigator.go(move);
       return moment === null
         ? null
         : [moment.events.at(-1)?.seq, moment.status.leader, moment.place.count];
     });
+
     // What was told as the past when the recording began has no picture of its own.
     expect(seen).toEqual([
       [5, 'n2', 5],
@@ -156,6 +160,7 @@ describe('the past in the state', () => {
       now: 5,
       wall: FAKE_NOW + 9_000,
     }).state;
+
     expect(state.status.leader).toBe('n2');
     expect(state.events.items.map(({ text }) => text)).not.toContain('meanwhile');
     const back = press(state, ['escape']);
@@ -206,6 +211,7 @@ describe('the past in the state', () => {
       ...new RecordingNavigator(recording()).go('event-back'),
       checks: fakeChecks(),
     } as Moment;
+
     const { state } = send(live, { type: 'moment', move: 'here', moment });
     expect(state.checks).toEqual(fakeChecks());
     const later = fakeChecks({ 'log-matching': 'two logs' });
@@ -218,6 +224,7 @@ describe('the past in the state', () => {
       wall: FAKE_NOW,
       status: fakeClusterStatus(3),
     } as const;
+
     const seen = send(state, { ...data, checks: later }).state;
     expect(seen.checks).toEqual(fakeChecks());
     expect(press(seen, ['escape']).state.checks).toEqual(later);
@@ -320,6 +327,7 @@ it('shows no heal at a Raft event just before it, although one status has both',
     fault: 1,
     time: FAKE_NOW + 150,
   });
+
   recording.append(led('n1', 1), [], 0, FAKE_NOW);
   recording.append(led('n2', 2), [won(1, 100, 'n2', 2), healed], 200, FAKE_NOW + 200);
   expect(

@@ -62,14 +62,17 @@ function chooseAction(
   if (leader === null || other === undefined) {
     return pick(12) === 0 ? { type: 'heal', fault: null } : null;
   }
+
   const side = [...new Set([leader, other])];
   const cut: ClusterAction = {
     type: 'partition',
     groups: [side, ids.filter((id) => !side.includes(id))],
     forMs: null,
   };
+
   const kill: ClusterAction = { type: 'kill', nodes: [leader], forMs: null };
   if (isNewLeader) return [kill, kill, null][pick(3)] ?? null;
+
   return [cut, cut, kill, { type: 'heal', fault: null } as const][pick(10)] ?? null;
 }
 
@@ -91,6 +94,7 @@ function checkTable(status: ClusterStatus, real: Logs): number {
       }
     }
   }
+
   return rows.length;
 }
 
@@ -102,6 +106,7 @@ function checkCells(
 ): void {
   const rows = real.get(node.id);
   if (rows === undefined || node.status === null) return;
+
   expect(logMatrixCellAt(node, rows.length + 1, { status, loaded }).state).toBe('absent');
   for (const { index, term } of rows) {
     const cell = logMatrixCellAt(node, index, { status, loaded });
@@ -129,10 +134,12 @@ function checkBlocks(
 ): void {
   const rows = real.get(node.id);
   if (rows === undefined || node.status === null) return;
+
   const [row = []] = drawLogBlocks(
     { logs: { status, loaded: real }, glyphs: UTF8_GLYPHS, width: 190 },
     [node],
   ).rows;
+
   for (const { text, inverse } of row) {
     const [, term, value] = /T(\d+) k=(\d+)(?![\d…])/.exec(text) ?? [];
     if (term === undefined) continue;
@@ -182,12 +189,14 @@ async function runSeed(seed: number, seen: Seen): Promise<void> {
     }
     isNewLeader = await runUntilNewLeader(env, status.leader, env.now + 10 + pick(500));
   }
+
   await env.run(env.driver.act({ type: 'heal', fault: null }));
   await env.pass(5_000);
   expect(
     [...doomed.values()].filter(({ index, term }) => isCommitted(index, term)),
     `seed ${seed}`,
   ).toEqual([]);
+
   seen.doomed += doomed.size;
 }
 

@@ -23,19 +23,24 @@ function* checkAccount(
   const hasElection = events.some(
     ({ raft, time }) => time > since && raft?.type === 'role' && raft.role === 'leader',
   );
+
   if (hasElection && !/election|new leader|becomes leader/.test(item.preview)) {
     yield 'the preview names no election, but one followed';
   }
+
   const gapMs = Math.max(
     ...commits.map((at, i) => (at > since ? at - (commits[i - 1] ?? at) - FRAME_MS : 0)),
   );
+
   const outageMs = listOutages(state.metrics.phases).reduce(
     (sum, { from, to }) => sum + (to ?? state.wall) - (from ?? 0),
     0,
   );
+
   if (Math.abs(outageMs - gapMs) > 2 * FRAME_MS + 1) {
     yield `the outage is ${Math.round(outageMs)} ms, but the gap in commits ${Math.round(gapMs)} ms`;
   }
+
   if (item.group === 'cluster') return;
   if (!/ faults +[^ │]/.test(readView(state, 'overview'))) yield 'the timeline omits the fault';
   if (!readView(state, 'faults').split('\n').slice(0, 10).join().includes(item.line)) {
@@ -63,11 +68,13 @@ it.each(searchCases(ITEMS, ONCE_EACH))(
     const item = menu.find((each) => each.key === key) ?? expect.fail(key);
     await play.run(item.line);
     play.note(checkAccount(cluster, item, since));
+
     // The fault has added its end to the menu: restart, resume or heal.
     const end =
       role === 'leader'
         ? 'undo'
         : play.menu(node).find((each) => menu.every((old) => old.key !== each.key))?.line;
+
     if (cluster.status.faults.length > 0) await play.run(end ?? 'heal');
     await play.finish();
   },
@@ -150,10 +157,12 @@ it.each(Array.from({ length: searchSize(30, 1) }, (_, i) => i + 1))(
       lines.push(line);
       await play.run(line);
     }
+
     if (seed % 2 === 0) play.note(await followAdvice(play.cluster));
     while (play.cluster.status.faults.length > 0) {
       await play.run(`heal ${pick(play.cluster.status.faults).id}`);
     }
+
     if (play.claims.size > 0) play.note([`after ${lines.join(' and ')}`]);
     await play.finish();
   },

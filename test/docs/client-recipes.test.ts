@@ -44,6 +44,7 @@ it.each(RECIPES.map((code) => [code.split('\n')[0], code]))(
       setTimeout: stop,
       console: { log: isWatch ? stop : ignore, error: ignore },
     };
+
     const recipe = compileFunction(`return (async () => {${code}\n})();`, Object.keys(scope));
     const repeat = async (): Promise<void> => {
       await client.put('user:ann', '');
@@ -56,6 +57,7 @@ it.each(RECIPES.map((code) => [code.split('\n')[0], code]))(
         while (isWatch && !hasEnded) await client.put('config/colour', 'red');
         await ended;
       }
+
       await client.put('last', '');
       expect(await client.status(asNodeId('n1'))).toMatchObject({
         leases: code.includes('grantLease') ? 1 : 0,
@@ -63,6 +65,7 @@ it.each(RECIPES.map((code) => [code.split('\n')[0], code]))(
         watches: { used: 0 },
       });
     };
+
     await runTest(cluster, repeat, 3_600_000);
   },
 );

@@ -88,6 +88,7 @@ function librarySections(title: string, entry: string): readonly string[] {
   const types = all.filter(
     (each) => ['interface', 'type'].includes(each.kind) && !isInput(each) && !hasCalls(each),
   );
+
   return [
     `## Calls of ${title}`,
     ...all.filter(hasCalls).flatMap(callSection),
@@ -113,6 +114,7 @@ function referencedTypeRows(text: string): readonly (readonly string[])[] {
     ...TYPE_PARAMETERS,
     ...BUILT_IN,
   ];
+
   const names = new Set(typeNamesIn(text));
   const rows: (readonly string[])[] = [];
   for (const name of names) {
@@ -125,6 +127,7 @@ function referencedTypeRows(text: string): readonly (readonly string[])[] {
     rows.push([code(name), definition]);
     for (const other of typeNamesIn(definition)) names.add(other);
   }
+
   return rows.toSorted();
 }
 

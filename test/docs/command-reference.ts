@@ -47,9 +47,11 @@ function commandSection(spec: CommandSpec): readonly string[] {
     ...flagRows(spec.flags),
     ...(TRANSLATED_ROWS[spec.name] ?? []),
   ];
+
   const examples = spec.surfaces.includes('argv')
     ? argvExamples(spec).map((line) => `raftkv-tui ${line}`)
     : spec.examples.map((line) => `:${line}`);
+
   return [
     `### ${nameOf(spec)}`,
     [`${usage}: ${plain(spec.summary)}`, ...aliases, ...placeOf(spec)].join(' '),
@@ -70,13 +72,16 @@ export function commandSections(): string {
     anchors.push(anchor);
     return `[${text}](#${anchor}${earlier === 0 ? '' : `-${earlier}`})`;
   };
+
   const index = [...GROUPS].map(([group, specs]) => [
     link(titleOf(group), group),
     specs.map((spec) => link(code(nameOf(spec)), nameOf(spec))).join(', '),
   ]);
+
   const sections = [...GROUPS].flatMap(([group, specs]) => [
     `## ${titleOf(group)}`,
     ...specs.flatMap(commandSection),
   ]);
+
   return ['## All commands', table(['group', 'commands'], index), ...sections].join('\n\n');
 }

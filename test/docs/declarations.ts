@@ -80,13 +80,16 @@ function commentOf({ text, comments }: Source, node: ESTree.Span): string {
   ) {
     return '';
   }
+
   const [summary = '', ...tags] = last.value
     .replace(/^\s*\*/gm, '')
     .replace(/\s+/g, ' ')
     .split(/ @(?=param|throws)/);
+
   const errors = tags
     .filter((tag) => tag.startsWith('throws'))
     .map((tag) => `${tag.trim().replace('throws', 'Throws')}.`);
+
   return [summary.trim(), ...errors].join(' ');
 }
 
@@ -133,6 +136,7 @@ function membersOf(
   return nodes.flatMap((node) => {
     const type = typeOf(source, node);
     if (type === null || !('key' in node) || node.key.type !== 'Identifier') return [];
+
     const { name } = node.key;
     const comment = commentOf(source, node);
     const isHidden =
@@ -145,6 +149,7 @@ function membersOf(
     ) {
       return [];
     }
+
     const prefix = 'static' in node && node.static ? `${owner}.` : '';
     return [{ name, signature: prefix + name + type, comment }];
   });
@@ -155,6 +160,7 @@ function declarationsOf(source: Source, isExported = true): readonly Declaration
     if ((statement.type === 'ExportNamedDeclaration') !== isExported) return [];
     const node = statement.type === 'ExportNamedDeclaration' ? statement.declaration : statement;
     if (node === null || !('id' in node) || node.id?.type !== 'Identifier') return [];
+
     const { name } = node.id;
     const common = {
       name,
@@ -164,6 +170,7 @@ function declarationsOf(source: Source, isExported = true): readonly Declaration
       bases: [],
       members: [],
     };
+
     switch (node.type) {
       case 'ClassDeclaration': {
         const bases = node.superClass === null ? [] : [textOf(source, node.superClass)];

@@ -20,6 +20,7 @@ it('reads files and commands in the order of the page, and skips other blocks', 
     '  (nil)',
     `  ${FENCE}`,
   ].join('\n');
+
   expect(parseExamples(page)).toMatchObject([
     { name: 'a.mjs', text: 'one();\n' },
     { line: 'first \\\n  continued', exitCode: 0, output: [] },

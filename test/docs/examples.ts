@@ -47,8 +47,10 @@ export function parseExamples(page: string): readonly Example[] {
       const text = body.replace(new RegExp(`^${indent}`, 'gm'), '');
       if (name !== undefined) return [{ name, text }];
       if (language !== 'console') return [];
+
       const [before, ...commands] = text.split(/^\$ /m);
       if (before !== '') throw new Error(`A console block must begin with "$ ":\n${text}`);
+
       return commands.map((command) => {
         const [line = '', ...output] = command.trimEnd().split(/(?<!\\)\n/);
         const exitCode = Number(/# exit code (\d+)$/.exec(line)?.[1] ?? 0);
@@ -77,6 +79,7 @@ export function insertSetups(
     if (at === -1) {
       throw new Error(`No command begins with "${before}". Update test/docs/setups.ts.`);
     }
+
     const commands = lines.map((line) => ({
       line,
       exitCode: 0,
@@ -84,8 +87,10 @@ export function insertSetups(
       numbersVary: false,
       orderVaries: false,
     }));
+
     return remaining.splice(0, at + 1).toSpliced(at, 0, ...commands);
   });
+
   return [...merged, ...remaining];
 }
 
@@ -137,6 +142,7 @@ export function isAsShown(
     );
     return new RegExp(`^${patterns.join('')}$`).test(lines.map((line) => `${line}\n`).join(''));
   }
+
   for (const shown of output) {
     const at = lines.findIndex((line) =>
       new RegExp(`^${linePattern(shown, numbersVary)}$`).test(line),
@@ -144,5 +150,6 @@ export function isAsShown(
     if (at === -1) return false;
     lines.splice(at, 1);
   }
+
   return lines.length === 0;
 }

@@ -33,13 +33,16 @@ function headlinesOf(results: string): readonly Headline[] {
       cellOf(results, section, `3 | ${load} | ${clients} / ${clients} |`, column);
     return { kind: 'rate', ratios: numbersIn(cell('ratio')) };
   };
+
   const goal = (section: string, row: string, kind: Comparison['kind'] = 'rate'): Comparison => ({
     kind,
     ratios: numbersIn(cellOf(results, section, row, 'ratio to etcd')),
   });
+
   const putsPerSecond = firstFigureIn(
     cellOf(results, 'throughput', '3 | put | 64 / 64 |', 'ops/s'),
   );
+
   return [
     [
       'puts, 1 client, new cluster',

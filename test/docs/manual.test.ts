@@ -63,18 +63,21 @@ it('links only to files of the package from the pages that it installs', () => {
     'README.md',
     'LICENSE',
   ];
+
   const isPacked = (path: string): boolean =>
     files.some((file) => `${path}/`.startsWith(`${file}/`));
   const pages = globSync(
     files.map((file) => (file.endsWith('.md') ? file : `${file}/**/*.md`)),
     { cwd: ROOT },
   );
+
   expect(pages).toEqual(expect.arrayContaining(['CHANGELOG.md', 'docs/start/install.md']));
   const dead = pages.flatMap((page) =>
     found(prose(page), /\]\((?![a-z]+:)([^)#\s]+)/g)
       .filter((link) => !isPacked(join(dirname(page), link)) || isBroken(page, link))
       .map((link) => `${page}: ${link}`),
   );
+
   expect(dead).toEqual([]);
 });
 
@@ -102,9 +105,11 @@ it('shows only commands and flags that exist', () => {
       ['help', ...known].includes(name) ? [] : `${line}: --${name}`,
     );
   };
+
   const lines = PAGES.flatMap((page) =>
     found(read(page), /(?:^|`|npx |\$\(|[|&$] )raftkv-tui ([a-z][^`#|&)\n]*)/gm),
   );
+
   expect(lines.length).toBeGreaterThan(100);
   expect(lines.flatMap((line) => mistakes(line.trim()))).toEqual([]);
 });
@@ -131,16 +136,19 @@ it('lists every fault in the guide, with its key in the menu', () => {
   const rows = [...read('docs/guides/faults.md').matchAll(/^\| (?:`(.)` )?\| `(\S+)/gm)].map(
     ([, key, verb]) => ({ key, verb }),
   );
+
   const state = { status: fakeClusterStatus(5), capabilities: new Set(FAULT_CAPABILITIES) };
   const items = [fakeIds(1), fakeIds(2)]
     .flatMap((nodes) => buildFaultMenu(state, nodes))
     .filter(({ group }) => group !== 'cluster');
+
   expect(items.length).toBeGreaterThan(15);
   for (const { key, line } of items) expect(rows).toContainEqual({ key, verb: line.split(' ')[0] });
   const verbs = found(
     listAvailableCommands('argv', null).map(argvName).join('\n'),
     /^fault (?!heal|undo|ls)(.*)$/gm,
   );
+
   expect(new Set(rows.map(({ verb }) => verb))).toEqual(new Set(verbs));
 });
 

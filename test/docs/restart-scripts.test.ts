@@ -78,6 +78,7 @@ function openDesk(page: string) {
   for (const folder of ['bin', 'desk/dev', 'desk/prod/n1', 'downloads', 'host']) {
     mkdirSync(join(site, folder), { recursive: true });
   }
+
   writeFileSync(join(site, 'states'), 'up\n');
   writeFileSync(join(cwd, PACKAGE), '');
   writeFileSync(join(cwd, EXECUTABLE), STAND_IN, { mode: 0o755 });
@@ -85,6 +86,7 @@ function openDesk(page: string) {
   for (const example of parseExamples(readPage(`docs/operate/${page}.md`))) {
     if ('name' in example) writeFileSync(join(cwd, example.name), example.text);
   }
+
   return (line: string, failing = 'no call') => {
     const env = { FAILING: failing, PATH: `${join(site, 'bin')}:/usr/bin:/bin`, SITE: site };
     const { status, stderr } = spawnSync('sh', ['-c', line], { cwd, encoding: 'utf8', env });

@@ -23,6 +23,7 @@ it.runIf(RUNS_LONG_SEARCHES)(
       file,
       'linux-arm64',
     ]);
+
     const [port] = await findFreePorts(1);
     await runCommand(['init', '--node', `n1=127.0.0.1:${port}`, '--out', prod], {});
     const args = [
@@ -33,28 +34,34 @@ it.runIf(RUNS_LONG_SEARCHES)(
       '--config',
       join(prod, 'n1/node.json'),
     ];
+
     const node = spawn('qemu-aarch64', args, {
       env: { PATH: process.env['PATH'], HOME: home.path },
     });
+
     const closed = once(node, 'close');
     onTestFinished(async () => {
       node.kill('SIGKILL');
       await closed;
     });
+
     let log = '';
     for (const stream of [node.stdout, node.stderr]) {
       stream.on('data', (text) => {
         log += text;
       });
     }
+
     await until(
       () => log.includes('"serving"') || node.exitCode !== null || node.signalCode !== null,
     );
+
     expect(log).toContain('"serving"');
     // The first calls can time out while the emulator translates their code.
     await until(
       async () => (await runCommand(['put', 'color', 'red', '--cluster', prod], {})).exit === 0,
     );
+
     expect(await runCommand(['get', 'color', '--cluster', prod], {})).toMatchObject({
       exit: 0,
       out: 'red',

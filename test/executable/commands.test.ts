@@ -99,10 +99,12 @@ it("takes none of Node's arguments, but its NODE_OPTIONS", async () => {
   ]) {
     expect(await run(`raftkv-tui ${words}`, 2)).toMatch(/^raftkv-tui: (?!.*required)/);
   }
+
   const options = `--import "${at('a b.mjs')}" --require ./a.cjs`;
   expect(await run(`NODE_OPTIONS='${options}' raftkv-tui start 1 --detach`)).toMatch(
     /^required\nimported\n/,
   );
+
   expect(readFileSync(at('default/n1/node.log'), 'utf8')).toMatch(/^imported\n/);
 });
 
@@ -140,11 +142,13 @@ it('explores a command, and prints a line that repeats the failure', needs('curl
     at('put.sh'),
     `${curl} -s --noproxy '*' -m 2 "$ETCDCTL_ENDPOINTS/v3/kv/put" -d '{"key": "YQ=="}'`,
   );
+
   // A script of npm must not make the line begin with npx.
   const printed = await run(
     'npm_execpath=npm raftkv-tui explore --check false --only 1 -- sh put.sh',
     5,
   );
+
   expect(printed).toContain(
     'Repeat only this run:  raftkv-tui explore --check false --only 1 -- sh put.sh',
   );
@@ -155,16 +159,19 @@ it('runs a node from the folder of init, also after its file was replaced', asyn
   await run(`raftkv-tui init --node n1=127.0.0.1:${port} --out prod`);
   copyFileSync(EXECUTABLE, at('server'));
   await run(': >node.log; ./server node --config prod/n1/node.json >node.log 2>&1 & server=$!');
+
   // A test that fails must not leave the node behind.
   onTestFinished(async () => void (await shell.run('kill -9 $server')));
   await expect
     .poll(() => readFileSync(at('node.log'), 'utf8'), { timeout: 60_000 })
     .toContain('"serving"');
+
   writeFileSync(at('next'), 'another release');
   renameSync(at('next'), at('server'));
   await run(
     'raftkv-tui put color red --cluster ./prod && raftkv-tui backup a.backup --cluster ./prod',
   );
+
   expect(await run('raftkv-tui get color --cluster ./prod')).toBe('red');
   await run('kill $server && wait $server && server=');
 });

@@ -38,10 +38,12 @@ async function openDesk(names: readonly string[], tarball?: string) {
   for (const file of tarball === undefined ? [EXECUTABLE] : [EXECUTABLE, tarball]) {
     hosts.giveToOperator(file);
   }
+
   const shell = openShell(hosts.shell);
   for (const example of parseExamples(readPage('docs/operate/executable.md'))) {
     if ('name' in example) writeFileSync(join(shell.cwd, example.name), example.text);
   }
+
   return async (line: string, text: string | RegExp = '', exitCode = 0): Promise<void> =>
     expect(await shell.run(line), line).toEqual({ exitCode, printed: expect.stringMatching(text) });
 }
@@ -53,6 +55,7 @@ describe('a service', needsSandbox(), () => {
     await expectLine(
       'raftkv-tui start 1 --detach && raftkv-tui put color red && raftkv-tui backup a.backup; raftkv-tui stop',
     );
+
     await expectLine('raftkv-tui restore a.backup --for systemd --node n1=host1:7000 --out prod');
     await expectLine(push(1), `Install the executable .* as ${FILE}`, 1);
     await expectLine(`sh send.sh host1 raftkv-tui && ${push(1)}`, 'Started n1');
@@ -60,6 +63,7 @@ describe('a service', needsSandbox(), () => {
       `rm -r prod/n1/data && sh send.sh host1 raftkv-tui && ${push(1)}`,
       /Updated n1 of the cluster \S+\.\n$/,
     );
+
     await expectLine('raftkv-tui get color --cluster ./prod', /^red$/);
     await expectLine(
       `sed -i 's/^{/{ "maxConnections": 99,/' prod/n1/node.json && ${push(1)}`,

@@ -26,14 +26,17 @@ async function hunt(bug: Bug, most: number, searches: boolean): Promise<Verdict>
       how: failure ?? `${caught.file} passes`,
     };
   }
+
   plant(bug);
   if (caught.by === 'scenario') {
     const { scenarioDiffers } = await import('./scenarios.ts');
     const how = scenarioDiffers(caught.name);
     return { caught: how !== null, seeds: null, seed: null, how: how ?? 'it comes out as written' };
   }
+
   const remembered = searches ? null : rememberedSeed(bug.name);
   if (caught.by === 'walks') return huntByWalks(caught.breaks, remembered);
+
   return huntBySeeds(caught, remembered, most, searches);
 }
 
@@ -83,16 +86,19 @@ async function huntBySeeds(
     others.set(failure.invariant, (others.get(failure.invariant) ?? 0) + 1);
     return null;
   };
+
   if (remembered !== null) {
     const how = await fails(remembered);
     if (how !== null) return { caught: true, seeds: 1, seed: remembered, how };
   }
+
   const story = (): string | null =>
     caught.scenario === undefined ? null : scenarioDiffers(caught.scenario);
   const told = searches ? null : story();
   if (told !== null) {
     return { caught: true, seeds: remembered === null ? 0 : 1, seed: null, how: told };
   }
+
   let seeds = 0;
   for (const seed of suitableSeeds(caught)) {
     if (++seeds > most) break;
@@ -100,8 +106,10 @@ async function huntBySeeds(
     if (how !== null) return { caught: true, seeds, seed, how };
     say({ type: 'progress', seeds });
   }
+
   const late = searches ? story() : null;
   if (late !== null) return { caught: true, seeds: most, seed: null, how: late };
+
   const seen = [...others].map(([what, count]) => `; ${count} times: ${what}`).join('');
   return { caught: false, seeds: most, seed: null, how: `${most} seeds pass${seen}` };
 }
@@ -137,6 +145,7 @@ async function control(): Promise<Verdict> {
     seeds += 1;
     say({ type: 'progress', seeds });
   }
+
   return {
     caught: failed.length > 0,
     seeds,

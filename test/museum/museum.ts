@@ -37,6 +37,7 @@ function show(bug: Bug | null, onSeeds: (seeds: number) => void): Promise<Verdic
       values.seeds,
       ...(values.search ? ['--search'] : []),
     ];
+
     const child = spawn(
       process.execPath,
       ['--no-warnings', join(import.meta.dirname, 'exhibit.ts'), ...args],
@@ -44,21 +45,25 @@ function show(bug: Bug | null, onSeeds: (seeds: number) => void): Promise<Verdic
         env: { ...process.env, FULL_SEARCHES: '1' },
       },
     );
+
     let verdict: Verdict = {
       caught: bug === null,
       seeds: null,
       seed: null,
       how: 'its process ended without a verdict',
     };
+
     let errors = '';
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
       errors = `${errors}${text}`.slice(-2_000);
     });
+
     createInterface({ input: child.stdout }).on('line', (text) => {
       const line = lineOf(text);
       if (line?.type === 'progress') onSeeds(line.seeds);
       if (line?.type === 'verdict') verdict = line;
     });
+
     child.on('close', (code) => {
       const reason = /^\w*Error: .*/m.exec(errors)?.[0] ?? errors.trim();
       resolve(code === 0 ? verdict : { ...verdict, caught: bug === null, how: reason });
@@ -118,6 +123,7 @@ async function main(): Promise<number> {
     process.stderr.write(`no such bug: ${unknown.join(', ')}\n`);
     return 2;
   }
+
   const chosen = BUGS.filter(({ name }) => values.only.length === 0 || values.only.includes(name));
   const waiting: (Bug | null)[] =
     values.only.length === 0 || values.only.includes('control') ? [null, ...chosen] : [...chosen];
@@ -141,6 +147,7 @@ async function main(): Promise<number> {
       }
     }
   };
+
   await Promise.all(Array.from({ length: Math.max(1, Number(values.jobs)) }, work));
   process.stdout.write(values.json ? '' : `\n${summary(verdicts, controls[0] ?? null)}\n`);
   return controls.some(({ caught }) => caught) ||

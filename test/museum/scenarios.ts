@@ -16,6 +16,7 @@ export function scenarioDiffers(name: string): string | null {
   } catch (error) {
     return `${name}: ${error instanceof Error ? error.message : String(error)}`;
   }
+
   const lines = written.split('\n');
   const place = output.split('\n').findIndex((line, i) => line !== lines[i]);
   return place < 0

@@ -38,18 +38,22 @@ export function summary(verdicts: ReadonlyMap<Bug, Verdict>, control: Verdict | 
     const catcher = catcherWords(bug.caught, verdict);
     if (verdict.caught) counts.set(catcher, (counts.get(catcher) ?? 0) + 1);
   }
+
   const words =
     control === null
       ? []
       : [control.caught ? 'the control fails' : `the control passes (${control.seeds} seeds)`];
+
   const fell = [...verdicts]
     .filter(([bug, verdict]) => verdict.caught && isMoved(bug, verdict))
     .map(([{ name }, { seed }]) => `${name}: ${seed}`);
+
   const moved =
     fell.length === 0 ? [] : [`caught by another seed than remembered: ${fell.join(', ')}`];
   const by = ['seeds', 'walks', 'scenarios', 'tests']
     .map((what) => `${counts.get(what) ?? 0} by ${what}`)
     .join(', ');
+
   return [
     ...words,
     ...moved,

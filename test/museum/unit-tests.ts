@@ -20,6 +20,7 @@ export async function failuresOf(
     enforce: 'pre' as const,
     transform: (_: string, id: string) => texts.get(id.split('?')[0] ?? id) ?? null,
   };
+
   const names = tests.map(({ name }) => name.replace(/[.*+?^${}()|[\]\\]/g, '\\$&'));
   const vitest = await startVitest(
     'test',
@@ -38,6 +39,7 @@ export async function failuresOf(
     },
     { plugins: [plugin] },
   );
+
   const failures: string[] = [];
   const ran: string[] = [];
   for (const module of vitest.state.getTestModules()) {
@@ -51,10 +53,12 @@ export async function failuresOf(
       }
     }
   }
+
   const idle = tests.find(
     ({ name }) => failures.length === 0 && !ran.some((full) => full.startsWith(name)),
   );
   if (idle !== undefined) throw new Error(`no test of ${idle.file} is called "${idle.name}"`);
+
   await vitest.close();
   process.exitCode = 0;
   return failures;

@@ -36,6 +36,7 @@ async function isAccepted(
     'NOT_LEADER',
     ...(params.deadlineMs === 1 ? ['NO_QUORUM', 'UNKNOWN_OUTCOME'] : []),
   ];
+
   try {
     await cluster.call(method, params);
     return true;
@@ -57,6 +58,7 @@ async function remove(cluster: RawCluster, id: string): Promise<void> {
       ...learners,
     ]);
   };
+
   await expect.poll(members, { timeout: 60_000 }).not.toContain(id);
 }
 

@@ -30,6 +30,7 @@ function writeAll(
       }
     }
   };
+
   return Promise.all(Array.from({ length: callers }, (_, own) => caller(own))).then(() => changes);
 }
 

@@ -60,6 +60,7 @@ it(
       detached: true,
       stdio: ['pipe', 'ignore', 'inherit'],
     });
+
     onTestFinished(() => void parent.kill('SIGKILL'));
     const exited = once(parent, 'exit');
     const revision = asRevision(1);
@@ -71,10 +72,12 @@ it(
       modRevision: revision,
       version: 1,
     };
+
     // This does not fit into the pipe, so the write ends only when the command reads.
     await new Promise((resolve) =>
       parent.stdin.write(Buffer.concat([encoder.begin(), encoder.add([kv])]), resolve),
     );
+
     process.kill(-(parent.pid ?? expect.fail('unshare has not started')), 'SIGINT');
     expect(await exited).toEqual([130, null]);
   },

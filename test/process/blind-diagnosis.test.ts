@@ -61,12 +61,14 @@ function untilDiagnosed(
     const troubles: Reported[] = JSON.parse(run.out).troubles.filter(
       ({ id }: Reported) => !NOISE.includes(id),
     );
+
     const found = troubles.find(({ id }) => id === kind);
     expect({ exit: run.exit, nodes: found?.nodes.toSorted(), text: found?.text }, run.out).toEqual({
       exit,
       nodes: nodes.toSorted(),
       text: expect.stringMatching(says),
     });
+
     if (exit !== 4) expect(troubles, 'one trouble is one finding').toEqual([found]);
     return troubles[0] as Reported;
   }, PATIENCE);
@@ -119,6 +121,7 @@ describe.concurrent.each(searchCases(GROUPS, SAMPLES))('%s', (_, kind, troubles)
       } finally {
         await screen.close();
       }
+
       await followRemedy(site, first.steps);
       roles = await untilHealthy(site);
       if (trouble.isOnlyInDoctor) {
@@ -128,6 +131,7 @@ describe.concurrent.each(searchCases(GROUPS, SAMPLES))('%s', (_, kind, troubles)
           PATIENCE,
         );
       }
+
       await site.must(`raftkv-tui put works yes ${site.flags}`);
     });
   }

@@ -49,11 +49,13 @@ export class Site {
         `raftkv-tui start 3 --detach --quota 1MiB --snapshot-entries 20 ${this.flags}`,
       ));
     }
+
     if (this.#isIsolated) this.#network.open();
     const ports = await findFreePorts(IDS.length);
     await this.must(
       `raftkv-tui init --out prod ${IDS.map((id, i) => `--node ${id}=${this.host(id)}:${ports[i]}`).join(' ')}`,
     );
+
     for (const id of IDS) this.#machines.copy(id);
     for (const id of IDS) this.start(id);
   }

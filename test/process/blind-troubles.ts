@@ -191,6 +191,7 @@ async function expire(site: Site, id: string): Promise<string> {
     const { certificate, key } = await issueNodeCertificate(authority, id, host);
     writeFileSync(folder + '/node.crt', certificate);
     writeFileSync(folder + '/node.key', key);`;
+
   execFileSync(process.execPath, [
     '--input-type=module',
     '-e',
@@ -200,6 +201,7 @@ async function expire(site: Site, id: string): Promise<string> {
     id,
     site.host(id),
   ]);
+
   // A reload would refuse it. Together with those of the next troubles, this restart would look
   // like a loop.
   await site.end(id, 'SIGTERM');

@@ -49,14 +49,17 @@ function startProgram(argv: readonly string[], env: NodeJS.ProcessEnv = process.
     process.argv.splice(1, 0, 'raftkv-tui');
     await import('./bin/raftkv-tui.js');
   `;
+
   const running = run(process.execPath, ['--input-type=module', '-e', script, ...argv], {
     cwd: ROOT,
     env,
   });
+
   onTestFinished(() => void running.child.kill('SIGKILL'));
   const loaded = running.then(
     ({ stderr }) => JSON.parse(stderr.trim().split('\n').at(-1) ?? '') as Loaded,
   );
+
   return { child: running.child, loaded };
 }
 
@@ -68,11 +71,13 @@ it('runs a command without a file of a package, and without Ink or gRPC', async 
       lazy.push(name);
     }
   }
+
   expect(lazy).not.toEqual([]);
   const { files, builtins } = await startProgram(['ls', '--home', '/nonexistent']).loaded;
   expect(
     files.filter((url) => url.includes('/node_modules/') || lazy.includes(basename(url))),
   ).toEqual([]);
+
   const modules = files.filter((url) => !url.includes('/dist/program/'));
   expect(modules.map((url) => basename(url)).toSorted()).toEqual(['main.js', 'raftkv-tui.js']);
   expect(builtins.filter((name) => name.includes('undici'))).toEqual([]);
@@ -97,6 +102,7 @@ it('keeps the compiled code of a one-shot command, and does without it if it is 
         .stdout,
     ).toContain('Usage:');
   };
+
   await help(cache);
   const folder = join(cache, 'raftkv-tui/compiled');
   const file = join(folder, (await readdir(folder))[0] ?? '');
@@ -164,6 +170,7 @@ it("loads the code of etcd's API only in a node that serves it, and keeps the co
       ['node', '--config', join(dir, 'n1/node.json'), '--new-cluster'],
       env,
     );
+
     const readyz = `http://127.0.0.1:${file.nodes[0]?.port}/readyz`;
     await Promise.race([
       loaded,
@@ -172,11 +179,13 @@ it("loads the code of etcd's API only in a node that serves it, and keeps the co
         100,
       ),
     ]);
+
     child.kill('SIGTERM');
     const { files } = await loaded;
     const texts = await Promise.all(files.map((url) => readFile(new URL(url), 'utf8')));
     return texts.some((text) => /etcdserverpb|performServerHandshake/.test(text));
   };
+
   expect(await hasGrpc('on', { etcdApi: { noLogin: true } })).toBe(true);
   expect(await hasGrpc('off', {}, { ...process.env, XDG_CACHE_HOME: home })).toBe(false);
   expect(await readdir(join(home, 'raftkv-tui/compiled'))).toContainEqual(

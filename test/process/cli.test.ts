@@ -101,6 +101,7 @@ describe('a cluster on the command line', () => {
       exit: 0,
       json: { cluster: 'demo', leader: expect.stringMatching(/^n\d$/) },
     });
+
     const status = await json('status', '--cluster', 'demo');
     expect(status.json).toEqual({
       cluster: 'demo',
@@ -111,42 +112,52 @@ describe('a cluster on the command line', () => {
       faults: [],
       troubles: [],
     });
+
     expect((await run(['status', '--cluster', 'demo'])).out).toMatch(
       /^demo {2}2\/2 up {2}T\d+ {2}n\d leads {2}version \d\S+\nNODE /,
     );
+
     expect((await json('ls')).json).toMatchObject({
       clusters: [{ name: 'demo', nodes: [{ id: 'n1', state: 'up' }, {}] }],
     });
+
     expect(await run(['rm', '--cluster', 'demo', '--yes'])).toMatchObject({
       exit: 1,
       err: expect.stringMatching(/still has running nodes/),
     });
+
     expect(await run(['put', 'k', 'v', '--cluster', 'demo'])).toMatchObject({ exit: 0 });
     expect((await json('stop', '--cluster', 'demo')).json).toEqual({
       cluster: 'demo',
       stopped: ['n1', 'n2'],
     });
+
     expect((await run(['get', 'k', '--cluster', 'demo', '--deadline', '1s'])).exit).toBe(4);
     expect(await run(['start', '5', '--detach', '--cluster', 'demo'])).toMatchObject({
       exit: 1,
       err: expect.stringMatching(/has 2 nodes/),
     });
+
     expect(await run(['start', '--detach', '--cluster', 'demo'])).toMatchObject({
       exit: 0,
       out: expect.stringMatching(/^demo resumed/),
     });
+
     expect((await run(['get', 'k', '--cluster', 'demo'])).out).toBe('v');
     await run(['stop', '--cluster', 'demo']);
     expect((await json('ls')).json).toMatchObject({
       clusters: [{ nodes: [{ state: 'down' }, {}] }],
     });
+
     expect(await run(['rm', '--cluster', 'demo'])).toMatchObject({
       exit: 2,
       err: expect.stringMatching(/add --yes/),
     });
+
     expect((await json('rm', '--cluster', 'demo', '--yes')).json).toMatchObject({
       cluster: 'demo',
     });
+
     expect((await json('ls')).json).toEqual({ clusters: [] });
   });
 
@@ -157,11 +168,13 @@ describe('a cluster on the command line', () => {
       index: expect.any(Number),
       term: expect.any(Number),
     });
+
     expect(await runExternalProgram(['put', 'user:2', '-'], 'from a pipe\n')).toMatchObject({
       exit: 0,
       out: 'OK\n',
       err: '',
     });
+
     expect((await json('get', 'user:2')).json).toEqual({
       key: 'user:2',
       value: 'from a pipe\n',
@@ -169,10 +182,12 @@ describe('a cluster on the command line', () => {
       modRevision: 2,
       version: 1,
     });
+
     expect(await run(['get', 'user:1', '--consistency', 'stale'])).toMatchObject({
       exit: 0,
       out: 'ann',
     });
+
     expect(await json('get', 'nobody')).toMatchObject({ exit: 3, json: { value: null } });
     expect((await json('range', '--prefix', 'user:', '--limit', '1')).json).toMatchObject({
       kvs: [{ key: 'user:1', value: 'ann' }],
@@ -180,26 +195,31 @@ describe('a cluster on the command line', () => {
       more: true,
       revision: 2,
     });
+
     expect((await run(['range', '--keys-only', '--reverse'])).out).toBe('user:2\nuser:1\n');
     expect((await run(['range', '--count'])).out).toBe('2\n');
     expect(await json('cas', 'user:1', 'bob', 'eve')).toMatchObject({
       exit: 3,
       json: { swapped: false, current: 'ann' },
     });
+
     expect(await json('cas', 'user:1', 'ann', 'eve')).toMatchObject({
       exit: 0,
       json: { swapped: true },
     });
+
     expect(await json('cas', 'user:3', 'new', '--absent')).toMatchObject({
       exit: 0,
       json: { swapped: true },
     });
+
     expect(await json('del', 'user:3')).toMatchObject({ exit: 0, json: { deleted: true } });
     expect(await json('del', 'user:3')).toMatchObject({ exit: 3, json: { deleted: false } });
     expect(await json('put', 'k'.repeat(1_025), 'v')).toMatchObject({
       exit: 2,
       json: { error: { outcome: 'definite' } },
     });
+
     expect(await run(['sh', '-c', 'put k "a b"'])).toMatchObject({ exit: 0, out: 'OK\n' });
     expect(await run(['sh'], 'get k\nget none\n')).toMatchObject({ exit: 3, out: 'a b\n' });
   });
@@ -221,11 +241,13 @@ describe('a cluster on the command line', () => {
     const lines = Array.from({ length: 300 }, (_, i) =>
       JSON.stringify({ key: `k${i}`, value: `é${i}\n` }),
     );
+
     await writeFile(file, [...lines.slice(0, 200), 'broken', ...lines.slice(200)].join('\n'));
     expect(await run(['import', file, '--quiet'])).toMatchObject({
       exit: 1,
       err: expect.stringMatching(/line 201: not JSON/),
     });
+
     const second = await run(['import', file, '--skip-bad', '--json']);
     expect(second.exit).toBe(0);
     expect(JSON.parse(second.out)).toMatchObject({
@@ -234,16 +256,19 @@ describe('a cluster on the command line', () => {
       resumedAt: 200,
       complete: true,
     });
+
     const out = join(home.path, 'out.ndjson');
     expect((await json('export', out)).json).toMatchObject({
       exported: 300,
       file: out,
       format: 'ndjson',
     });
+
     expect((await readFile(out, 'utf8')).trimEnd().split('\n').sort()).toEqual([...lines].sort());
     expect(
       (await run(['export', '-', '--format', 'tsv', '--quiet', '--prefix', 'k29'])).out.split('\n'),
     ).toHaveLength(12);
+
     const bench = await json(
       'bench',
       '--seconds',
@@ -257,12 +282,14 @@ describe('a cluster on the command line', () => {
       '--keys',
       '50',
     );
+
     expect(bench.json).toMatchObject({
       mix: 'mixed',
       throughput: expect.any(Number),
       latencyMs: { p50: expect.any(Number) },
       errors: {},
     });
+
     const unsaved = await run(['bench', '--out', join(home.path, 'absent', 'a.json')]);
     expect(unsaved).toMatchObject({ exit: 2, err: expect.stringContaining('cannot be written') });
     const tooLarge = await run([
@@ -276,6 +303,7 @@ describe('a cluster on the command line', () => {
       '--seconds',
       '1',
     ]);
+
     expect(tooLarge).toMatchObject({ exit: 2, err: expect.stringContaining('two values') });
   });
 
@@ -283,12 +311,14 @@ describe('a cluster on the command line', () => {
     const child = launch(['start', '1']);
     const documents: { type: string; status?: { leader: string | null } }[] = [];
     if (child.stdout === null) throw new Error('no output');
+
     createInterface({ input: child.stdout }).on('line', (line) => documents.push(JSON.parse(line)));
     await until(() => documents[0] ?? null);
     expect(documents[0]).toMatchObject({ type: 'status', status: { cluster: 'default' } });
     expect(await firstError(child)).toMatch(
       /console cannot open, because the output is not a terminal.*Ctrl-C.*--detach/s,
     );
+
     expect(await firstError(launch(['attach']))).toMatch(/console cannot open.*use status/s);
     expect((await run(['attach', 'nowhere'])).exit).toBe(1);
     const watcher = launch(['attach', '--plain']);
@@ -321,6 +351,7 @@ describe('a cluster on the command line', () => {
       'keys.undo': 'Z,Ctrl-X',
       'keys.heal-all': 'H',
     });
+
     expect((await json('config')).json).toMatchObject({ keys: { undo: 'Z,Ctrl-X' } });
     expect((await run(['config', 'keys.undoo', 'y'])).err).toContain('undo');
     expect(await run(['config', 'unset', 'keys.undo'])).toMatchObject({ exit: 0 });
@@ -341,11 +372,13 @@ describe.runIf(RUNS_FULL_SEARCHES)('the cities', () => {
         stdio: ['ignore', 'pipe', 'inherit'],
       },
     );
+
     home.atEnd(() => void child.kill('SIGKILL'));
     let out = '';
     child.stdout.on('data', (chunk: Buffer) => {
       out += chunk.toString();
     });
+
     const [exit] = await once(child, 'close');
     const figures: unknown = JSON.parse(out);
     expect(figures).toMatchObject({
@@ -357,6 +390,7 @@ describe.runIf(RUNS_FULL_SEARCHES)('the cities', () => {
       caughtUp: 5,
       good: true,
     });
+
     expect(exit).toBe(0);
   });
 });

@@ -64,10 +64,12 @@ it('shows how many replies a fault has lost', { timeout: 120_000 }, async () => 
   expect(
     (await cluster.run('fault lose-reply client:web --method txn --prefix k --nth 2')).text,
   ).toContain('no client named web');
+
   // Release 0.4.0 takes a ledger with fields that it does not know as empty.
   expect(readFileSync(join(cluster.dir, 'faults.json'), 'utf8')).not.toMatch(
     /"(nth|prefix|method)"/,
   );
+
   await cluster.run('fault link n1 n2 --delay 1ms');
   await cluster.run('fault undo');
   await web.deleteRange({ prefix: 'k/' });
@@ -78,6 +80,7 @@ it('shows how many replies a fault has lost', { timeout: 120_000 }, async () => 
   expect((await cluster.run('fault cut client:wbe n1')).text).toMatch(
     /no client named wbe .*did you mean web/,
   );
+
   expect((await cluster.run('fault cut client:web n1')).text).not.toContain('Warning');
   expect((await cluster.run('why')).text).not.toContain('may commit without a reply');
   await cluster.heal();

@@ -74,6 +74,7 @@ async function expectRecovery(
         nodes.map(() => ({ keys })),
       ),
     );
+
   await run('backup monday.backup');
   await run('put user:43 bo');
   await untilAllHave(2);
@@ -81,6 +82,7 @@ async function expectRecovery(
   expect(await type(site, `${shown(`${program} recover`)} --yes`)).toContain(
     `recovered 2 keys from ${nodes[2]?.machine}`,
   );
+
   expect(await run('get user:43')).toBe('bo');
   await site.loseVolumes(nodes);
   await type(site, `${shown(`${program} restore`)} --yes`);
@@ -175,6 +177,7 @@ it.runIf(RUNS_FULL_SEARCHES).concurrent(
       ...site.desk,
       command: rk('init --for compose --rootless --nodes 1 --out dev'),
     });
+
     // A rootless engine shows the operator's files as those of root, who has no capabilities in the
     // container.
     const [{ services }] = JSON.parse(
@@ -183,6 +186,7 @@ it.runIf(RUNS_FULL_SEARCHES).concurrent(
         join(site.root, 'desk/dev'),
       ),
     );
+
     const { command, group_add: groups, user, volumes } = services.n1;
     const node = { machine: 'n1', names: {}, user, groups, mounts: mountsOf(site, volumes) };
     await site.start({ ...node, command: [...ENTRYPOINT, ...command] });

@@ -113,6 +113,7 @@ export class Containers {
         }
       }
     }
+
     const countStarts = (): number => this.log.split('"message":"serving"').length;
     const expected = countStarts() + containers.length;
     for (const container of containers) await this.start(container);
@@ -139,9 +140,11 @@ export class Containers {
       env: { PATH: SYSTEM_PATH },
       stdio: ['ignore', 'ignore', 'pipe', 'pipe'],
     });
+
     child.stderr?.on('data', (text) => {
       this.log += text;
     });
+
     const exited = once(child, 'close');
     const info = (await json(child.stdio[3] as Readable)) as { readonly 'child-pid': number };
     this.#running.set(container.machine, { pid: info['child-pid'], exited });
@@ -169,6 +172,7 @@ export class Containers {
     const hosts = Object.entries(names).map(
       ([name, owner]) => `${this.network.address(owner)} ${name}`,
     );
+
     const dir = mkdtempSync(join(this.root, 'image-'));
     chmodSync(dir, 0o755);
     const [cwd = '/'] = fromImage(/^WORKDIR (.*)$/gm);
@@ -187,6 +191,7 @@ export class Containers {
         source,
         target,
       ]);
+
     return [
       this.network.enter(machine),
       createSystem(dir, hosts),

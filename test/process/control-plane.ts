@@ -56,6 +56,7 @@ export class ControlPlane {
       contexts: [{ name: 'test', context: { cluster: 'test', user: 'test', namespace: 'shop' } }],
       'current-context': 'test',
     };
+
     writeFileSync(join(root, 'kubeconfig'), JSON.stringify(config));
     writeFileSync(join(root, 'tokens.csv'), `${token},test,test,system:masters\n`);
     await sh('openssl genrsa -out accounts.key 2048', root);
@@ -63,6 +64,7 @@ export class ControlPlane {
     this.#serve(`kube-apiserver --etcd-servers http://127.0.0.1:2379 --cert-dir certs --token-auth-file tokens.csv
       --bind-address 127.0.0.1 --advertise-address ${network.address(DESK)} --service-cluster-ip-range 10.78.0.0/24
       --service-account-issuer test --service-account-key-file accounts.key --service-account-signing-key-file accounts.key`);
+
     await untilSuccess(() => this.kubectl('create namespace shop'), 1_000);
     this.#serve(`kube-controller-manager --kubeconfig kubeconfig --leader-elect=false --secure-port 0
       --controllers statefulset,disruption,serviceaccount`);
@@ -109,9 +111,11 @@ export class ControlPlane {
         headers: { 'content-type': 'application/merge-patch+json' },
       }),
     });
+
     const [response] = await once(sent.end(JSON.stringify(patch)), 'response');
     const body = await json(response);
     if (response.statusCode !== 200) throw new Error(JSON.stringify(body));
+
     return body as T;
   }
 
@@ -137,11 +141,13 @@ export class ControlPlane {
       this.starts.push(name);
       await this.#site.start(containerOfPod(this.#site, name, spec));
     }
+
     const status = await probe(this.#site, name, spec).then(
       () => 'True',
       () => 'False',
     );
     if (before.conditions?.find(({ type }) => type === 'Ready')?.status === status) return;
+
     const conditions = [{ type: 'Ready', status, lastTransitionTime: new Date().toISOString() }];
     // The pod may just have been deleted. Otherwise the next round tries again.
     await this.#call(`pods/${name}/status`, {

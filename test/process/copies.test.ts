@@ -66,6 +66,7 @@ describe.each(searchCases(['running', 'stopped'], ['running']))(
       if (state === 'stopped') {
         await original.stop().then(() => stopCluster({ home: original.home }));
       }
+
       await copyHome(original.home);
       if (state === 'stopped') for (const id of original.ids) await original.startNode(id);
       await original.settle();
@@ -77,14 +78,17 @@ describe.each(searchCases(['running', 'stopped'], ['running']))(
       await expect(
         driver.act({ type: 'kill', nodes: [asNodeId('n1')], forMs: null }),
       ).rejects.toThrow(/n1 is down/);
+
       await original.stopNode('n3');
       await expect(driver.act({ type: 'restart', nodes: [asNodeId('n3')] })).rejects.toThrow(
         /Another copy of 'default' runs/,
       );
+
       await driver.close();
       await expect(startCluster({ home: copy.path, count: 3 })).rejects.toThrow(
         `raftkv-tui separate --cluster default --home ${copy.path}`,
       );
+
       expect(await states(original.home)).toEqual(['up', 'up', 'down']);
       expect(await city(original.home)).toBe('Oslo');
       await removeCluster({ home: copy.path });
@@ -105,12 +109,14 @@ describe.each(searchCases(['running', 'stopped'], ['running']))(
         launched: ['n1'],
         problems: [],
       });
+
       expect(await city(copy.path)).toBe('Oslo');
       await put(copy.path, 'Rome');
       expect([await city(home.path), await city(copy.path)]).toEqual(['Oslo', 'Rome']);
       await expect(assignNewClusterIdentity({ home: copy.path })).rejects.toThrow(
         /still has running nodes/,
       );
+
       await stopCluster({ home: home.path });
       expect(await states(copy.path)).toEqual(['up']);
       await stopCluster({ home: copy.path });
@@ -145,6 +151,7 @@ it('a cluster that was copied under another name, or has lost its files, gets ne
   await expect(startCluster({ home: cluster.home, count: 3, name: 'second' })).rejects.toThrow(
     /says 'default', not 'second'.*raftkv-tui separate --cluster second/,
   );
+
   await assignNewClusterIdentity({ home: cluster.home, name: 'second' });
   for (const path of [
     clusterFilePaths.cluster(dir),
@@ -153,15 +160,18 @@ it('a cluster that was copied under another name, or has lost its files, gets ne
   ]) {
     await writeFile(path, '');
   }
+
   expect((await listClusters(cluster.home)).map(({ problem }) => problem)).toEqual([
     expect.stringMatching(/is empty.*separate/),
     null,
   ]);
+
   await assignNewClusterIdentity({ home: cluster.home });
   await Promise.all([
     startCluster({ home: cluster.home, count: 1 }),
     startCluster({ home: cluster.home, name: 'second', count: 1 }),
   ]);
+
   for (const name of ['default', 'second']) {
     expect((await (await clientOf(cluster.home, name)).get('city')).kv?.value).toBe('Oslo');
   }

@@ -30,6 +30,7 @@ it('a node exits when the folder of its cluster is deleted, but not when it is m
     startAndThen('no-node', (dir) => remove(clusterFilePaths.node(dir, 'n1'))),
     startAndThen('moved', (dir) => rename(dir, join(home.path, 'elsewhere'))),
   ]);
+
   // These start later, so the survivors have looked at their folders by the time these have.
   const orphans = await Promise.all([
     startAndThen('deleted', remove),
@@ -37,6 +38,7 @@ it('a node exits when the folder of its cluster is deleted, but not when it is m
       remove(dir).then(() => createClusterFolder({ home: home.path, name: 'replaced', count: 1 })),
     ),
   ]);
+
   for (const pid of orphans) await until(async () => !(await isRunning(pid)));
   expect(await Promise.all(survivors.map(isRunning))).toEqual([true, true, true]);
 });

@@ -80,10 +80,12 @@ it.runIf(RUNS_FULL_SEARCHES)(
       const { lastIndex, peers } = await client.status(await leaderOf(client, ids(3)));
       return peers.every(({ matchIndex }) => matchIndex === lastIndex) ? true : null;
     });
+
     await cli(cluster, 'fault', 'kill', 'n3', '--yes');
     for (const path of [data, clusterFilePaths.operations(cluster.dir, 'n3')]) {
       rmSync(path, { recursive: true });
     }
+
     renameSync(saved, data);
     await cluster.heal();
     await until(isFilled);
@@ -92,6 +94,7 @@ it.runIf(RUNS_FULL_SEARCHES)(
     expect(JSON.parse((await cli(cluster, 'inspect', data, '--json')).out)).toMatchObject({
       damage: [],
     });
+
     expect(readdirSync(outdatedDisk?.keptIn ?? '')).toContain('wal');
   },
 );
@@ -116,6 +119,7 @@ it('leaves the data of a newer release alone', async () => {
       expect.stringContaining('release 0.7.0 has stored data of format 7'),
     ]);
   }
+
   expect(listFiles()).toEqual(files);
   mark('{"format":');
   expect((await cli(cluster, 'inspect', data)).err).toContain('cannot read the mark');

@@ -132,6 +132,7 @@ describe('a node that comes back with other data than it had', () => {
       await stopNode(dir, damaged);
       await writeOtherData(dir, file, damaged, 'a', 'wrong a');
       await spawnNodeProcess(dir, damaged);
+
       // Two nodes have no majority that could tell which is right: both serve, and both report the
       // difference.
       for (const id of ids(2)) {
@@ -140,24 +141,28 @@ describe('a node that comes back with other data than it had', () => {
         );
         expect(found).toMatchObject({ stopped: false, from: ids(2).filter((each) => each !== id) });
       }
+
       const lead = (id: NodeId) =>
         until(async () => {
           if ((await leaderOf(client, ids(2))) === id) return true;
           await run(cluster, 'transfer', id);
           return null;
         });
+
       await lead(damaged);
       const refused = await run(cluster, 'refill', sound, '--yes');
       expect(refused.code, refused.out).toBe(1);
       expect(refused.out).toContain(
         `the data of ${damaged} is damaged. Make ${sound} the leader (transfer ${sound}), then refill ${damaged}.`,
       );
+
       await lead(sound);
       const { code, out } = await run(cluster, 'refill', damaged, '--yes');
       expect(code, out).toBe(0);
       const values = await Promise.all(
         ids(2).map((node) => client.get('a', { consistency: 'stale', node })),
       );
+
       expect(values.map(({ kv }) => kv?.value)).toEqual(['right a', 'right a']);
     },
   );

@@ -59,16 +59,19 @@ async function callInBatch(
     method: 'kv.delete',
     params: { key: 'absent' },
   }));
+
   const { responses } = await cluster.call(
     'kv.batch',
     { writes: [{ method, params }, ...others], forward: true },
     node,
   );
+
   const [first, ...rest] = responses;
   expect(rest.map(({ result }) => result)).toMatchObject(others.map(() => ({ deleted: false })));
   if (first?.error !== undefined) {
     throw new RpcError(errorKindFromRpcCode(first.error.code) ?? 'INTERNAL');
   }
+
   return null;
 }
 

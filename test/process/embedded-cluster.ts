@@ -85,6 +85,7 @@ export class EmbeddedCluster extends NodeGroup {
       home: home.path,
       count: nodes,
     });
+
     const file = await completeEtcdApi(dir, withoutPorts, true);
     if (file !== withoutPorts) await writeClusterConfig(dir, file);
     const ids = file.nodes.map(({ id }) => id);
@@ -97,6 +98,7 @@ export class EmbeddedCluster extends NodeGroup {
       await cluster.close();
       throw error;
     }
+
     return cluster;
   }
 

@@ -94,6 +94,7 @@ async function restartWithOneProcess(nodes: EtcdNodes): Promise<Restart> {
   const child = spawn(process.execPath, [PROGRAM, 'node', '--config', nodes.configFile(follower)], {
     stdio: 'ignore',
   });
+
   const exited = once(child, 'exit');
   onTestFinished(() => void child.kill('SIGKILL'));
   return async (at) => {
@@ -218,6 +219,7 @@ async function rollingRestart(store: Store, restart: Restart): Promise<object> {
   const writers = endpoints.map(
     (endpoint, at) => new EtcdWriters(endpoint, `restart${run}/${at}/`),
   );
+
   onTestFinished(async () => void (await Promise.all(writers.map((each) => each.stop()))));
   const progress = async (): Promise<void> => {
     const before = writers.map(({ acknowledged }) => acknowledged.size);
@@ -228,18 +230,21 @@ async function rollingRestart(store: Store, restart: Restart): Promise<object> {
       )
       .toBe(true);
   };
+
   await progress();
   const leader = await findLeader(store);
   for (const at of [leader, ...NODES.filter((at) => at !== leader)]) {
     await restart(at);
     await progress();
   }
+
   await Promise.all(writers.map((each) => each.stop()));
   const range = {
     key: Buffer.from(`restart${run}/`),
     range_end: Buffer.from(`restart${run}0`),
     keys_only: true,
   };
+
   const stored = new Set((await connect(0).call('Range', range)).kvs.map(({ key }) => String(key)));
   return {
     lost: writers.flatMap(({ acknowledged }) =>
@@ -304,6 +309,7 @@ describe('this store and etcd', needs('etcd'), () => {
           await reach(cluster, roundTripMs),
           await restartWithOneProcess(cluster),
         );
+
         // etcd 3.4 leaves some writes in doubt: it drops proposals while it hands over, and closes
         // connections with calls open.
         expect(real).toMatchObject({ lost: [], refusedButStored: [] });

@@ -29,6 +29,7 @@ it(`answers ${CALLS} seeded calls as etcd does`, {
     electionMs: 5_000,
     snapshotEntries: 100,
   });
+
   const reference = new EtcdGrpc(real.endpoints[0] ?? '');
   const nodes = (await etcdEndpointsOf(cluster)).map((endpoint) => new EtcdGrpc(endpoint));
   onTestFinished(() => [reference, ...nodes].forEach((client) => void client.close()));
@@ -38,12 +39,14 @@ it(`answers ${CALLS} seeded calls as etcd does`, {
       real.stop(0, 'SIGTERM').then(() => real.start(0)),
       cluster.stop().then(() => cluster.heal()),
     ]);
+
   for (let steps = 0; comparison.calls < CALLS; steps += 1) {
     if (steps % CALLS_PER_NODE === 0) await comparison.changeNode();
     if (steps % 100 === 50) await comparison.cancelCalls();
     if (steps % 1_000 === 200) await comparison.acrossRestart(restart);
     await comparison.step();
   }
+
   await comparison.deleteLargeRange();
   await comparison.endWatches();
   if ('ETCD_API_CALLS' in process.env) console.log(comparison.counts);
@@ -54,6 +57,7 @@ it(`answers ${CALLS} seeded calls as etcd does`, {
     'etcdserver: key not found',
     'etcdserver: mvcc: required revision has been compacted',
   ];
+
   expect(Object.keys(comparison.counts)).toEqual(expect.arrayContaining(rare));
 });
 
@@ -83,6 +87,7 @@ async function connect(cluster: TestCluster) {
           () => 'refused',
         ),
       });
+
       return { leader: at(await cluster.leader()), probe };
     },
     heal: () => cluster.heal().then(() => Promise.all(ids(3).map((node) => read(node, true)))),

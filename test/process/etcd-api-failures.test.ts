@@ -50,6 +50,7 @@ class Etcdctl {
     child.stderr.on('data', (data) => {
       errors += data;
     });
+
     createInterface(child.stdout).on('line', (line) => this.lines.push(line));
     this.#child = child;
     this.ended = once(child, 'close').then(() => {
@@ -159,6 +160,7 @@ class Script {
       const error = await program.ended;
       if (!error.includes('no leader')) return [...events, error];
     }
+
     return events;
   }
 
@@ -248,6 +250,7 @@ async function startReal(): Promise<Subject> {
     });
     expect(exit, lines.join('\n')).toBe(0);
   };
+
   return { dir: driver.status().dir ?? '', endpoints: urls.map((url) => new URL(url).host), run };
 }
 
@@ -271,6 +274,7 @@ it('keeps watches, leases and locks through failures as etcd does', {
     oldReads: NODES.map(() => ['first']),
     handover: 'the waiter has the lock',
   });
+
   expect(ours?.watches.map((each) => each.map(({ length }) => length))).toEqual(
     NODES.map(() => [(LEADER_FAULTS.length + OUTAGES.length + 1) * WRITES_PER_STEP + 3, 1]),
   );

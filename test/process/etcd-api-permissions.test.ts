@@ -98,6 +98,7 @@ function step(comparison: Comparison): Promise<unknown> {
   if (draw.is(0.3)) return comparison.both('LeaseTimeToLive', { ID: draw.lease(), keys: true });
   if (draw.is(0.1)) return comparison.both('LeaseLeases', {});
   if (draw.is(0.4)) return comparison.keepAlive(draw.lease());
+
   const end = draw.rangeEnd();
   // etcd checks only the first key of a watch without an end.
   return comparison.openWatch({
@@ -181,6 +182,7 @@ describe('a user for one prefix', { ...needs('etcd'), timeout: 60_000 + 50 * CAL
       [app],
       draw,
     );
+
     const root = new Comparison(real.root, [ours.root]);
     for (let steps = 0; user.calls < CALLS; steps += 1) {
       if (steps % 10 === 0) await root.both('Put', { key: root.draw.key() });
@@ -192,6 +194,7 @@ describe('a user for one prefix', { ...needs('etcd'), timeout: 60_000 + 50 * CAL
       if (steps % 100 === 0) await user.endWatches();
       await step(user);
     }
+
     await user.endWatches();
     await root.both('Range', ALL_KEYS);
     if ('ETCD_API_CALLS' in process.env) console.log(user.counts);
@@ -209,11 +212,13 @@ describe('a user for one prefix', { ...needs('etcd'), timeout: 60_000 + 50 * CAL
           await vi.waitFor(() => putWithLease(client, bytes(`a/${leases.length}`), 1), WAIT_MS),
         );
       }
+
       await vi.waitUntil(async () => (await root.call('Range', ALL_KEYS)).count === 0, WAIT_MS);
       const locks = leases.flatMap((lease): Call[] => [
         ['Lock', { name: OWN.key, lease }],
         ['Campaign', { name: OWN.key, lease }],
       ]);
+
       return askEach(app, [...leases.flatMap(usesOf), ...locks]);
     }));
 
@@ -226,6 +231,7 @@ describe('a user for one prefix', { ...needs('etcd'), timeout: 60_000 + 50 * CAL
         ['Range', keys],
         ['Txn', { success: [{ request_range: keys }] }],
       ];
+
       const needQuorum: Call[] = [
         ...[OWN, OTHER].flatMap((keys): Call[] => [
           ...reads(keys),
@@ -235,10 +241,12 @@ describe('a user for one prefix', { ...needs('etcd'), timeout: 60_000 + 50 * CAL
         ...[lease, 5].flatMap(usesOf),
         ['LeaseGrant', { TTL }],
       ];
+
       const failures = await Promise.all(needQuorum.map((call) => ask(app, call, 500)));
       for (const [at, { details }] of failures.entries()) {
         expect(details, needQuorum[at]?.[0]).toMatch(/deadline|cancel|no leader|timed out/i);
       }
+
       return askEach(app, [
         ...[OWN, OTHER].flatMap((keys): Call[] => [
           ...reads({ ...keys, serializable: true }),
@@ -259,6 +267,7 @@ describe('a user for one prefix', { ...needs('etcd'), timeout: 60_000 + 50 * CAL
         ['Range', { ...keys, serializable: true }],
         ['Watch', keys],
       ]);
+
       const unary = calls.filter(([method]) => method !== 'Watch');
       const askWith = (token: string | undefined, ...asked: Call[]) =>
         askEach(connect(endpoint, token), asked);
@@ -274,6 +283,7 @@ describe('a user for one prefix', { ...needs('etcd'), timeout: 60_000 + 50 * CAL
       const logins = [PASSWORD, password].map(
         (each): Call => ['Authenticate', { name: 'app', password: each }],
       );
+
       return {
         moved,
         outdated,
@@ -320,6 +330,7 @@ async function findLeaks({
     compact: await succeeds('Compact', { revision: 2 }),
     'grant without a login': !('code' in (await ask(connect(endpoint), ['LeaseGrant', { TTL }]))),
   };
+
   const stream = app.stream('Watch');
   stream.send({ create_request: OWN });
   await stream.next();
@@ -332,6 +343,7 @@ async function findLeaks({
       () => false,
     )
     .finally(stream.cancel);
+
   const names = Object.keys(leaks);
   return {
     open: names.filter((name) => leaks[name]),

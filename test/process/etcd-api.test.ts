@@ -32,6 +32,7 @@ async function shell({ home }: EmbeddedCluster, script: string): Promise<string>
     no_proxy: '*',
     ETCDCTL_USER: 'stale:login',
   };
+
   const printed = await runCommand(['env'], env);
   expect(printed).toMatchObject({ exit: 0 });
   const begin = `set -eo pipefail; raftkv-tui() { '${process.execPath}' '${PROGRAM}' "$@"; }\n${printed.out}`;
@@ -61,6 +62,7 @@ describe('etcdctl', needs('etcdctl'), () => {
       printf 'value("a") = "1"\\n\\nput b 2\\nget a\\n\\n\\n' | etcdctl txn
       raftkv-tui get b; echo
       raftkv-tui lease revoke 0000000000000170 2>&1 | grep -o 'in decimal it is 368' || true`;
+
     expect(await shell(cluster, written)).toBe('OK SUCCESS OK a 1 2 in decimal it is 368');
     await cluster.stopNode(await cluster.leader());
     await cluster.leader();
@@ -90,11 +92,13 @@ describe('etcdctl', needs('etcdctl'), () => {
     const theirs = spawn('etcdctl', ['lock', 'job'], {
       env: { ...process.env, no_proxy: '*', ...(await etcdEnvOf(cluster)) },
     });
+
     onTestFinished(() => void theirs.kill('SIGKILL'));
     let hasLock = false;
     const locked = once(theirs.stdout, 'data').then(() => {
       hasLock = true;
     });
+
     // It watches the claim before its own only when it has to wait.
     const watches = async (): Promise<number> =>
       (await portsOf(cluster)).reduce((sum, port) => sum + (port?.watches ?? 0), 0);
@@ -114,14 +118,17 @@ describe('etcdctl', needs('etcdctl'), () => {
     const [ca, key, certificate] = ['CACERT', 'KEY', 'CERT'].map((name) =>
       readFileSync(env[`ETCDCTL_${name}`] ?? ''),
     );
+
     const endpoint =
       (env['ETCDCTL_ENDPOINTS'] ?? '')
         .split(',')[0]
         ?.replace(/^(https:..)?127.0.0.1/, 'localhost') ?? '';
+
     const service = new EtcdGrpc(endpoint, {}, credentials.createSsl(ca, key, certificate));
     onTestFinished(() => service.close());
     const name = Buffer.from('line');
     const ours = await client.lock('line');
+
     // If a deadline passes while the key is being written, the key stays with its lease, as in
     // etcd.
     const { ID } = await service.call('LeaseGrant', { TTL: 600 });
@@ -131,10 +138,12 @@ describe('etcdctl', needs('etcdctl'), () => {
       expect
         .poll(async () => (await client.range({ prefix: 'line/' })).count, { timeout: 30_000 })
         .toBe(count);
+
     const cancel = new AbortController();
     const cancelled = expect(
       service.call('Lock', { name }, undefined, cancel.signal),
     ).rejects.toMatchObject({ code: 1 });
+
     await untilQueued(2);
     cancel.abort();
     await cancelled;
@@ -166,6 +175,7 @@ describe("npm's etcd3", () => {
       },
       grpcOptions: { 'grpc.enable_http_proxy': 0 },
     });
+
     onTestFinished(() => client.close());
     return client;
   }
@@ -179,6 +189,7 @@ describe("npm's etcd3", () => {
       etcd
         .stm({ retries: 100 })
         .transact(async (tx) => tx.put('n').value(((await tx.get('n').number()) ?? 0) + 1));
+
     await Promise.all([add(), add(), add(), add()]);
     await expect.poll(() => seen, { timeout: 30_000 }).toEqual(['1', '2', '3', '4']);
     await watcher.cancel();

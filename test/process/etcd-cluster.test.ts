@@ -64,6 +64,7 @@ describe('a cluster of etcd that is known by its urls', needs('etcd'), () => {
       const matchIndex = leader?.peers.find(({ id }) => id === node)?.matchIndex ?? 0;
       return matchIndex > 0 && (leader?.commitIndex ?? 0) - matchIndex >= 20;
     });
+
     expect(troublesOf(remote)).toContain('node-down');
     member?.kill('SIGCONT');
     await eventually(() => nodeOf(node)?.state === 'up');
@@ -76,6 +77,7 @@ describe('a cluster of etcd that is known by its urls', needs('etcd'), () => {
     const onStart = (node: string): void => {
       servedBy = node;
     };
+
     const watching = (async () => {
       for await (const { kv } of remote.kv.watch(
         { prefix: 'watched/' },
@@ -84,22 +86,27 @@ describe('a cluster of etcd that is known by its urls', needs('etcd'), () => {
         heard.push(kv?.value ?? '');
       }
     })();
+
     await eventually(() => servedBy !== null);
     const dying = asNodeId(servedBy ?? '');
+
     // Writes during an election may have unknown outcomes, which would leave open what the watch
     // must report.
     if (remote.status().leader === dying) {
       await remote.act({ type: 'transfer', to: follower() });
       await eventually(() => remote.status().leader !== null && remote.status().leader !== dying);
     }
+
     await remote.kv.put('watched/a', '1');
     await etcd.stop(NAMES.indexOf(dying), 'SIGKILL');
+
     // A write on the connection that has just broken would have an unknown outcome.
     await eventually(() => nodeOf(dying)?.state === 'down');
     for (const value of ['2', '3', '4']) {
       await remote.kv.put('watched/a', value, { deadlineMs: PATIENCE_MS });
       await pause(50);
     }
+
     await eventually(() => heard.length >= 4);
     expect(heard).toEqual(['1', '2', '3', '4']);
     ended.abort();
@@ -112,10 +119,12 @@ describe('a cluster of etcd that is known by its urls', needs('etcd'), () => {
     const fill = async (): Promise<void> => {
       for (let i = 0; i < 200; i += 1) await remote.kv.put('filler', 'x'.repeat(QUOTA_BYTES / 24));
     };
+
     await expect(fill()).rejects.toMatchObject({ kind: 'STORAGE_FULL', outcome: 'definite' });
     await eventually(() =>
       remote.status().nodes.some(({ alarms = [] }) => alarms.includes('no-space')),
     );
+
     expect(troublesOf(remote)[0]).toBe('alarm');
     await remote.act({ type: 'compact', revision: null });
     await remote.act({ type: 'defragment', nodes: remote.status().nodes.map(({ id }) => id) });

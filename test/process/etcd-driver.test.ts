@@ -34,12 +34,14 @@ async function openLikeKubeadm(): Promise<DriverUnderTest> {
     isSecure: true,
     isHidden: true,
   });
+
   const [, firstId = ''] = (await etcd.etcdctl('endpoint', 'status')).split(', ');
   await etcd.etcdctl('move-leader', firstId, '--endpoints', etcd.urls.join());
   const driver = await openEtcdCluster(etcd.urls.slice(0, 1), {
     watch: true,
     credentials: etcd.credentials,
   });
+
   return {
     driver,
     run: (work) => work,

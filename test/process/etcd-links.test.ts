@@ -111,6 +111,7 @@ describe('link faults on etcd', needs('etcd'), () => {
       expect(before).toBeGreaterThan(0);
       expect(await receivedBytes(cluster, follower)).toBe(before);
       expect(await ownValue(cluster, follower, 'without-follower')).toBeUndefined();
+
       // With pre-vote, the follower keeps its term, and so cannot depose the leader.
       expect((await raftOf(cluster, follower))?.term).toBe(term);
       await cluster.heal();
@@ -129,10 +130,12 @@ describe('link faults on etcd', needs('etcd'), () => {
           method: 'POST',
           body: '{"key":"YQ=="}',
         }).then((response) => response.text());
+
       // etcd keeps 5,000 entries before its last snapshot.
       for (let round = 0; round < 125; round += 1) {
         await Promise.all(Array.from({ length: 50 }, write));
       }
+
       await cluster.heal();
       expect(await page(cluster, follower, '/metrics')).toMatch(
         /^etcd_network_snapshot_receive_success\S+ [1-9]/m,
@@ -147,11 +150,13 @@ describe('link faults on etcd', needs('etcd'), () => {
       const [leader, follower] = await rolesOf(cluster);
       const [from, to] = way === 'to' ? [follower, leader] : [leader, follower];
       await cluster.fault(`cut ${from} ${to}`);
+
       // The other direction carries heartbeats, or requests for pre-votes.
       const untilMoreArrives = async (): Promise<void> => {
         const before = await receivedBytes(cluster, from, to);
         await untilTrue(async () => (await receivedBytes(cluster, from, to)) > before);
       };
+
       await untilMoreArrives();
       await put(cluster, 'one-way');
       const before = await receivedBytes(cluster, to, from);
@@ -170,6 +175,7 @@ describe('link faults on etcd', needs('etcd'), () => {
         body: JSON.stringify(body),
         signal: AbortSignal.timeout(timeoutMs),
       }).then((response) => response.text(), String);
+
     await post(leader, 'grant', { ID: 7, TTL: 600 }, 30_000);
     await cluster.fault(`cut ${follower} ${leader}`);
     expect(await post(other, 'timetolive', { ID: 7 }, 30_000)).toContain('"grantedTTL":"600"');
@@ -183,6 +189,7 @@ describe('link faults on etcd', needs('etcd'), () => {
     for (const node of [follower, other]) {
       await cluster.fault(`link ${leader} ${node} --delay 200ms`);
     }
+
     const startedAt = performance.now();
     await kv.put('slow', '');
     expect(performance.now() - startedAt).toBeGreaterThan(195);
@@ -203,17 +210,20 @@ describe('link faults on etcd', needs('etcd'), () => {
       const killed = all.filter(
         (pid) => victim === 'both' || (pid === active) === (victim === 'the proxy'),
       );
+
       // A standby that is paused cannot take over.
       for (const pid of killed) if (pid !== active) process.kill(pid, 'SIGSTOP');
       for (const pid of [active, ...all.filter((pid) => pid !== active)]) {
         if (killed.includes(pid)) process.kill(pid, 'SIGKILL');
       }
+
       await untilTrue(async () => {
         // Any command or console replaces a proxy that has no standby left.
         if (victim === 'both') await cluster.run('faults');
         const now = await proxiesOf(cluster);
         return now.length === 2 && !now.some((pid) => killed.includes(pid));
       });
+
       await put(cluster, victim);
       await untilLeaderless(cluster, follower);
       expect(await ownValue(cluster, follower, victim)).toBeUndefined();
@@ -234,6 +244,7 @@ describe('link faults on etcd', needs('etcd'), () => {
       ['link n1 n2 --duplicate 1', '--duplicate does not work on etcd: '],
       ['link n1 n2 --drop 1 --only append', '--only does not work on etcd: '],
     ] as const;
+
     for (const [line, reason] of refusals) {
       await expect(cluster.fault(line), line).rejects.toThrow(reason);
     }
@@ -248,10 +259,12 @@ describe('link faults on etcd', needs('etcd'), () => {
     const { revision } = await kv.put('seats/7A', 'ann', {
       lease: await kv.lease({ ttlMs: 600_000 }),
     });
+
     expect((await rival.entries('seats/').next()).value).toMatchObject({
       key: 'seats/7A',
       value: 'ann',
     });
+
     const watch = rival.watch({ prefix: 'seats/', fromRevision: revision })[Symbol.asyncIterator]();
     expect((await watch.next()).value).toMatchObject({ revision });
     kv.close();
@@ -260,10 +273,12 @@ describe('link faults on etcd', needs('etcd'), () => {
     await expect(cluster.client({ readFrom: 'any' })).rejects.toThrow(
       'takes only defaultDeadlineMs',
     );
+
     await expect(cluster.client({ clientName: 'web' })).resolves.toHaveProperty('put');
     await expect(startCluster({ engine: 'etcd', leaseReads: true })).rejects.toThrow(
       "leaseReads does not work with engine 'etcd'",
     );
+
     expect((await cluster.etcdEnv())['ETCDCTL_ENDPOINTS']).toBe(
       cluster.endpoints.join().replaceAll('http://', ''),
     );
@@ -287,6 +302,7 @@ describe('the proxy of etcd', needs('etcd'), () => {
         (line) => !line.includes(' etcd-proxy '),
       ),
     );
+
     expect(await proxiesOf(cluster)).toEqual([]);
   });
 
@@ -329,10 +345,12 @@ describe('the proxy of etcd', needs('etcd'), () => {
         path,
         JSON.stringify({ ...config, 'listen-peer-urls': config['initial-advertise-peer-urls'] }),
       );
+
       await spawnNodeProcess(cluster.dir, 'n3');
       await expect(cluster.fault('isolate n1')).rejects.toThrow(
         /an older release started n3 without one.*fault restart n3/,
       );
+
       await cluster.fault('restart n3');
       await cluster.heal();
       await cluster.fault('isolate n3');

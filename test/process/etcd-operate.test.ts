@@ -129,14 +129,17 @@ describe('etcd', needs('etcd'), () => {
       exit: 0,
       out: expect.stringContaining('may not read all keys'),
     });
+
     expect(await json('get', 'other')).toMatchObject({
       error: { kind: 'FORBIDDEN', next: expect.stringContaining('prefix') },
     });
+
     expect((await rk('status')).exit).toBe(0);
     const { kv } = await driverOf(etcd.urls, {
       ...etcd.credentials,
       ...(!isSecure && { user: 'ann', password: 'secret' }),
     });
+
     for await (const event of kv.watch(
       { prefix: 'app/' },
       { onStart: () => void rk('put', 'app/k', 'v') },
@@ -144,6 +147,7 @@ describe('etcd', needs('etcd'), () => {
       expect(event.key).toBe('app/k');
       break;
     }
+
     expect(await json('usage', 'app/')).toMatchObject({ keys: 2 });
   });
 
@@ -155,19 +159,23 @@ describe('etcd', needs('etcd'), () => {
       exit: 0,
       err: '',
     });
+
     expect((await rk('attach', '--diagnose', ...trusting('server.crt'))).exit).toBe(0);
     for (const trust of [trusting('ann.crt'), []]) {
       expect((await rk('attach', '--diagnose', ...trust)).exit).toBe(4);
     }
+
     for (const flag of ['--insecure-skip-tls-verify', '--insecure-skip-tls-verify=true']) {
       expect(await rk('get', 'k', '--quiet', flag)).toMatchObject({
         exit: 0,
         err: expect.stringMatching(/^warning: .*not verified/),
       });
     }
+
     expect((await rk('doctor', '--insecure-skip-tls-verify')).out).toContain(
       'TLS certificates are not verified',
     );
+
     expect(await run('status', '--insecure-skip-tls-verify')).toMatchObject({ exit: 2 });
   });
 
@@ -180,6 +188,7 @@ describe('etcd', needs('etcd'), () => {
       until(async () =>
         (await findNodeProcess(dir, asNodeId('n1'))).state === state ? true : null,
       );
+
     expect((await runIn(home.path, 'fault', 'pause', 'n1', '--for', '200ms')).exit).toBe(0);
     await until(async () => ((await readLedger(dir)).faults.length === 0 ? true : null));
     await becomes('up');
@@ -249,9 +258,11 @@ describe('etcd', needs('etcd'), () => {
       changed: 0,
       unchanged: 2,
     });
+
     expect(await json('lease', 'ls')).toMatchObject({
       leases: [{ ttlMs: 600_000, keys: ['session'] }],
     });
+
     expect((await runIn(home, 'snapshot', 'save', backup)).err).toContain('raftkv-tui backup');
   });
 

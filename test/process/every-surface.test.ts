@@ -61,6 +61,7 @@ async function runTable(
     });
     results.push({ line, exit, json: json.replaceAll(/job\/\w+/g, 'job/') });
   }
+
   return results;
 }
 
@@ -74,6 +75,7 @@ async function prompt(driver: ClusterDriver, line: string): ReturnType<Surface> 
     printed.push(...part.lines);
     if (line === 'lock job') stop.abort();
   };
+
   const { exit, lines } = await runShellLine(line, {
     driver,
     marked: [],
@@ -82,6 +84,7 @@ async function prompt(driver: ClusterDriver, line: string): ReturnType<Surface> 
     emit,
     output,
   });
+
   return { exit, out: [...printed, ...lines].join('\n') };
 }
 
@@ -145,6 +148,7 @@ it('prints the same in a scenario: virtual or live, through the client or at one
     const text = ['cluster 1', ...lines.map((line) => at + line)].join('\n\n');
     return runScenarioScript(parseScenarioScript('table.txt', text), open, { update: true });
   };
+
   const virtual: ScenarioEnvironmentFactory = (shape) => VirtualEnvironment.open(shape);
   const live: ScenarioEnvironmentFactory = (shape) => startScenarioCluster(shape, signal);
   const expected = await play(virtual, '');
@@ -152,6 +156,7 @@ it('prints the same in a scenario: virtual or live, through the client or at one
   for (const [line] of TABLE.filter(([, , part]) => part === 'older')) {
     expect(expected.outputs[lines.indexOf(line) + 1]?.join(), line).toContain('older');
   }
+
   expect(await play(virtual, 'at n1 ')).toEqual(expected);
   expect(await play(live, '')).toEqual(expected);
   if (RUNS_FULL_SEARCHES) expect(await play(live, 'at n1 ')).toEqual(expected);
@@ -164,15 +169,18 @@ it('shows the bytes that a failed cas found', async () => {
     await kv.put('image', Uint8Array.of(0xff, 0xd8));
     return kv.cas('image', null, 'text');
   };
+
   const found = { swapped: false, current: '\udcff\udcd8', revision: 1 };
   expect([await swap(await cluster.client()), await world.run(swap(world.driver.kv))]).toEqual([
     found,
     found,
   ]);
+
   const { out } = await runCommand(
     ['cas', 'image', 'text', '--absent', '--json', '--home', cluster.home],
     {},
   );
+
   expect(JSON.parse(out)).toEqual({ ...found, current: '', base64: '/9g=' });
 });
 
@@ -261,18 +269,22 @@ describe.runIf(RUNS_FULL_SEARCHES)(
       const first = await cluster.leader();
       await play();
       const { faults, nodes } = (await open()).status();
+
       // The third voter has elected the second leader, and cannot begin another term.
       const second = nodes.find(({ id, state }) => state === 'up' && id !== first && id !== LEARNER)
         ?.status?.votedFor;
+
       // A scenario has no part for a learner that it has not added.
       const followers = nodes
         .map(({ id }) => id)
         .filter((id) => id !== second && (id !== LEARNER || surface !== 'a scenario'));
+
       expect(faults.map(({ command }) => command)).toEqual([
         `isolate ${first}`,
         `pause ${second}`,
         `isolate ${followers}`,
       ]);
+
       expect((await other.run('faults')).json).toEqual({ faults: [] });
       expect((await cluster.run('member')).text).toMatch(/n4 +learner/);
     });

@@ -23,10 +23,12 @@ it('keeps a lease through a failover, and deletes its key on all nodes when it e
       forMs: null,
     }),
   );
+
   for (const end = world.now + 2 * TTL_MS; world.now < end; await world.pass(TTL_MS / 4)) {
     expect(await world.run(kv.keepLeasesAlive([lease]))).toEqual([TTL_MS]);
     expect((await world.run(kv.get('alive'))).kv).toMatchObject({ value: 'yes', lease });
   }
+
   const keptAliveAt = world.now;
   expect(await world.run(kv.keepLeasesAlive([lease]))).toEqual([TTL_MS]);
   await world.run(driver.act({ type: 'heal', fault: null }));
@@ -55,6 +57,7 @@ it.runIf(canBuildRelease())(
       machines.start(id);
       await machines.untilVoters('n1', 'n2', 'n3');
     }
+
     const client = await machines.client();
     home.atEnd(() => client.close());
     const refusal = { kind: 'UPGRADE_NEEDED', message: expect.stringMatching(/^n3 .* update it/) };
@@ -66,6 +69,7 @@ it.runIf(canBuildRelease())(
     expect(await client.grantLease(TTL_MS, { deadlineMs: 20_000 })).toMatchObject({
       ttlMs: TTL_MS,
     });
+
     expect((await client.get('plain')).kv?.value).toBe('write');
   },
   300_000,

@@ -69,11 +69,13 @@ it.runIf(RUNS_FULL_SEARCHES).each([
     `--test-name-pattern=${title}`,
     `examples/explore-${name}.test.mjs`,
   ];
+
   const { stdout } = spawnSync(process.execPath, args, {
     cwd: ROOT,
     encoding: 'utf8',
     timeout: 80_000,
   });
+
   expect(stdout).toMatch(new RegExp(`^ok 1 - .*${title}$`, 'm'));
 });
 

@@ -38,24 +38,30 @@ describe('faults on processes', () => {
       text: expect.stringMatching(/^killed n2 \(pid \d+\)$/),
       fault: expect.any(Number),
     });
+
     const id = killed.fault;
     expect(driver.status().nodes[1]).toMatchObject({ state: 'down', pid: null });
     expect(driver.status().faults).toMatchObject([
       { id, kind: 'kill', command: 'kill n2', nodes: ['n2'], owner: 'cli' },
     ]);
+
     await expect(driver.act({ type: 'kill', nodes: [n2], forMs: null })).rejects.toThrow(
       'n2 is down already.',
     );
+
     await expect(driver.act({ type: 'resume', nodes: [n2] })).rejects.toThrow(
       /n2 is down: there is nothing to resume/,
     );
+
     await expect(driver.act({ type: 'heal', fault: 700 })).rejects.toThrow(
       `There is no active fault 700; active faults: ${id}.`,
     );
+
     await expect(driver.act({ type: 'undo' })).resolves.toMatchObject({
       text: 'healed kill n2',
       fault: null,
     });
+
     expect(await stateOf(dir, n2)).toBe('up');
     expect(driver.status().faults).toEqual([]);
     await expect(driver.act({ type: 'undo' })).rejects.toThrow(/nothing to undo/);
@@ -71,6 +77,7 @@ describe('faults on processes', () => {
       'paused',
       'paused',
     ]);
+
     await driver.act({ type: 'resume', nodes: [asNodeId('n1')] });
     expect(driver.status().faults).toMatchObject([{ kind: 'pause', command: 'pause n3' }]);
     await driver.act({ type: 'kill', nodes: [asNodeId('n3')], forMs: null });
@@ -95,6 +102,7 @@ describe('faults on processes', () => {
       duplicate: 0,
       forMs: null,
     } as const;
+
     await driver.act({ ...rest, delayMs: [10, 10] });
     await driver.act({ ...rest, delayMs: [20, 20], instead: true });
     await driver.act({ ...rest, delayMs: [30, 30], instead: true });
@@ -103,10 +111,12 @@ describe('faults on processes', () => {
     expect(JSON.parse(await readFile(clusterFilePaths.plan(dir), 'utf8'))).toMatchObject({
       links: [{ delayMs: [30, 30] }],
     });
+
     await expect(driver.act({ type: 'undo' })).resolves.toMatchObject({
       text: 'undid link n1 n2 --delay 30ms: back to link n1 n2 --delay 20ms',
       fault: expect.any(Number),
     });
+
     expect(commands()).toEqual(['link n1 n2 --delay 20ms']);
     await driver.act({ type: 'undo' });
     expect(commands()).toEqual(['link n1 n2 --delay 10ms']);
@@ -122,10 +132,12 @@ describe('faults on processes', () => {
     await expect(driver.act({ type: 'stop' })).resolves.toMatchObject({
       text: 'stopped n1, n2, n3',
     });
+
     expect(driver.status()).toMatchObject({
       faults: [],
       nodes: [{ state: 'down' }, { state: 'down' }, { state: 'down' }],
     });
+
     await cluster.start();
     await leaderOf(await cluster.client(), ids(3));
   });
@@ -161,6 +173,7 @@ describe('faults on links', () => {
         .get('partition', { consistency: 'stale', node: leader, deadlineMs: 2_000 })
         .catch(() => null),
     );
+
     expect(stale.kv).toBeNull();
     await driver.act({ type: 'heal', fault: null });
     await leaderOf(client, ids(3));
@@ -218,6 +231,7 @@ describe('the command line', () => {
       done: expect.stringMatching(`killed ${String(first)}`),
       fault: expect.any(Number),
     });
+
     expect((await run(['put', 'after', 'the kill'])).exit).toBe(0);
     expect(await leader()).not.toBe(first);
     expect((await run(['fault', 'restart', String(first)])).exit).toBe(0);
@@ -233,9 +247,11 @@ describe('the command line', () => {
     ]) {
       expect((await json('fault', ...words.split(' '))).exit, words).toBe(0);
     }
+
     expect((await json('fault', 'ls')).json).toMatchObject({
       faults: [{ kind: 'isolate' }, { kind: 'partition' }, { kind: 'link' }, { kind: 'link' }],
     });
+
     expect((await json('fault', 'undo')).exit).toBe(0);
     expect(((await json('status')).json['faults'] as unknown[]).length).toBe(3);
     expect((await json('fault', 'heal')).exit).toBe(0);
@@ -247,6 +263,7 @@ describe('the command line', () => {
       await json('transfer', next);
       return null;
     });
+
     expect((await json('elect', next === 'n1' ? 'n2' : 'n1')).exit).toBe(0);
   });
 });
@@ -262,6 +279,7 @@ describe('a driver that watches', () => {
       const found = driver.status().leader;
       return found !== null && found !== leader ? found : null;
     });
+
     await until(
       () =>
         events.find(
@@ -269,6 +287,7 @@ describe('a driver that watches', () => {
             node === next && /^won term \d+ with 2 of 3 votes in \d+ ms$/.test(text),
         ) ?? null,
     );
+
     // The election may be over before the driver has read the ledger and the processes again.
     await expect
       .poll(() => events, { timeout: 30_000 })
@@ -279,9 +298,11 @@ describe('a driver that watches', () => {
           text: expect.stringMatching(/^killed/),
         }),
       );
+
     expect(events).toContainEqual(
       expect.objectContaining({ kind: 'fault', text: `kill ${leader}`, fault: killed.fault }),
     );
+
     await driver.act({ type: 'undo' });
     await until(() => {
       const { leader: current, nodes } = driver.status();
@@ -290,9 +311,11 @@ describe('a driver that watches', () => {
         nodes.every(({ state, status }) => state === 'up' && status?.leader === current)
       );
     });
+
     await until(
       () => events.find(({ node, text }) => node === leader && text.startsWith('started')) ?? null,
     );
+
     expect(events).toContainEqual(
       expect.objectContaining({ kind: 'fault', text: `healed: kill ${leader}` }),
     );
@@ -307,9 +330,11 @@ describe('a driver that watches', () => {
     await expect(driver.act({ type: 'transfer', to: target })).rejects.toThrow(
       /is already the leader/,
     );
+
     await expect(
       driver.act({ type: 'kill', nodes: [asNodeId('n9')], forMs: null }),
     ).rejects.toThrow('There is no node n9');
+
     const rows = await driver.logRows(target, 1 as never, 10);
     expect(rows[0]).toMatchObject({ index: 1, kind: 'noop' });
   });
@@ -323,6 +348,7 @@ describe('a cluster known by its urls', () => {
       [...urls, 'ws://127.0.0.1:1/'],
       clusterFilePaths.token(dir, 'client'),
     );
+
     onTestFinished(() => driver.close());
     expect(driver.status()).toMatchObject({ name: 'default', dir: null });
     expect([...capabilitiesOf(driver)].sort()).toEqual([
@@ -331,18 +357,22 @@ describe('a cluster known by its urls', () => {
       'transfer-leadership',
       'trust',
     ]);
+
     const leader = await until(() => driver.status().leader);
     await driver.kv.put('a', '1');
     await expect(driver.act({ type: 'kill', nodes: [leader], forMs: null })).rejects.toThrow(
       /need nodes that .* has launched/,
     );
+
     for (const action of [{ type: 'disarm' }, { type: 'defragment', nodes: [leader] }] as const) {
       await expect(driver.act(action)).rejects.toThrow('there is no database file');
     }
+
     await killNode(dir, leader);
     await until(() =>
       driver.status().nodes.find(({ id }) => id === leader)?.state === 'down' ? true : null,
     );
+
     await until(() => driver.status().leader);
     await expect(
       connectByUrls(['ws://127.0.0.1:1/'], clusterFilePaths.token(dir, 'client')),

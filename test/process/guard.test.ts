@@ -27,9 +27,11 @@ async function consoleProgram(opening: string): Promise<ChildProcess> {
     await driver.act({ type: 'isolate', nodes: ['n2'], forMs: null });
     console.log('ready');
     setInterval(() => {}, 1000);`;
+
   const child = spawn(process.execPath, ['--import', CACHE, '--input-type=module', '-e', script], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
+
   home.atEnd(() => void child.kill('SIGKILL'));
   if (child.stdout !== null) await once(child.stdout, 'data');
   return child;
@@ -70,9 +72,11 @@ describe('the guard', () => {
       duplicate: 0,
       forMs: null,
     });
+
     const child = await consoleProgram(
       `const driver = await openLocalCluster('default', { home });`,
     );
+
     expect([await faultCount(), await states()]).toEqual([3, ['paused', 'up']]);
     child.kill('SIGKILL');
     await until(async () => ((await faultCount()) === 1 ? true : null));

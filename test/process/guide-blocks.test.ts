@@ -66,11 +66,13 @@ async function runModule(program: string) {
     join(cwd, 'block.mjs'),
     program.replace(/wss?:\/\/[^']+/g, file.nodes[0]?.url ?? ''),
   );
+
   const child = spawn(process.execPath, ['block.mjs'], {
     cwd,
     env,
     stdio: ['ignore', 'ignore', 'pipe'],
   });
+
   onTestFinished(() => void child.kill('SIGKILL'));
   const [errors, [exitCode]] = await Promise.all([text(child.stderr), once(child, 'close')]);
   return { exitCode, errors };
@@ -121,6 +123,7 @@ it.each([
       /^(?:import |const (?:client|job|periodMs) = |await client\.end).*\n/gm,
       '',
     );
+
     const program = `
     const timers = await import('node:timers/promises');
     const periodMs = 2 * Date.now();
@@ -130,6 +133,7 @@ it.each([
     const setTimeout = sleep;
     for (const instance of [1, 2]) { ${recipe} }
     if (runs !== 1) console.error('The job ran', runs, 'times.');`;
+
     expect(await runModule(withClient(program))).toEqual({ exitCode: 0, errors: '' });
   },
 );

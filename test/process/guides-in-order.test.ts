@@ -45,6 +45,7 @@ it.runIf(RUNS_FULL_SEARCHES)(
         }
       }
     }
+
     expect(GUIDE_PAGES).toContain('docs/etcd/serve.md');
     expect(failures.join('\n\n')).toBe('');
   },

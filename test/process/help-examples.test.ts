@@ -93,6 +93,7 @@ for (const { name, needsEtcd, isCostly, steps } of SCENES) {
         shell,
         `export REPOSITORY='${ROOT}' ${ports.join(' ')}; trap 'kill $(jobs -p) 2>/dev/null; wait' EXIT`,
       );
+
       for (const step of steps) {
         await prepare(shell, step.before);
         for (const line of LINES_BY_STEP.get(step)?.filter(canRun) ?? []) {

@@ -37,6 +37,7 @@ export class Hosts {
     for (const name of this.#names) {
       fs.writeFileSync(this.#path(DESK, 'run/hosts', name), String(await this.#boot(name)));
     }
+
     for (const name of on) {
       fs.mkdirSync(this.#path(name, PACKAGE_DIR), { recursive: true });
       execFileSync('tar', [
@@ -98,15 +99,18 @@ export class Hosts {
       at(''),
       this.#names.map((each) => `${this.#network.address(each)} ${each}`),
     );
+
     for (const folder of ['etc/systemd/system', 'root', 'tmp', HOME]) {
       fs.mkdirSync(at(folder), { recursive: true });
     }
+
     fs.chmodSync(at('tmp'), 0o1777);
     fs.chownSync(at(HOME), OPERATOR_UID, OPERATOR_UID);
     fs.appendFileSync(
       at('etc/passwd'),
       `operator:x:${OPERATOR_UID}:${OPERATOR_UID}::${HOME}:/bin/sh\n`,
     );
+
     fs.appendFileSync(at('etc/group'), `operator:x:${OPERATOR_UID}:\n`);
     fs.cpSync(join(import.meta.dirname, 'stand-ins'), at('usr/local/bin'), { recursive: true });
     fs.symlinkSync('/opt/npm/bin/npm-cli.js', at('usr/local/bin/npm'));
@@ -114,6 +118,7 @@ export class Hosts {
       fs.realpathSync(execFileSync('sh', ['-c', 'command -v npm'], { encoding: 'utf8' }).trim()),
       '../..',
     );
+
     // The desk must see the processes of the hosts. Each sandbox ends when its input is closed.
     const own = name === DESK ? [] : ['--unshare-pid'];
     const [program = '', ...args] = [
@@ -124,15 +129,18 @@ export class Hosts {
       npm,
       '/opt/npm',
     ];
+
     const sandbox = spawn(program, [...args, '--info-fd', '3', 'sh', '-c', 'echo; exec cat'], {
       env: { PATH: SYSTEM_PATH },
       stdio: ['pipe', 'pipe', 'inherit', 'pipe'],
     });
+
     this.#sandboxes.push(sandbox);
     const [info] = await Promise.all([
       json(sandbox.stdio[3] as Readable),
       once(sandbox.stdout as Readable, 'data'),
     ]);
+
     return (info as { readonly 'child-pid': number })['child-pid'];
   }
 }

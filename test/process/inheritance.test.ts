@@ -22,11 +22,13 @@ it.each(['require', 'import'])(
     console.log(JSON.stringify({ before, after: record() }));
     await cluster.close();
   })()`;
+
     const env = { ...process.env, NODE_ENV: undefined, DEV: 'true', DEBUG: '' };
     const { stdout } = await promisify(execFile)(process.execPath, ['-e', script], {
       cwd: ROOT,
       env,
     });
+
     const { before, after } = JSON.parse(stdout);
     expect(after).toEqual(before);
   },

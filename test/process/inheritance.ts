@@ -35,17 +35,21 @@ async function openCaller(program: readonly string[], variables: readonly string
   const folders = ['RAFTKV_HOME', 'XDG_CONFIG_HOME', 'XDG_STATE_HOME', 'XDG_CACHE_HOME'].map(
     (name) => `${name}=${home}`,
   );
+
   const kept = ['PATH', 'RAFTKV_FROM_SOURCE', 'TEST_FILE_MARK'].map(
     (name) => `${name}=${process.env[name] ?? ''}`,
   );
+
   const envArguments = (words: string): string[] => {
     const line = `cd ${quote(folder)} && umask 027 && sh record.sh caller && exec ${program.map(quote).join(' ')} ${words}`;
     return ['-i', ...kept, ...folders, ...VARIABLES, ...variables, 'sh', '-c', line];
   };
+
   const read = (name: string, listed?: RegExp): readonly string[] =>
     readFileSync(join(folder, name), 'utf8')
       .split('\n')
       .filter((line) => !OF_SHELL.test(line) && !listed?.test(line));
+
   return {
     run: (words: string) => promisify(execFile)('env', envArguments(words)),
     open: (words: string): PtyScreen => {
@@ -79,12 +83,14 @@ export function testInheritance(program: readonly string[]): void {
     const caller = await openCaller(program);
     const driver = 'until [ -e service ]; do sleep 0.1; done; sh record.sh driver';
     const steps = `--setup 'sh record.sh setup' --driver '${driver}' --check 'sh record.sh check'`;
+
     // The service makes no request, so explore ends with an error after its first run.
     await expect(
       caller.run(`explore ${steps} -- sh -c 'sh record.sh service; exec sleep 600'`),
     ).rejects.toMatchObject({
       stdout: expect.stringContaining('request'),
     });
+
     for (const step of ['setup', 'service', 'driver', 'check']) {
       await caller.expectInherited(step, OF_EXPLORE);
     }

@@ -57,6 +57,7 @@ it('installs from the tarball without a network, with the manual and without a w
     /^Manual: (.*)$/m.exec((await shell(`'${prefix()}/bin/raftkv-tui' --help`)).stdout) ?? [];
   expect(manual).toContain(prefix());
   expect(await readdir(manual)).toEqual(await readdir(join(ROOT, 'docs')));
+
   // readme.test.ts runs them on the program of the checkout.
   if (RUNS_FULL_SEARCHES) {
     await expectExamples('README.md', home.path, join(prefix(), 'bin/raftkv-tui'));

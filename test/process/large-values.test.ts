@@ -21,12 +21,14 @@ describe('a value of almost 1 MiB', () => {
       });
       expect(stored?.value === value).toBe(true);
     }
+
     // Two such values in one entry are more than the log takes.
     const large = 'x'.repeat(1_048_576);
     await expect(client.cas('log', large, large)).rejects.toMatchObject({
       kind: 'TOO_LARGE',
       message: expect.stringContaining('in total'),
     });
+
     expect((await client.put('after', 'y')).revision).toBe(revision + 1);
   });
 });
@@ -50,6 +52,7 @@ it.each(searchSample(READS, 3))(
     const responses = Promise.all(
       Array.from({ length: 30 }, () => cluster.call(method, params, follower)),
     );
+
     await cluster.pauseReading(follower, 1_000);
     for (const response of await responses) {
       expect(estimateJsonUnits(response)).toBeGreaterThan(1_000_000);

@@ -238,6 +238,7 @@ async function stopWithOlderCopy({ isPaused }: { isPaused: boolean }) {
   if (!isPaused) {
     await until(async () => (await cli(cluster, 'status')).out.includes('Data files of n1'));
   }
+
   await cli(cluster, 'stop');
   return cluster;
 }
@@ -364,10 +365,12 @@ it('saves a node that loses its log during a start that fails', async () => {
     deleteLog(cluster, 'n1');
     throw new ClusterError('No leader was elected.');
   };
+
   const error = await startCluster({
     home: cluster.home,
     engine: { ...STORE_ENGINE, waitForLeader },
   }).catch((caught) => caught);
+
   const [file = 'no file'] = listBackups(cluster);
   expect(error.message).toContain(file);
   expect((await cli(cluster, `backup --verify ${file}`)).out).toContain('1 key');

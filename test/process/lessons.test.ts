@@ -38,10 +38,12 @@ describe('a lesson on real nodes', () => {
     async (name) => {
       const lesson = LESSONS.find((each) => each.name === name);
       if (lesson === undefined) throw new Error(`there is no lesson ${name}`);
+
       const world = await startScenarioCluster(
         { nodes: lesson.nodes, snapshotEntries: null },
         new AbortController().signal,
       );
+
       try {
         const { pages } = await learn(lesson, world, { react: choosing(1), repeats: 2 });
         const outcomes = pages.filter(({ kind }) => kind === 'outcome');
@@ -84,21 +86,25 @@ describe('a lesson on real nodes', () => {
       await screen.until(
         (text) => text.includes('LESSON First election') && text.includes('five real processes'),
       );
+
       await screen.press('\r', (text) => text.includes('A follower that hears no heartbeat'));
       await screen.press(
         '\x7f',
         (text) => text.includes('EARLIER PAGE') && text.includes('five real processes'),
       );
+
       await screen.press('\r', (text) => text.includes('A follower that hears no heartbeat'));
       await screen.press('\r', (text) => text.includes('Which one will become'));
       await screen.press(
         '5',
         (text) => text.includes('EVENTS') && text.includes('Which one will become'),
       );
+
       await screen.press('c', (text) => text.includes('Press Enter to do it'));
       await screen.press('\r', (text) =>
         text.includes('As you predicted: Whichever times out first'),
       );
+
       screen.keys('\x03');
       screen.keys('\x03');
       expect(await screen.exited).toBe(0);

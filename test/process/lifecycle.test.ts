@@ -158,6 +158,7 @@ describe('a new local cluster', () => {
     async () => {
       const { file } = await startCluster({ home: home.path, count: 2 });
       const operator = await openLocalCluster('default', { home: home.path, watch: false });
+
       // From the first change on the log has the addresses.
       await operator.act({
         type: 'add-member',
@@ -167,6 +168,7 @@ describe('a new local cluster', () => {
         staysLearner: false,
         force: false,
       });
+
       await operator.close();
       await stopCluster({ home: home.path });
       const taken = createServer((socket) => socket.on('error', () => {}).resume());
@@ -198,11 +200,13 @@ describe('a local cluster that has run before', () => {
       launched: ['n1', 'n3'],
       problems: [{ node: 'n2', reason: expect.stringMatching(/cannot start: .*n2 is missing/) }],
     });
+
     expect((await findMemberProcesses(dir, file)).map(({ state }) => state)).toEqual([
       'up',
       'down',
       'up',
     ]);
+
     expect((await client.get('city')).kv?.value).toBe('Oslo');
     await mkdir(clusterFilePaths.node(dir, 'n2'), { mode: 0o700 });
     const reason = expect.stringMatching(/n2 is empty\. Mount its disk/);
@@ -210,6 +214,7 @@ describe('a local cluster that has run before', () => {
       launched: [],
       problems: [{ node: 'n2', reason }],
     });
+
     await mkdir(clusterFilePaths.data(dir, 'n2'), { mode: 0o700 });
     expect(await startCluster({ home, count: 3 })).toMatchObject({
       launched: ['n2'],
@@ -229,6 +234,7 @@ describe('a local cluster that has run before', () => {
     expect(damaged.problems).toEqual([
       { node: 'n1', reason: expect.stringMatching(/exited .*both copies of the term/) },
     ]);
+
     // Beside a majority that already serves, the start would wait only a second for n1.
     await stopNode(dir, 'n3');
     await cluster.stopNode('n2');
@@ -252,10 +258,12 @@ describe('a local cluster that has run before', () => {
     ]) {
       await writeFile(path, '', { mode: 0o600 });
     }
+
     expect(await startCluster({ home, count: 1 })).toMatchObject({
       launched: ['n1'],
       problems: [],
     });
+
     await writeFile(clusterFilePaths.faults(dir), '{"nextId":', { mode: 0o600 });
     await stopCluster({ home });
     await removeCluster({ home });
@@ -278,6 +286,7 @@ describe('a local cluster that has run before', () => {
         },
       ],
     });
+
     await cluster.stop();
     const moved = await startCluster({ home, count: 3 });
     expect(moved.file.nodes[1]?.port).not.toBe(port);

@@ -27,6 +27,7 @@ it.skipIf(process.platform !== 'linux')(
     const value = 'x'.repeat(50_000);
     let refusal: unknown = null;
     let written = 0;
+
     // Overwriting fills the log, not the store.
     for (let i = 0; i < 60; i += 1) await client.put('same', value);
     while (refusal === null && written < 100) {
@@ -40,10 +41,12 @@ it.skipIf(process.platform !== 'linux')(
         },
       );
     }
+
     expect(refusal).toMatchObject({
       kind: 'STORAGE_FULL',
       message: expect.stringContaining('the size of a file (ulimit -f)'),
     });
+
     expect(written).toBeGreaterThan(25);
     const { dir, file } = await findCluster({ home: home.path });
     expect((await findMemberProcesses(dir, file)).map(({ state }) => state)).toEqual([
@@ -51,6 +54,7 @@ it.skipIf(process.platform !== 'linux')(
       'up',
       'up',
     ]);
+
     expect((await client.get('k0')).kv?.value).toBe(value);
     // The leader measures every 100 ms, so the number of accepted writes depends on their speed.
     for (let i = 24; i < written; i += 1) await client.delete(`k${i}`);
@@ -87,6 +91,7 @@ it.skipIf(process.platform !== 'linux')(
         return count;
       }
     };
+
     const count = await fill();
     await client.deleteRange({ prefix: 'big/' });
     const readSnapshotIndex = async () => (await client.status(asNodeId('n1'))).snapshotIndex;
@@ -99,6 +104,7 @@ it.skipIf(process.platform !== 'linux')(
       await until(async () => (await readSnapshotIndex()) > snapshotAtDelete);
       refilled = await fill(refilled);
     }
+
     // The memory can really be used again, and the node still refuses writes before it runs out.
     expect(refilled).toBeGreaterThan(count / 4);
   },

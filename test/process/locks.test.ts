@@ -92,6 +92,7 @@ describe('with --deadline, while no node runs', () => {
       '--token-file',
       join(nodes.folder, 'client.token'),
     ];
+
     nodes.write('wrong.token', tokenOf('wrong'));
     expect(
       await exitOf(
@@ -102,6 +103,7 @@ describe('with --deadline, while no node runs', () => {
         'true',
       ),
     ).toBe(1);
+
     await nodes.stopNode(0);
     expect(await exitOf(...command, '--', 'true')).toBe(1);
     expect(await exitOf(...command, '--deadline', '100ms', '--', 'true')).toBe(1);

@@ -58,6 +58,7 @@ describe.runIf(HAS_PROC)('a node whose folder was deleted', () => {
       recursive: true,
       filter: (path) => !path.includes('lock'),
     });
+
     expect((await run('stop --cluster copy')).out).toContain('no node of copy was running');
     expect(await run('rm --yes')).toMatchObject(refusal('still has running nodes: n1'));
     expect((await run('stop')).out).toContain('stopped n1');

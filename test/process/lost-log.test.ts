@@ -22,9 +22,11 @@ async function exitCodeOf(
   const child = spawn(process.execPath, [PROGRAM, 'node', '--config', config], {
     stdio: ['ignore', output, output],
   });
+
   onTestFinished(() => void child.kill('SIGKILL'));
   spoil(child);
   const client = await home.client();
+
   // It says that it leads, and that it serves, in its log.
   await until(() => client.put('city', 'Oslo', { deadlineMs: 1_000 }).catch(() => null));
   const exit = once(child, 'exit');

@@ -167,6 +167,7 @@ export class Machines {
     return until(async () => {
       const driver = await this.connect().catch(() => null);
       if (driver === null) return null;
+
       try {
         await driver.refresh(2_000);
         const { leader, nodes } = driver.status();

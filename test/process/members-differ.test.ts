@@ -51,12 +51,14 @@ describe('nodes with different settings', () => {
         await driver.act({ type: 'transfer', to: n1 }).catch(() => null);
         return null;
       });
+
       const read = () => client.get('k', { consistency: 'lease', node: n1, deadlineMs: 500 });
       expect((await until(() => read().catch(() => null))).kv?.value).toBe('old');
       await driver.act({ type: 'isolate', nodes: [n1], forMs: null });
       const others = await leaderOf(client, [n2, n3]);
       await client.put('k', 'new', { deadlineMs: 20_000 });
       expect(others).not.toBe(n1);
+
       // It answers nothing while it is cut off: its lease ended with the promises of the others.
       await expect(read()).rejects.toThrow();
     },
@@ -75,6 +77,7 @@ describe('nodes with different member lists', () => {
       const n5 = asNodeId('n5');
       const misconfigure = (id: NodeId, config: NodeConfig) =>
         id === n1 || id === n2 ? without(n4, n5)(id, config) : {};
+
       // A group may elect a leader before it hears of the other one, so one node of each group
       // starts first.
       for (const id of ids(5)) await cluster.stopNode(id);
@@ -85,12 +88,14 @@ describe('nodes with different member lists', () => {
         const { links } = await client.status(n3).catch(() => ({ links: [] }));
         return links.some(({ peer, refusal }) => peer === n1 && refusal === reason) ? true : null;
       });
+
       expect(readFileSync(clusterFilePaths.log(dir, n3), 'utf8')).toContain(reason);
       await until(() =>
         readFileSync(clusterFilePaths.log(dir, n1), 'utf8').includes(
           'n1 counts n1, n2, n3 as voters, n3 counts',
         ),
       );
+
       await restart(cluster, [n2, n4, n5], misconfigure);
       await Promise.all(ids(5).map((id) => until(() => client.status(id).catch(() => null))));
       await expect(client.put('k', 'w', { deadlineMs: 3 * ELECTION_MS })).rejects.toThrow();
@@ -111,6 +116,7 @@ describe('nodes with different member lists', () => {
     await restart(cluster, [n3], (_, { members }) => ({
       members: [...members, { id: 'n4', url: door.url }],
     }));
+
     await client.put('k', 'v', { deadlineMs: 20_000 });
     await leaderOf(client, [n1, n2]);
     const { role, links } = await until(async () => {
@@ -119,6 +125,7 @@ describe('nodes with different member lists', () => {
         ? status
         : null;
     });
+
     expect(role).toBe('follower');
     expect(links.map(({ connected }) => connected)).toEqual([false, false, false]);
   });

@@ -38,6 +38,7 @@ describe('a cluster of this machine', () => {
     await until(() =>
       console.status().nodes.find(({ id }) => id === N3)?.status?.leader === null ? true : null,
     );
+
     await console.act({ type: 'heal', fault: null });
     // One node is a minority of three, but not of the two that there were when the console was
     // opened.
@@ -47,6 +48,7 @@ describe('a cluster of this machine', () => {
       seed: 1,
       force: false,
     });
+
     await console.act(rot(N3));
     // The fault would kill the process of a running node, which for n2 is this one.
     await cluster.stopNode(N2);
@@ -68,16 +70,19 @@ it.runIf(RUNS_FULL_SEARCHES)(
       machines.start(id);
       await machines.untilVoters(...ids(Number(id.slice(1))));
     }
+
     for (const id of ['n1', 'n2']) {
       await machines.run(`member remove ${id}`);
       await machines.stop(id);
     }
+
     await machines.untilVoters('n3', 'n4', 'n5');
     await machines.kill('n3');
     machines.loseDisk('n3');
     machines.start('n3');
     await machines.untilVoters('n3', 'n4', 'n5');
     await machines.stop('n4');
+
     // A majority only with the vote of n3. It has another name for the same machine now.
     const address = machines.addressed('host6:7000').replace('127.0.0.1', 'localhost');
     expect(await machines.run('get user:42')).toBe('ann');

@@ -23,6 +23,7 @@ export class Network {
       ip -n ${desk} addr add ${this.address(DESK)}/24 dev hub
       ip -n ${desk} link set hub up
       ip -n ${desk} link set lo up`;
+
     const links = this.#machines.map((id) => {
       const machine = this.#namespace(id);
       return `ip netns add ${machine}
@@ -32,6 +33,7 @@ export class Network {
         ip -n ${machine} link set eth0 up
         ip -n ${machine} link set lo up`;
     });
+
     execFileSync('sh', ['-ec', [hub, ...links].join('\n')]);
   }
 

@@ -50,10 +50,12 @@ describe('a node that comes back with an empty data folder', () => {
           .catch(() => null);
         return status !== null && !status.repairing && status.lastIndex > KEYS ? true : null;
       });
+
       expect(await client.status(leader)).toMatchObject({ role: 'leader', term });
       const log = (await readLastLogFileLines(dir, victim, 20)).join('\n');
       expect(log).toContain(`${victim} has an empty disk and waits for`);
       expect(log).toContain('repaired: the log is complete again');
+
       // Without the vote of that node no other can be elected now.
       await cluster.stopNode(leader);
       await leaderOf(client, [victim, other]);
@@ -66,6 +68,7 @@ describe('two of three nodes that come back with empty data folders', () => {
   it('do not serve without the third, and tell a running client why', async () => {
     const cluster = await embeddedCluster();
     const client = await cluster.client();
+
     // The client asks the former leader first, so that node is one of the empty ones.
     const leader = await leaderOf(client, ids(3));
     const [intact = N1, other = N2] = ids(3).filter((id) => id !== leader);
@@ -73,6 +76,7 @@ describe('two of three nodes that come back with empty data folders', () => {
     for (const id of ids(3)) await until(async () => (await client.status(id)).life ?? null);
     await loseDisk(cluster, other);
     await client.put('key', 'old');
+
     // The log records that an entry is committed when it takes a later one.
     for (let later = 0; later < 5; later += 1) await client.put('later', String(later));
     await cluster.stopNode(intact);
@@ -80,6 +84,7 @@ describe('two of three nodes that come back with empty data folders', () => {
     const waitsFor = async (id: NodeId): Promise<string> =>
       (await client.status(id, { deadlineMs: 500, retry: false }).catch(() => null))?.waitsFor ??
       '';
+
     for (const id of empty) await cluster.startNode(id);
     await until(async () => (await waitsFor(other)).endsWith(`waits for ${intact} to answer`));
     await cluster.startNode(intact);
@@ -91,6 +96,7 @@ describe('two of three nodes that come back with empty data folders', () => {
       outcome: 'definite',
       message: expect.stringContaining(cause),
     });
+
     // The intact node answers, whichever node is asked first.
     expect((await client.get('key', { consistency: 'stale' })).kv?.value).toBe('old');
     for (const id of [N1, N2, N3]) expect((await client.status(id)).leader).toBeNull();
@@ -108,6 +114,7 @@ describe('a new cluster', () => {
         ? true
         : null,
     );
+
     await runEmbeddedNode(dir, N3);
     await leaderOf(client, ids(3));
     await client.put('key', 'value');
@@ -127,6 +134,7 @@ describe('a new cluster', () => {
     node.stderr.on('data', (chunk: Buffer) => {
       stderr += chunk.toString();
     });
+
     expect(await once(node, 'close')).toEqual([78, null]);
     expect(stderr).toContain('n1 has data in');
     expect(stderr).toContain('Start it without --new-cluster');

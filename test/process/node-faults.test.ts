@@ -70,10 +70,12 @@ describe('a single node', () => {
     const error = await client
       .put('a', '2', { deadlineMs: 700 })
       .catch((thrown: unknown) => thrown);
+
     await resumeNode(dir, 'n1');
     expect(error).toBeInstanceOf(RpcError);
     expect(error).toMatchObject({ kind: 'UNKNOWN_OUTCOME', outcome: 'unknown' });
     await client.put('b', '3');
+
     // The paused node had the write in its socket and applied it after all, so "definite" would
     // have been wrong.
     expect((await client.get('a')).kv?.value).toBe('2');
@@ -89,10 +91,12 @@ describe('a disk fault', () => {
       const { sync } = await client.status(follower);
       return sync.maxMs >= 150 ? sync : null;
     });
+
     expect(slow.maxMs).toBeGreaterThanOrEqual(150);
     await expect(driver.act({ type: 'undo' })).resolves.toMatchObject({
       text: `healed disk ${follower} --slow 150ms..200ms`,
     });
+
     expect(driver.status().faults).toEqual([]);
   });
 
@@ -183,6 +187,7 @@ describe('a power loss', () => {
           await writeFile(path, '', { mode: 0o600 });
         }
       }
+
       await cluster.start();
       const again = await open();
       await again.driver.act({ type: 'power-loss', nodes: ids(3), seed: 7, forMs: null });
@@ -203,14 +208,17 @@ describe('rot', () => {
     await expect(rot(follower)).resolves.toMatchObject({
       text: expect.stringMatching(/^damaged n\d \(\d bits? of wal\/0+1\.log\)$/),
     });
+
     await until(async () => {
       const status = await client.status(follower, { deadlineMs: 2_000 }).catch(() => null);
       return status !== null && !status.repairing && status.keys === keys ? true : null;
     });
+
     await expect(rot(leader)).rejects.toThrow(/majority/);
     await expect(
       driver.act({ type: 'rot', nodes: [asNodeId('n7')], seed: null, force: false }),
     ).rejects.toThrow(/no node n7/);
+
     await leaderOf(client, ids(3));
   });
 });
@@ -236,6 +244,7 @@ it('gives a node that was paused from outside the faults that were set and heale
       ((await client.status(follower)).leader !== null) === leads ? true : null,
     );
   }
+
   expect((await findNodeProcess(dir, follower)).pid).toBe(pid);
 });
 

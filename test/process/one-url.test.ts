@@ -43,6 +43,7 @@ it('a client that was given one url continues to write through changes of the le
     endpoints: [first?.url ?? ''],
     token: await readAccessToken(dir, 'client'),
   });
+
   onTestFinished(() => client.close());
   const watcher = await cluster.client();
   const leaderBut = (former: string | null): Promise<NodeId> =>
@@ -55,6 +56,7 @@ it('a client that was given one url continues to write through changes of the le
       );
       return leads.find(({ id }) => id !== former)?.id ?? null;
     });
+
   await client.put('k0', '0');
   for (let change = 1; change <= CHANGES; change += 1) {
     const leader = await leaderBut(null);
@@ -63,6 +65,7 @@ it('a client that was given one url continues to write through changes of the le
     await leaderBut(leader);
     await cluster.startNode(leader);
   }
+
   const { count } = await client.range({ prefix: 'k', countOnly: true });
   expect(count).toBe(CHANGES + 1);
 }, 90_000);
@@ -84,10 +87,12 @@ describe('a command with --url', () => {
       const { out, err } = await runCommand(args, environment());
       return out + err;
     };
+
     expect(await run('client')).toContain('--token-file admin.token');
     expect(await run('admin')).toContain(
       `to transfer leadership to ${to}\n${to} is now the leader`,
     );
+
     const client = await cluster.client();
     expect((await client.status(asNodeId(to))).role).toBe('leader');
   });
@@ -105,38 +110,45 @@ describe('status', () => {
       '--token-file',
       clusterFilePaths.token(dir, 'client'),
     ];
+
     expect(await status()).toMatchObject({
       exit: 0,
       first: expect.stringContaining('3/3 up'),
       rows: 3,
     });
+
     expect(await status(...byUrl)).toMatchObject({
       exit: 0,
       first: expect.stringContaining('3/3 up'),
       rows: 3,
     });
+
     await crashNode(cluster, others[0]?.id ?? '');
     expect(await status()).toMatchObject({
       exit: 0,
       first: expect.stringContaining('2/3 up'),
       rows: 3,
     });
+
     expect(await status(...byUrl)).toMatchObject({
       exit: 0,
       first: expect.stringContaining('2/3 up'),
       rows: 3,
     });
+
     await crashNode(cluster, others[1]?.id ?? '');
     expect(await status()).toMatchObject({
       exit: 4,
       first: expect.stringContaining('1/3 up'),
       rows: 3,
     });
+
     expect(await status(...byUrl)).toMatchObject({
       exit: 4,
       first: expect.stringContaining('1/3 up'),
       rows: 3,
     });
+
     await crashNode(cluster, asked?.id ?? '');
     expect(await status()).toMatchObject({ exit: 4, first: expect.stringContaining('0/3 up') });
     await stopAllNodes(dir);

@@ -74,6 +74,7 @@ it('gives every folder the members and the quota in force, and keeps other edits
     });
     expect(fs.readdirSync(dataDir)).toEqual([]);
   }
+
   expect(json('prod/n1/node.json').openMetrics).toBe(true);
 });
 
@@ -86,6 +87,7 @@ it('gives a new member the settings that were changed on the machine, and a port
   expect((await prod(`member add n2=${second}`)).out).toContain(
     'access.json now has electionMs 900, historyChanges 77',
   );
+
   const settings = { electionMs: 900, historyChanges: 77 };
   expect(json('prod/access.json').settings).toMatchObject({ ...settings, etcdApi: { port } });
   expect(json('prod/n1/node.json')).toMatchObject({ ...settings, etcdApi: { port } });
@@ -123,6 +125,7 @@ it('finishes a change that reached the cluster but not the folder', async () => 
       expect(json(`prod/${file}`).members).toHaveLength(count);
     }
   }
+
   expect(await prod('member remove n2')).toMatchObject({ exit: 2 });
 });
 
@@ -133,6 +136,7 @@ it("refuses a member's address, another cluster's folder and an old peer token b
   expect(await prod(`member add n3=${second} --out ${at('other')}`)).toMatchObject(
     refusal('another cluster'),
   );
+
   expect(text('other/access.json')).toBe(other);
   fs.renameSync(at('other/n2'), at('prod/n2'));
   expect(await prod(`member add n2=${second}`)).toMatchObject(refusal('belongs to another'));
@@ -145,6 +149,7 @@ it("refuses a member's address, another cluster's folder and an old peer token b
     ...OK,
     out: expect.stringContaining('peer.token has changed'),
   });
+
   expect(text('prod/n1/peer.token')).toBe(text('n1/peer.token'));
 });
 
@@ -194,11 +199,13 @@ it('renews certificates so that old and new ones work together', async () => {
   for (const name of ['ca.crt', 'node.crt', 'node.key']) {
     fs.copyFileSync(at(`prod/n1/${name}`), at(`n1/${name}`));
   }
+
   for (const name of ['ca.crt', 'node.crt']) {
     expect(new X509Certificate(text(`n1/${name}`)).validToDate.getFullYear()).toBeGreaterThan(
       new Date().getFullYear() + 8,
     );
   }
+
   await reload();
   fs.writeFileSync(at('prod/ca.crt'), old);
   expect(await prod('put a 2')).toMatchObject(OK);
@@ -218,6 +225,7 @@ it('restores the quota of the backup, unless another is given', async () => {
     '--quota',
     '2MiB',
   );
+
   await cli('restore', at('saved'), '1');
   expect(
     ['same', 'less', '../default'].map((dir) => json(`${dir}/n1/node.json`).quotaBytes),
@@ -242,6 +250,7 @@ it('syncs through a forwarded port, and keeps that address out of the folder', a
       `sync --url ${tunnel} --ca ${at('prod/ca.crt')} --token-file ${at('prod/admin.token')}`,
     ),
   ).toMatchObject(OK);
+
   expect(await prod(`sync --url ${tunnel}`)).toMatchObject(OK);
   expect(json('prod/access.json').members).toEqual([{ id: 'n1', url: `wss://${second}/` }]);
   expect((await prod(`sync --url ws://${first}`)).err).toContain('only over TLS');
@@ -257,6 +266,7 @@ it('changes the members through a forwarded port, also if a member behind the re
     { id: 'n1', url: tunnel },
     { id: 'n2', url: `wss://${second}/` },
   ];
+
   const control = {
     admin: { admin },
     nodes,
@@ -264,10 +274,12 @@ it('changes the members through a forwarded port, also if a member behind the re
     entryUrls: [tunnel],
     routeOf: () => ({ via: 'n1' }),
   };
+
   const address = { host: '127.0.0.1', port: ports.basePort + 1 };
   const result = await changeRemoteClusterMembers(
     control as never,
     { type: 'add-member', node: 'n1', address } as never,
   );
+
   expect(result.text).toContain('n1 may join');
 });

@@ -45,12 +45,14 @@ it.each(searchCases(FAULTS, ['disk followers --hang']))(
         await pause(20, stop.signal);
       }
     })();
+
     onTestFinished(async () => {
       check.stop();
       stop.abort();
       await writing;
       await driver.close();
     });
+
     await expect.poll(() => check.problems(), PATIENCE).toEqual([]);
     await cluster.run(`fault ${fault}`);
     check.start();

@@ -26,12 +26,14 @@ describe('a client of real nodes', () => {
         results.push((await client.cas(key, null, 'v', { deadlineMs: 30_000 })).swapped);
       }
     };
+
     const work = Promise.all(Array.from({ length: 8 }, worker));
     // A failover of embedded nodes is so quick that hardly any write might fit between two of them.
     const waitForWrites = (): Promise<unknown> => {
       const goal = results.length + 50;
       return Promise.race([work, until(() => results.length >= goal)]);
     };
+
     await waitForWrites();
     for (let round = 0; round < 2; round += 1) {
       const leader = await leaderOf(client, ids(3));
@@ -44,6 +46,7 @@ describe('a client of real nodes', () => {
       await leaderOf(client, ids(3));
       await waitForWrites();
     }
+
     isFailing = false;
     await work;
     expect(results.length).toBeGreaterThan(100);
@@ -61,11 +64,13 @@ describe('a client of real nodes', () => {
       node: asNodeId('n1'),
       deadlineMs: 2_000,
     });
+
     expect(kv === null || kv.value === '1').toBe(true);
     await cluster.stop();
     await expect(client.get('a', { deadlineMs: 300 })).rejects.toMatchObject({
       outcome: 'definite',
     });
+
     await expect(client.put('a', '2', { deadlineMs: 300 })).rejects.toMatchObject({
       outcome: 'definite',
     });

@@ -45,6 +45,7 @@ beforeAll(async () => {
   const tarball = await packInto(folder);
   packed = (await run('tar', ['-tf', tarball])).stdout.match(/(?<=^package\/).+/gm) ?? [];
   await writeFile(join(folder, 'package.json'), '{ "private": true, "type": "module" }');
+
   // With an empty cache and no network, this fails if the package needs any other.
   await run(
     'npm',
@@ -53,6 +54,7 @@ beforeAll(async () => {
       cwd: folder,
     },
   );
+
   await raftkv('start', '1', '--detach');
 });
 afterAll(async () => {
@@ -87,13 +89,16 @@ describe('the installed package', () => {
       types: [],
       rootDir: '.',
     };
+
     await writeFile(
       join(folder, 'tsconfig.json'),
       JSON.stringify({ compilerOptions: options, files: ['typed.ts'] }),
     );
+
     const compiled = await node(join(ROOT, 'node_modules/typescript/bin/tsc'), '-p', '.').catch(
       ({ stdout }) => stdout,
     );
+
     expect(compiled).toBe('');
     expect(await node('typed.js')).toBe(
       'typed:1 one\ntyped:2 two\nput typed:3\nTOO_LARGE definite\n',
@@ -114,6 +119,7 @@ describe('the installed package', () => {
       '--nodes',
       '1',
     );
+
     expect(output).toContain('no invariant was violated');
   });
 
@@ -132,6 +138,7 @@ describe('the installed package', () => {
         if (!isThere && !fromInkModule.includes(target)) missing.push(`${path}: ${target}`);
       }
     }
+
     expect(missing).toEqual(['dist/ink.js: ./devtools.js']);
   });
 
@@ -153,11 +160,13 @@ describe('the examples, copied out of the installed package', () => {
       env: env(),
       stdio: ['ignore', 'pipe', 'inherit'],
     });
+
     const exited = once(child, 'close');
     const stop = (): Promise<unknown> => {
       child.kill();
       return exited;
     };
+
     onTestFinished(async () => void (await stop()));
     const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
     return { stop, line: async (): Promise<unknown> => (await lines.next()).value };
@@ -242,6 +251,7 @@ describe('on a Node that is too old', () => {
       code: 1,
       stderr: expect.stringContaining(advice),
     });
+
     await mkdir(join(beside(), 'bin'), { recursive: true });
     await writeFile(join(beside(), 'package.json'), '{ "name": "node", "version": "18.0.0" }');
     await writeFile(join(beside(), 'bin/node'), '');
@@ -249,6 +259,7 @@ describe('on a Node that is too old', () => {
       code: 1,
       stderr: expect.stringContaining(advice),
     });
+
     await rm(beside(), { recursive: true });
   });
 

@@ -27,12 +27,14 @@ export async function packInto(folder: string): Promise<string> {
     await copyFile(shared, tarball);
     return tarball;
   }
+
   const { stdout } = await run(process.execPath, [join(ROOT, 'build/package.mjs'), folder]);
   if (IS_SHARED) {
     // Another worker must not see a part of the file.
     await copyFile(tarball, `${shared}.${process.pid}`);
     await rename(`${shared}.${process.pid}`, shared);
   }
+
   return join(folder, stdout.trim());
 }
 

@@ -50,11 +50,13 @@ function shell(line: string): { readonly child: ChildProcess; readonly ended: Pr
     RAFTKV_HOME: cluster.home,
     XDG_STATE_HOME: join(cluster.home, '.state'),
   };
+
   const child = spawn('bash', ['-c', line], {
     env,
     cwd: folder,
     stdio: ['ignore', 'pipe', 'pipe'],
   });
+
   onTestFinished(() => void child.kill('SIGKILL'));
   const ended = Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
   return { child, ended: ended.then(([out, err, [exit]]) => ({ exit, out, err })) };

@@ -66,6 +66,7 @@ export function mountSecret(
     fs.writeFileSync(file, Buffer.from(content, 'base64'), { mode: mode ?? secret?.defaultMode });
     fs.chownSync(file, 0, spec.securityContext.fsGroup);
   }
+
   fs.symlinkSync(version.slice(dir.length + 1), join(dir, '..next'));
   fs.renameSync(join(dir, '..next'), join(dir, '..data'));
   for (const name of fs.readdirSync(version)) {

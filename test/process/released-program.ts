@@ -63,11 +63,13 @@ export function writeTarball(folder: string, out: string): string {
     devDependencies: _dev,
     ...manifest
   } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
+
   const tarball = join(out, `raftkv-tui-${manifest.version}.tgz`);
   const staging = mkdtempSync(join(out, '.pack-'));
   for (const path of manifest.files.filter((each: string) => /^(bin|dist)\b/.test(each))) {
     cpSync(join(folder, path), join(staging, 'package', path), { recursive: true });
   }
+
   writeFileSync(join(staging, 'package/package.json'), JSON.stringify(manifest));
   execFileSync('tar', ['-czf', tarball, '--mode=a+rX', '-C', staging, 'package']);
   rmSync(staging, { recursive: true });
@@ -78,6 +80,7 @@ export function writeTarball(folder: string, out: string): string {
 async function buildRelease(commit: string, buildLine: string): Promise<string> {
   const folder = join(tmpdir(), `raftkv-tui-${commit}`);
   if (existsSync(join(folder, 'bin', 'raftkv-tui.js'))) return folder;
+
   const draft = await mkdtemp(`${folder}-`);
   const run = (line: string) => promisify(execFile)('sh', ['-c', line], { cwd: REPOSITORY });
   try {
@@ -90,5 +93,6 @@ async function buildRelease(commit: string, buildLine: string): Promise<string> 
   } finally {
     await rm(draft, { recursive: true, force: true });
   }
+
   return folder;
 }

@@ -77,6 +77,7 @@ async function runInPackage(code: string): Promise<string> {
     files.rememberBuild();
     ${code}
   `;
+
   await writeFile(inPackage('main.js'), script);
   return (await promisify(execFile)(process.execPath, ['main.js'], { cwd: inPackage('') })).stdout;
 }

@@ -106,6 +106,7 @@ function startWriters({ client, run }: Site) {
       else await setImmediate();
     }
   };
+
   const byLibrary = (key: string) =>
     client.put(key, 'v', { deadlineMs: 1_000 }).then(Boolean, () => false);
   const byCommand = async (key: string) =>
@@ -115,6 +116,7 @@ function startWriters({ client, run }: Site) {
     isWriting = false;
     return writers;
   };
+
   onTestFinished(async () => void (await stop()));
   return { acknowledged, stop };
 }
@@ -194,6 +196,7 @@ describe('a local cluster', () => {
       XDG_CONFIG_HOME: cluster.home,
       XDG_STATE_HOME: cluster.home,
     };
+
     const data = (id: string) => clusterFilePaths.data(cluster.dir, id);
     return {
       ids: ids(nodes),

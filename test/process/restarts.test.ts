@@ -65,6 +65,7 @@ it('does not stop a node whose program or configuration is unusable', async () =
       expect(await findNodeProcess(dir, 'n1'), line).toEqual(before);
     }
   };
+
   vi.stubEnv('RAFTKV_BUILD_n1', join(dir, 'moved'));
   await expectRefusals('main.js was moved or deleted');
   vi.unstubAllEnvs();
@@ -86,14 +87,17 @@ it.each(['undo', 'heal'])(
       out: '',
       err: expect.stringMatching(/n1 cannot start: .*node\.json/),
     });
+
     expect(await run('fault heal')).toMatchObject({
       exit: 0,
       out: expect.stringMatching(/n1 is down.*fault restart n1/),
     });
+
     writeFileSync(file, config);
     expect(await run(/with: raftkv-tui (.*)/.exec(failed.err)?.[1] ?? '')).toMatchObject({
       exit: 0,
     });
+
     expect(await findNodeProcess(dir, 'n1')).toMatchObject({ state: 'up' });
   },
 );

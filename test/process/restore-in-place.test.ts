@@ -49,6 +49,7 @@ it('changes nothing if it cannot keep the former cluster, and says so when --yes
     exit: 1,
     err: expect.stringContaining('Nothing was changed'),
   });
+
   await cli('start --detach');
   expect((await cli('get key')).out).toBe('newer');
   await cli('stop');

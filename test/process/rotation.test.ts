@@ -70,6 +70,7 @@ it('replaces the tokens and certificates of a cluster under load without a faile
     home.atEnd(() => client.close());
     return client;
   };
+
   let client = clientWith(oldToken);
   await client.put('first', '0', { deadlineMs: 20_000 });
   const load = { stop: false, written: 0 };
@@ -80,6 +81,7 @@ it('replaces the tokens and certificates of a cluster under load without a faile
       await sleep(WRITE_PAUSE_MS);
     }
   })();
+
   const authority = { certificate: ca, key: await readFile(join(dir, 'ca.key'), 'utf8') };
   const before = await Promise.all(ports.map((port) => servedSerial(port, ca)));
   const fresh = 'fresh'.padEnd(64, '0');
@@ -91,21 +93,25 @@ it('replaces the tokens and certificates of a cluster under load without a faile
       mode: 0o600,
     });
   }
+
   // The other nodes notice the new files by themselves, and so does n1 the second time.
   n1.kill('SIGHUP');
   for (const [place, port] of ports.entries()) {
     await until(async () => ((await servedSerial(port, ca)) === before[place] ? null : true));
   }
+
   const renewed = clientWith(fresh);
   await Promise.all(
     members.map(({ id }) => until(() => renewed.status(asNodeId(id)).catch(() => null))),
   );
+
   client = renewed;
   const lastOld = load.written;
   await until(async () => load.written > lastOld || null);
   for (const { folder } of nodes) {
     await writeFile(join(folder, 'client.token'), `${fresh} new\n`, { mode: 0o600 });
   }
+
   for (const { id } of members) {
     const isRefused = () =>
       clientWith(oldToken)
@@ -116,6 +122,7 @@ it('replaces the tokens and certificates of a cluster under load without a faile
         );
     await until(isRefused, 200);
   }
+
   load.stop = true;
   await writing;
   expect(await renewed.get('counter')).toMatchObject({ kv: { value: String(load.written) } });

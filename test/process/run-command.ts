@@ -40,6 +40,7 @@ export async function runCommand(
   const stdin = Object.assign(new PassThrough(), { isTTY: false, setRawMode: () => {} });
   stdin.end(input);
   const { open } = createProcessIo();
+
   // Commands use of their input what a stream and a terminal have in common.
   const io = {
     out,
@@ -48,6 +49,7 @@ export async function runCommand(
     env: { ...process.env, ...env },
     open,
   };
+
   const exit = await runCli(args, io);
   return { exit, out: out.text, err: err.text };
 }

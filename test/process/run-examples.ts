@@ -72,6 +72,7 @@ export async function prepareFolder(
     FORCE_COLOR: undefined,
     LC_ALL: 'C',
   };
+
   return { enter: [], env, cwd, outputFile };
 }
 
@@ -83,6 +84,7 @@ export function openShell({ enter, env, cwd, outputFile }: ShellSetting): Shell 
     bash.kill();
     await exited;
   });
+
   const exitCodes = createInterface(bash.stdout)[Symbol.asyncIterator]();
   return {
     cwd,

@@ -50,15 +50,18 @@ export function createSystem(dir: string, hosts: readonly string[]): readonly st
   for (const folder of ['etc', 'home', 'run', 'var/lib', 'usr/local/bin']) {
     mkdirSync(join(dir, folder), { recursive: true });
   }
+
   const files = {
     hosts: ['127.0.0.1 localhost', ...hosts].join('\n'),
     'nsswitch.conf': 'passwd: files\ngroup: files\nhosts: files',
     passwd: 'root:x:0:0::/root:/bin/sh',
     group: 'root:x:0:',
   };
+
   for (const [name, text] of Object.entries(files)) {
     writeFileSync(join(dir, 'etc', name), `${text}\n`);
   }
+
   symlinkSync(`${PACKAGE_DIR}/bin/raftkv-tui.js`, join(local, 'bin/raftkv-tui'));
   const programs = ['/bin', '/sbin', '/lib', '/lib64', '/etc/alternatives']
     .filter((path) => existsSync(path))
@@ -67,6 +70,7 @@ export function createSystem(dir: string, hosts: readonly string[]): readonly st
         ? ['--symlink', readlinkSync(path), path]
         : ['--ro-bind', path, path],
     );
+
   return [
     ['bwrap', '--die-with-parent', '--bind', dir, '/', '--ro-bind', '/usr', '/usr'],
     ...programs,

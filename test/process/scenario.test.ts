@@ -82,6 +82,7 @@ describe('a shipped scenario on real nodes', () => {
         },
       },
     );
+
     await expect(running).rejects.toThrow(expect.objectContaining({ name: 'AbortError' }));
     expect(JSON.parse(config).options).toMatchObject({ snapshotEntries: 40, operationLog: true });
     expect(pids).toEqual([expect.any(Number)]);

@@ -22,20 +22,25 @@ it('names the flags that an existing cluster ignores, but not those whose values
   expect(
     await run('start --detach --quiet --history 50000 --snapshot-entries 100000'),
   ).toMatchObject({ exit: 0, err: '' });
+
   const { exit, err } = await run(
     'start --detach --quiet --quota 1KiB --operation-log --cluster default',
   );
+
   expect([exit, err]).toEqual([
     0,
     expect.stringMatching(/^warning: --quota and --operation-log are ignored/),
   ]);
+
   expect(err).toContain(
     ': raftkv-tui start 1 --detach --quiet --quota 1KiB --operation-log --cluster default-2\n',
   );
+
   expect(await run('start 3 --detach --quiet --quota 1KiB')).toMatchObject({
     exit: 1,
     err: expect.stringContaining('--quota is ignored'),
   });
+
   expect((await run('start --detach --quiet --theme dark')).err).toBe(
     'warning: --theme has no effect together with --detach. This line does the same: raftkv-tui start --detach --quiet\n',
   );
@@ -80,6 +85,7 @@ it('fails the example that watches a configuration when a restore ends its mirro
     env,
     stdio: ['ignore', 'pipe', 'ignore'],
   });
+
   onTestFinished(() => void watcher.kill('SIGKILL'));
   const exited = once(watcher, 'exit');
   await once(watcher.stdout, 'data');

@@ -16,9 +16,11 @@ export function createShellSite(root: string, env: NodeJS.ProcessEnv = {}): Site
     `#!/bin/sh\nexec '${process.execPath}' '${PROGRAM}' "$@"\n`,
     { mode: 0o755 },
   );
+
   Object.assign(site.env, {
     PATH: `${site.path('bin')}${delimiter}${process.env['PATH']}`,
     ...env,
   });
+
   return site;
 }

@@ -14,11 +14,13 @@ it('the shell reads every acknowledged write after a failover and after a partit
       RAFTKV_HOME: cluster.home,
       XDG_STATE_HOME: join(cluster.home, '.state'),
     };
+
     const run = spawnSync(process.execPath, [PROGRAM, 'sh'], {
       env,
       input: lines.join('\n'),
       encoding: 'utf8',
     });
+
     expect(run.status, run.stderr).toBe(0);
     return run.stdout;
   };

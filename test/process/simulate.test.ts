@@ -40,6 +40,7 @@ describe('simulate --jobs', () => {
       200,
       100,
     );
+
     onTestFinished(() => screen.close());
     await screen.until((text) => /[1-9]\d* seeds?\b/.test(text), 60_000);
     screen.keys('\x03');

@@ -38,6 +38,7 @@ describe('a start', () => {
         stdio: ['ignore', 'ignore', 'pipe'],
       },
     );
+
     home.atEnd(() => void start.kill('SIGKILL'));
     let said = '';
     start.stderr.on('data', (chunk: Buffer) => {
@@ -45,6 +46,7 @@ describe('a start', () => {
       // The terminal is closed as well: output from here on is lost.
       if (said.includes('nodes up') && start.kill(signal)) start.stderr.destroy();
     });
+
     expect(await once(start, 'exit')).toEqual([130, null]);
     const { dir, file } = await findCluster({ home: home.path });
     expect((await findMemberProcesses(dir, file)).map(({ state }) => state)).toEqual([
@@ -71,12 +73,14 @@ it('a node that is told to stop while it reads its store ends at once', async ()
       stdio: ['ignore', 'ignore', 'pipe'],
     },
   );
+
   onTestFinished(() => void node.kill('SIGKILL'));
   let told = '';
   node.stderr.on('data', (chunk: Buffer) => {
     told += chunk.toString();
     if (told === 'opening') node.kill('SIGTERM');
   });
+
   expect(await once(node, 'close')).toEqual([0, null]);
   expect(told).toContain('"node":"n1","level":"info","message":"stopping"');
   await cluster.startNode('n1');

@@ -61,6 +61,7 @@ it('stops and starts under an open client, with its data', async () => {
   await expect(Reflect.apply(cluster.fault, cluster, ['kill', 'n1'])).rejects.toThrow(
     'too many arguments',
   );
+
   await cluster.stop();
   await expect(kv.get('k', { deadlineMs: 100 })).rejects.toMatchObject({ kind: 'NO_QUORUM' });
   await cluster.start();
@@ -79,9 +80,11 @@ it('leaves no process and no file when the test runner is killed', async () => {
     await cluster.fault('pause n1 --for 10m');
     console.log(cluster.home);
     process.stdin.resume();`;
+
   const runner = spawn(process.execPath, ['--input-type=module', '-e', script], {
     stdio: ['pipe', 'pipe', 'inherit'],
   });
+
   onTestFinished(() => void runner.kill('SIGKILL'));
   const [home] = await once(createInterface(runner.stdout), 'line');
   expect(await processesOf(home)).toContainEqual(expect.stringContaining('node --config'));
@@ -102,6 +105,7 @@ it('starts nodes whatever the loaders, the debugger and the working directory of
     await cluster.fault('pause n1 --for 1s');
     console.log((await (await cluster.client()).put('k', 'v', { deadlineMs: 30_000 })).revision);
     await cluster.close();`;
+
   expect(
     (await promisify(execFile)(process.execPath, ['--input-type=module', '-e', script])).stdout,
   ).toBe('1\n');

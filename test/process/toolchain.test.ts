@@ -36,14 +36,17 @@ async function run(
   const own = Object.entries(process.env).filter(
     ([name]) => !/^(VITEST|npm_config_(local_prefix|allow_scripts))/.test(name),
   );
+
   const options = {
     cwd,
     env: { ...Object.fromEntries(own), NO_COLOR: '1', ...env },
     timeout: INSTALL_MS,
   };
+
   const { stdout, stderr } = await promisify(execFile)(file, args, options).catch((error) =>
     expect.fail(`${error.message}\n${error.stdout}`),
   );
+
   return stdout + stderr;
 }
 
@@ -98,6 +101,7 @@ withTools('tells a test that was bundled to leave the package external', async (
     join(project, 'start.mjs'),
     "(await import('raftkv-tui/testing')).startCluster().catch(({ message }) => console.log(message));",
   );
+
   await run('node_modules/.bin/esbuild', [
     'start.mjs',
     '--bundle',
@@ -105,6 +109,7 @@ withTools('tells a test that was bundled to leave the package external', async (
     '--format=esm',
     '--outfile=bundled.mjs',
   ]);
+
   expect(await run(process.execPath, ['bundled.mjs'])).toContain('leave raftkv-tui external');
 });
 
@@ -155,6 +160,7 @@ describe.each(searchCases([OLDEST_NODE, OWN_NODE], [OWN_NODE]))('on %s', (_, nod
       `--format=${format}`,
       '--log-level=warning',
     ];
+
     expect(
       await run('node_modules/.bin/esbuild', [
         'app.mjs',
@@ -162,6 +168,7 @@ describe.each(searchCases([OLDEST_NODE, OWN_NODE], [OWN_NODE]))('on %s', (_, nod
         `--outfile=${join(elsewhere, name)}`,
       ]),
     ).toBe('');
+
     expect(
       await run(node(), [name, format], { RAFTKV_HOME: (await cluster()).home }, elsewhere),
     ).toBe(`${format}\n`);

@@ -46,11 +46,13 @@ async function torture(args: readonly string[], onProgress: (line: string) => vo
     '10',
     ...args,
   ]);
+
   child = started;
   let out = '';
   started.stdout.on('data', (chunk: Buffer) => {
     out += chunk.toString();
   });
+
   started.stderr.on('data', (chunk: Buffer) => onProgress(chunk.toString()));
   const [exit] = await once(started, 'close');
   return { exit, out };
@@ -71,6 +73,7 @@ describe('torture', () => {
       kinds,
       '--json',
     ]);
+
     const report = JSON.parse(out);
     expect(report, out).toMatchObject({
       verdict: 'kept',
@@ -81,17 +84,20 @@ describe('torture', () => {
       failed: [],
       equalState: true,
     });
+
     expect(exit).toBe(0);
     expect(
       report.promises['acknowledged-writes'],
       'what clients were told is compared',
     ).toBeGreaterThan(100);
+
     expect(Object.keys(report.faults).length).toBeGreaterThan(0);
     expect(report.snapshots.taken, 'the log is compacted while it is broken').toBeGreaterThan(0);
     expect(report).toEqual({
       ...JSON.parse(readFileSync(join(folder, 'report.json'), 'utf8')),
       folder,
     });
+
     const history = parseOperationHistory(readFileSync(join(folder, 'history.ndjson'), 'utf8'));
     expect(history.length).toBeGreaterThanOrEqual(report.acked);
     expect(checkLinearizability(history).verdict).toBe('linearizable');
@@ -117,6 +123,7 @@ describe('torture', () => {
         'kill-leader,add-node,remove-node',
         '--json',
       ]);
+
       const { longLived, ...report } = JSON.parse(out);
       expect(report, out).toMatchObject({ verdict: 'kept', membersReplaced: 3 });
       expect(
@@ -136,6 +143,7 @@ describe('torture', () => {
           told ||= line.includes('epoch 1');
         },
       );
+
       expect([exit, out]).toEqual([130, expect.stringContaining('interrupted')]);
       const { dir, file } = await findCluster({ home: join(folder, 'cluster'), name: 'torture' });
       expect((await findMemberProcesses(dir, file)).map(({ state }) => state)).toEqual([
@@ -143,6 +151,7 @@ describe('torture', () => {
         'down',
         'down',
       ]);
+
       expect(existsSync(join(folder, 'report.json'))).toBe(true);
       // What is kept is not tortured again: its old values would be taken for lies.
       expect(await torture([])).toMatchObject({ exit: 1 });
@@ -170,6 +179,7 @@ describe('torture', () => {
   it.runIf(RUNS_FULL_SEARCHES)('detects an acknowledged write that never happened', async () => {
     const cluster = await startTortureCluster(folder, 3, 4);
     const records = await TortureResultWriter.open(folder);
+
     // A wrong value that is overwritten before any read leaves no trace, so the puts go wrong until
     // one has been read.
     let isRead = false;
@@ -206,6 +216,7 @@ describe('torture', () => {
           .catch(() => null);
         return false;
       };
+
       let transfers = null;
       try {
         const result = await new TortureRun({

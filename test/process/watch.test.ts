@@ -72,17 +72,20 @@ describe('a watch', () => {
       heard.push(kv?.value ?? '(gone)');
       if (kv === null) break;
     }
+
     expect(heard).toEqual(['10', '11', '12', '13', '14', '15', '16', '17', '18', '19', '(gone)']);
     expect((await client.get('k', { revision: 5 })).kv?.value).toBe('4');
     expect(
       (await client.range({ prefix: 'k' }, { revision: 20 })).kvs.map(({ value }) => value),
     ).toEqual(['19']);
+
     expect((await client.get('k')).kv).toBeNull();
     const { versions, more, compactedBelow } = await client.history('k', { limit: 2 });
     expect(versions).toMatchObject([
       { type: 'delete', revision: 21 },
       { type: 'put', revision: 20, kv: { value: '19' } },
     ]);
+
     expect([more, compactedBelow]).toEqual([true, 0]);
   });
 
@@ -93,8 +96,10 @@ describe('a watch', () => {
     await until(async () =>
       (await first.status(ids(1)[0] ?? expect.fail('no node'))).snapshotIndex > 60 ? true : null,
     );
+
     await restartAll(cluster);
     const client = await cluster.client();
+
     // The read waits until the node has applied its log.
     await client.get('k');
     const oldest = client.watch({ key: 'k', fromRevision: 21 })[Symbol.asyncIterator]().next();
@@ -108,6 +113,7 @@ describe('a watch', () => {
       kind: 'COMPACTED',
       data: { compactedBelow },
     });
+
     expect((await client.get('k', { revision: compactedBelow })).kv?.value).toBe(
       String(compactedBelow - 1),
     );

@@ -66,8 +66,10 @@ it.runIf(canBuildRelease())(
         await machines.untilVoters(...first);
         await serve();
       }
+
       await add(machines, serve, 'n4', 'host4:7000', ['n1', 'n2', 'n3', 'n4']);
       await add(machines, serve, 'n5', 'host5:7000', ['n1', 'n2', 'n3', 'n4', 'n5']);
+
       // The machine of n2 is lost, with its disk.
       await machines.kill('n2');
       await serve();
@@ -77,11 +79,13 @@ it.runIf(canBuildRelease())(
       for (const [at, id] of left.slice(0, 2).entries()) {
         await move(machines, serve, id, `host${7 + at}:7000`, left);
       }
+
       for (const id of left) {
         await machines.stop(id);
         machines.start(id);
         await machines.untilVoters(...left);
       }
+
       await serve();
     });
   },
@@ -163,11 +167,13 @@ async function underLoad(machines: Machines, year: (serve: Serve) => Promise<voi
       return client;
     }),
   );
+
   let puts = 0;
   const serve: Serve = async () => {
     const goal = puts + PUTS_BETWEEN_EVENTS;
     await until(() => puts >= goal);
   };
+
   const load = new TortureLoad({
     clients,
     recorder,
@@ -179,6 +185,7 @@ async function underLoad(machines: Machines, year: (serve: Serve) => Promise<voi
       puts += 1;
     },
   });
+
   try {
     await year(serve);
     await until(
@@ -187,8 +194,10 @@ async function underLoad(machines: Machines, year: (serve: Serve) => Promise<voi
   } finally {
     await load.stop();
   }
+
   const [first] = clients;
   if (first === undefined) throw new Error('there is no client');
+
   const reader = recordedClient(first, historyLog(recorder, 'reader'), 10_000);
   for (const key of tortureEpochKeys(1)) await reader.get(key);
   recorder.end();
@@ -196,6 +205,7 @@ async function underLoad(machines: Machines, year: (serve: Serve) => Promise<voi
   expect(report.verdict, renderTimelineText(report, { width: 120, ascii: true }).join('\n')).toBe(
     'linearizable',
   );
+
   await expectEqualStates(machines);
 }
 

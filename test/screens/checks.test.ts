@@ -23,6 +23,7 @@ describe('the view of the checks', () => {
     await screen.until((text) => text.includes('3/3 up') && text.includes('All nodes follow'));
     await client.put('second', '2');
     await screen.press('9', (text) => line(text, 'state machine safety').includes('✓'));
+
     // The rotten node applies another value than its peers: same index, another state.
     await client.put('canary', '3');
     await screen.until((text) => line(text, 'state machine safety').includes('✗'));
@@ -31,15 +32,18 @@ describe('the view of the checks', () => {
     expect(line(red, 'election safety')).toContain('✓');
     await screen.press('5', (text) => text.includes('state-machine-safety is broken'));
     await screen.press('9', (text) => text.includes('OPERATIONS OF THIS CONSOLE'));
+
     // The nodes find the difference by themselves, which may be later than the console.
     await screen.until((text) => text.includes('2/3 up'));
     // The violation stays on the screen after the node is repaired.
     expect(
       await runCommand(['refill', 'n3', '--yes'], { RAFTKV_HOME: cluster.home }),
     ).toMatchObject({ exit: 0 });
+
     await screen.until(
       (text) => text.includes('3/3 up') && text.includes('✗ state machine safety'),
     );
+
     process.kill(screen.pid, 'SIGHUP');
     expect(await screen.exited).toBe(129);
     await screen.until(() => !screen.alternate);

@@ -41,11 +41,13 @@ for (const command of SHELLS) {
         '-c',
         `HOME="$PWD" PATH="$PWD:$PATH" exec ${command}`,
       ]);
+
       onTestFinished(async () => {
         process.kill(screen.pid, 'SIGKILL');
         await screen.exited;
         await rm(home, { recursive: true, force: true });
       });
+
       screen.keys('source ./script; echo is "load"ed\r');
       await screen.until((text) => text.includes('is loaded'));
       for (const [typed, completed] of STEPS) {

@@ -59,9 +59,11 @@ describe('the console on a cluster of its own', () => {
           (text) => has('3/3 up', 'All nodes follow')(text) && leaderOn(text) !== null,
         ),
       );
+
       await screen.press('8', has('SHELL'));
       await screen.press('put fruit "wild apple"\r', has('OK', 'rev 1'));
       await screen.press('\x1b', has('LEADER'));
+
       // The cursor starts on n1; the leader is as many cards to the right.
       const steps = Number(first?.slice(1)) - 1;
       await screen.press('j'.repeat(steps), (text) => text.includes(`▸${first} `));
@@ -72,6 +74,7 @@ describe('the console on a cluster of its own', () => {
           has('2/3 up', `kill ${first}`, 'fault 1')(text) &&
           ![null, first].includes(leaderOn(text)),
       );
+
       await screen.press('8', has('SHELL'));
       await screen.press('get fruit\r', has('"wild apple"'));
       await screen.press('\x1b', has('LEADER'));
@@ -95,10 +98,12 @@ describe('the console on a cluster of its own', () => {
           (text) => has('3/3 up', 'All nodes follow')(text) && leaderOn(text) !== null,
         ),
       );
+
       await screen.press(
         ':kill leader\r',
         (text) => has('2/3 up', '> kill leader')(text) && ![null, first].includes(leaderOn(text)),
       );
+
       const next = leaderOn(screen.text);
       await screen.press(
         ':why leader\r',
@@ -110,8 +115,10 @@ describe('the console on a cluster of its own', () => {
           `${first} killed`,
         ),
       );
+
       await screen.press('\x1b', (text) => !text.includes('voted for it'));
       await screen.press('<', has('PAST', `The leader ${first} is killed`));
+
       // The first election was over before this console looked; the time before the fault was not.
       await screen.press('[[[[[', has('PAST', `${first} leads`, '3/3 up'));
       await screen.press('R', has('this is a past moment'));
@@ -205,6 +212,7 @@ async function retryUnknownWrite(screen: PtyScreen): Promise<void> {
   const others = ['n1', 'n2', 'n3'].filter((id) => id !== first).join(',');
   await screen.press('8', has('SHELL'));
   await screen.press('put fruit fig\r', has('OK', 'rev '));
+
   // Followers with hung disks answer heartbeats, so the leader still accepts the write however late
   // it comes.
   await screen.press(`disk ${others} --hang\r`, has('no quorum', 'y/N'));
@@ -213,11 +221,13 @@ async function retryUnknownWrite(screen: PtyScreen): Promise<void> {
     'y',
     screen.until((text) => /fault \d/.test(text)),
   );
+
   // Ctrl-U: the answer may have been given once more, to the prompt.
   await screen.press(
     '\x15put fruit pear --deadline 1500ms\r',
     has('(unknown)', 'retry sends it again'),
   );
+
   await screen.press('heal\r', has('healed disk'));
   await screen.press('retry\r', has('put "fruit" was applied once'));
   await screen.press('clear\r', (text) => !text.includes('healed'));

@@ -38,6 +38,7 @@ describe('a change of etcd', needs('etcd'), () => {
     await screen.press('8', has('SHELL'));
     await screen.press('del fruit\r', has('deletes "fruit", which holds "fig"'));
     await answer(screen, 'n', screen.until(has('cancelled')));
+
     // Ctrl-U: the answer may have been given once more, to the prompt.
     await screen.press('\x15put fruit pear\r', has('sets "fruit", which holds "fig"'));
     expect(await stored('fruit')).toBe('fig');

@@ -64,11 +64,13 @@ describe.each(searchCases<readonly [number, number]>([SMALL, LARGE], [SMALL]))(
         screen,
         'write x=2, kill n5, down, restart n1, elect n1, down, down, replicate to n3, up, replicate to n2',
       );
+
       await screen.until(has('This is case (e)', 'back.'));
       keys += await play(
         screen,
         'back, up, kill n1, up, restart n5, elect n5, up, replicate to n4, up, replicate to n3',
       );
+
       await screen.until(has('SOLVED', 'x=1 was on a majority and is lost'));
       expect(keys).toBeLessThanOrEqual(40);
       await screen.press('q', has('not saved', 'y/N'));

@@ -46,6 +46,7 @@ async function play(home: string, random: RandomSource, end: number, told: strin
   void screen.exited.then((exit) => {
     code = exit;
   });
+
   await Promise.race([screen.until((text) => text.includes('1 Cluster')), screen.exited]);
   expect(code, `${told}: ${screen.text}`).toBeNull();
   screen.takeWritten();
@@ -59,12 +60,14 @@ async function play(home: string, random: RandomSource, end: number, told: strin
     await new Promise((resolve) => setTimeout(resolve, random.integer(5, 40)));
     rest = checked(rest + screen.takeWritten(), told);
   }
+
   while (code === null) {
     screen.keys('\x1b');
     await new Promise((resolve) => setTimeout(resolve, 100));
     screen.keys('\x03\x03');
     await Promise.race([screen.exited, new Promise((resolve) => setTimeout(resolve, 200))]);
   }
+
   expect(await screen.exited, `${told}: ${screen.text}`).toBe(0);
   expect({ alternate: screen.alternate, paste: screen.bracketedPaste }, told).toEqual({
     alternate: false,
@@ -90,6 +93,7 @@ describe('a monkey at a real terminal', () => {
         await cluster.run('member remove n1');
         await cluster.run('member add --learner');
       }
+
       const random = createSeededRandom(seed);
       const end = performance.now() + SECONDS * 1_000;
       let consoles = 0;
@@ -97,6 +101,7 @@ describe('a monkey at a real terminal', () => {
         consoles += 1;
         await play(cluster.home, random, end, `seed ${seed}, console ${consoles}`);
       }
+
       expect(consoles).toBeGreaterThan(0);
     },
     (SECONDS + 120) * 1_000,

@@ -15,6 +15,7 @@ it.each([
     for (const id of cluster.ids) await cluster.stopNode(id);
     rmSync(join(cluster.dir, 'n2/data'), { recursive: true });
   }
+
   const screen = new PtyScreen(line.split(' '), cluster.home, 300, 40);
   onTestFinished(() => screen.close());
   await screen.until((text) => /to confirm:|y\/N/.test(text));

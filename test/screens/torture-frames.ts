@@ -42,6 +42,7 @@ async function sampleProcesses(folder: string): Promise<Sample> {
       // The process has just ended.
     }
   }
+
   return { time: Date.now(), states };
 }
 

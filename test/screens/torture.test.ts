@@ -31,6 +31,7 @@ function torture(...args: readonly string[]): PtyScreen {
     '--out',
     folder,
   ];
+
   screen = new PtyScreen([...usual, ...args], folder, 80, 24);
   return screen;
 }
@@ -46,8 +47,10 @@ describe('torture in the console', () => {
       await shown.until(
         (text) => /leader changes [1-9]/.test(text) && text.includes('✓ election safety'),
       );
+
       await shown.press('1', (text) => text.includes(' LOG ') && text.includes('Torture, epoch'));
       await shown.press('9', (text) => text.includes('histories checked'));
+
       // The title is drawn before the verdict, and what stood in its row goes with it.
       const isOver = (text: string): boolean =>
         text.includes('q quits and prints the report') && !text.includes('active faults');
@@ -80,6 +83,7 @@ describe('torture in the console', () => {
       '4',
       '--keep',
     );
+
     await shown.until((text) => text.includes('epoch 1: fault'));
     await shown.press('q', (text) => text.includes('end the run'));
     expect(await answer(shown, 'y', shown.exited)).toBe(130);

@@ -21,12 +21,14 @@ async function showTwoValues(...flags: readonly string[]): Promise<void> {
     }
     await screen.until((text) => wanted.test(text));
   };
+
   await screen.until((text) => text.includes('All nodes follow'));
   await run('put color red', /color +red +rev/);
   await screen.until(
     (text) =>
       new Set(Array.from(text.matchAll(/[│┃] commit +(\d+)/g), ([, index]) => index)).size === 1,
   );
+
   await run('partition n1,n2 / n3', /majority: serves.*color +red +╳ red /s);
   await run('put color blue', /color +blue +╳ red /);
   expect(screen.text).toMatch(/n1 n2 +╳ n3 \(stale\)/);

@@ -69,12 +69,14 @@ export async function expectAlertFor(
       }
     }
   }
+
   const interval = `${intervalSeconds}s`;
   const fired = {
     expr: `max(max_over_time(ALERTS{alertstate="firing",instance=~"${instance ?? '.*'}"}[1h]))`,
     eval_time: `${intervalSeconds * (scrapes.length - 1)}s`,
     exp_samples: instance === null ? [] : [{ labels: '{}', value: 1 }],
   };
+
   const input_series = [...rows].map(([series, values]) => ({ series, values: values.join(' ') }));
   runRuleTests([{ interval, input_series, promql_expr_test: [fired] }], interval);
 }

@@ -15,17 +15,20 @@ export function withMembers(
   const renamed: ClusterStatus = JSON.parse(
     JSON.stringify(status).replace(/"n(\d)"/g, (_, n) => `"n${Number(n) + from - 1}"`),
   );
+
   const ids = renamed.nodes.map(({ id }) => asNodeId(id));
   const configuration = {
     voters: ids.slice(0, voters),
     outgoing: outgoing === 0 ? [] : ids.slice(-outgoing),
     learners: ids.slice(voters, ids.length - outgoing),
   };
+
   const nodes = renamed.nodes.map((node) => {
     if (node.status === null) return node;
     const role = configuration.learners.includes(node.id) ? 'learner' : node.status.role;
     return { ...node, status: { ...node.status, role, configuration } };
   });
+
   return { ...renamed, nodes };
 }
 

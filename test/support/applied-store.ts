@@ -58,13 +58,16 @@ export class AppliedStore {
       largest = Math.max(largest, chunk.length);
       restorer.add(chunk);
     }
+
     this.machine = restorer.finish(source.counts);
     if (source.history === null) return largest;
+
     const history = new HistoryRestorer();
     for (let chunk = source.history.next(); chunk !== null; chunk = source.history.next()) {
       largest = Math.max(largest, chunk.length);
       history.add(chunk);
     }
+
     history.finish(this.machine);
     return largest;
   }

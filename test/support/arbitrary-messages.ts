@@ -158,6 +158,7 @@ export const messages: fc.Arbitrary<RaftMessage> = fc.oneof(
         sizeBytes: offset + rest,
         hash: 'ab'.repeat(32),
       };
+
       return {
         type: 'install-snapshot',
         from: FROM,

@@ -22,6 +22,7 @@ export function evaluateAsWindows(
     '-e',
     `(async () => { ${body} })().then((value) => console.log(JSON.stringify(value)))`,
   ];
+
   return JSON.parse(
     execFileSync(process.execPath, args, {
       cwd: join(import.meta.dirname, '../../src'),

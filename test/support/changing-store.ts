@@ -29,6 +29,7 @@ export function changingStore(
     between(write, pages);
     return page;
   };
+
   return {
     cluster: { ...cluster, kv: withMethods(cluster.kv, { range }) },
     machine: store.machine,

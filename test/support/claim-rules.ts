@@ -113,13 +113,16 @@ function isTrueDefeat(claim: Claim<'defeat'>, truth: Truth): boolean {
     return false;
   }
   if (cause.kind === 'rival-won') return hasWon(truth, cause.winner, term);
+
   const lateAnswers = listAnswers(truth, candidate, term - 1, false).filter(
     ({ refusal }) => refusal === 'older-term',
   );
+
   const refusals = [...listAnswers(truth, candidate, term, false), ...lateAnswers].filter(
     ({ granted }) => !granted,
   );
   if (cause.kind !== 'refused') return true;
+
   return (
     cause.voters.every((voter) => refusals.some(({ node }) => node === voter)) &&
     cause.rules.length > 0 &&
@@ -237,16 +240,20 @@ export function* findContradictions(
     claim.kind === 'return' ||
     claim.kind === 'stop' ||
     (claim.kind === 'vote' && claim.hasVoterStopped);
+
   if (!mayBeStopped && nodes[0] !== undefined && listStopped(earlier).has(nodes[0])) {
     yield 'a stopped node acts';
   }
+
   if (text.includes('same rule') && earlier.at(-1)?.kind !== 'vote') {
     yield 'the rule before it is another one';
   }
+
   if (skipsTerms(claim, earlier)) yield 'a term is left out';
   const isLeaderless =
     earlier.some((each) => each.kind === 'leader-stop' && each.how === 'killed') &&
     earlier.every(({ kind }) => kind !== 'victory');
+
   if (claim.kind === 'refusal' && claim.rule === 'leader-is-alive' && isLeaderless) {
     yield 'there is no leader yet';
   }

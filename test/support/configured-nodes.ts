@@ -41,6 +41,7 @@ export class ConfiguredNodes extends NodeGroup {
     const tokens = Object.fromEntries(
       ROLES.map((role) => [role, relative(dirname(file), this.#layout.token(role))]),
     );
+
     const listen = { host: '127.0.0.1', port };
     this.write(
       file,

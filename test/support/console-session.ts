@@ -64,6 +64,7 @@ export class ConsoleSession {
       playScenario: async () => '',
       saveRecording: async (file) => file ?? 'recording.ndjson',
     });
+
     const start = { ...consoleState(undefined, this.driver.status()), ...changes };
     this.#console = new Store(
       start,

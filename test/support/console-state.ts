@@ -69,11 +69,13 @@ export function press(start: State, names: readonly string[], gapMs = 300): Play
     state = step.state;
     effects.push(...step.effects);
   }
+
   while (typingDueAt(state) !== null) {
     const step = update(state, { type: 'typing-pause', now: state.now, wall: state.wall });
     state = step.state;
     effects.push(...step.effects);
   }
+
   return { state, effects };
 }
 

@@ -85,6 +85,7 @@ export class Disk {
       ]);
       this.entries.splice(first.index - 1, Number.POSITIVE_INFINITY, ...entries);
     }
+
     this.commit = asLogIndex(Math.max(this.commit, Math.min(commit, this.entries.length)));
   }
 
@@ -181,6 +182,7 @@ export class CoreCluster {
       outgoing: [],
       learners: learners.map(asNodeId),
     };
+
     this.#random = createSeededRandom(seed);
     // Told at once, so that a story needs no pauses; the storms vary it.
     this.#limits = { sendDelayMs: 0, ...limits };
@@ -250,6 +252,7 @@ export class CoreCluster {
       incarnation: node.lives,
       isNewCluster: isNewCluster || !this.#hellos,
     });
+
     node.unsynced = [];
     node.appliedIndex = asLogIndex(0);
     this.checker.restarted(id);
@@ -382,6 +385,7 @@ export class CoreCluster {
       node.unsynced.push(ready);
       this.#apply(node, ready);
     }
+
     this.#observe(id);
     if (wasReady && this.quickDisks) {
       while (node.unsynced.length > 0 && node.core === core) this.persist(id);
@@ -404,6 +408,7 @@ export class CoreCluster {
       );
       node.appliedIndex = entry.index;
     }
+
     for (const { ticket, index } of ready.grantedReads) {
       const name = this.#readName(node.id, ticket);
       const asked = this.#reads.get(name);
@@ -415,11 +420,13 @@ export class CoreCluster {
       assert(index >= asked.atLeast, 'no read is stale', () => [name, index, asked.atLeast]);
       this.granted.set(name, index);
     }
+
     for (const ticket of ready.failedReads) {
       const name = this.#readName(node.id, ticket);
       assert(this.#reads.delete(name), 'a read is answered once', () => name);
       this.failed.add(name);
     }
+
     this.proposalDropped.push(...ready.truncated);
     for (const event of ready.events) this.onEvent(node.id, event);
   }
@@ -429,6 +436,7 @@ export class CoreCluster {
     const status = core.status(this.now);
     const before = this.checker.commitIndex;
     this.checker.observe({ status, entries: (from, limit) => core.entries(from, limit) });
+
     // Whatever is committed is on the disks of a majority, without anyone's word for it (or was,
     // before damage took it).
     for (
@@ -449,6 +457,7 @@ export class CoreCluster {
         () => ({ id, index, at }),
       );
     }
+
     for (const never of this.proposalDropped) {
       assert(
         !this.checker.isCommitted(never),

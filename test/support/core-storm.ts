@@ -61,6 +61,7 @@ export class CoreStorm {
       sendDelayMs: this.#random.integer(0, 2) * 5,
       busyWrites: 1,
     };
+
     this.cluster = new CoreCluster({
       ids,
       seed,
@@ -69,11 +70,13 @@ export class CoreStorm {
       ...leases,
       hellos: wipes !== 'none' || changesMembers,
     });
+
     this.cluster.accepts = (message) => !this.#cut.has(`${message.from}>${message.to}`);
     this.#actions = [
       ...this.#weather(),
       ...(leases.leaseMs === undefined ? [] : this.#leaseReads()),
     ];
+
     if (wipes !== 'none') this.#actions.push(...this.#lostDisks(wipes));
     if (changesMembers) this.#actions.push(...this.#memberChanges());
     this.#totalWeight = this.#actions.reduce((sum, { weight }) => sum + weight, 0);
@@ -132,6 +135,7 @@ export class CoreStorm {
       cluster.advance(10);
       for (const { id } of cluster.up()) cluster.tick(id);
     }
+
     assert(cluster.openReads().length === 0, 'every read is granted or refused in the end', () =>
       cluster.openReads(),
     );
@@ -188,6 +192,7 @@ export class CoreStorm {
       weight: this.#random.next() < 0.6 ? weight * this.#random.next() : 0,
       run,
     });
+
     return [
       often(30, () => this.#onWire((message) => this.cluster.deliver(message), 0.8)),
       often(12, () => this.#onNode((id) => this.cluster.persist(id))),
@@ -313,6 +318,7 @@ export class CoreStorm {
           this.#changes += 1;
         }
       });
+
     return [
       { weight: 40, run: () => this.#onWire((message) => this.cluster.deliver(message), 1) },
       { weight: 0.5, run: () => change((id) => ({ type: 'remove', id })) },
@@ -354,11 +360,13 @@ export class CoreStorm {
         ? others.some(({ disk }) => disk.entries.length > 0)
         : whole.length > size / 2 || (size === 2 && whole.length === 1);
     if (!isAllowed || !this.#leavesMajorities(new Set(whole.map(({ id }) => id)))) return;
+
     this.#wipes += 1;
     this.cluster.wipe(chosen);
     for (const { id } of this.cluster.up()) {
       this.cluster.step(id, { type: 'peer-closed', peer: chosen });
     }
+
     if (this.#random.next() < 0.7) this.cluster.start(chosen);
   }
 

@@ -125,14 +125,17 @@ export function describeDriverContract(
       for (const refused of writes) await expect(subject.run(refused)).rejects.toThrow(/past/);
       return;
     }
+
     const { revision } = await subject.run(kv.put('k', 'v'));
     expect(await subject.run(kv.get('k'))).toMatchObject({
       kv: { value: 'v', modRevision: revision },
     });
+
     expect(await subject.run(kv.cas('k', 'other', 'w'))).toMatchObject({ swapped: false });
     expect((await subject.run(kv.range({ prefix: 'k' }))).kvs).toMatchObject([
       { key: 'k', value: 'v' },
     ]);
+
     expect(await subject.run(kv.delete('k'))).toMatchObject({ deleted: true });
   });
 
@@ -144,31 +147,37 @@ export function describeDriverContract(
       { put: 't/b', value: '2' },
       { put: 't/c', value: '3' },
     ];
+
     const request = {
       compare: [{ key: 't/a', exists: false }],
       success: puts,
       failure: [{ range: { prefix: 't/', reverse: true, limit: 2 } }],
     };
+
     expect(await subject.run(kv.transaction(request))).toMatchObject({ succeeded: true });
     expect(await subject.run(kv.transaction(request))).toMatchObject({
       succeeded: false,
       results: [{ kvs: [{ key: 't/c' }, { key: 't/b' }], count: 3, more: true }],
     });
+
     expect(await subject.run(kv.get('t/a'))).toMatchObject({ kv: { lease: lease.id } });
     expect(await subject.run(kv.listLeases())).toMatchObject({
       count: 1,
       leases: [{ id: lease.id, ttlMs: 60_000, keyCount: 1 }],
     });
+
     expect(await subject.run(kv.keepLeasesAlive([lease.id]))).toEqual([60_000]);
     expect(await subject.run(kv.revokeLease(lease.id))).toMatchObject({
       revoked: true,
       deleted: 1,
     });
+
     expect(await subject.run(kv.revokeLease(lease.id))).toMatchObject({ revoked: false });
     expect(await subject.run(kv.keepLeasesAlive([lease.id]))).toEqual([null]);
     await expect(subject.run(kv.put('t/a', '1', { lease }))).rejects.toMatchObject({
       kind: 'LEASE_NOT_FOUND',
     });
+
     expect(await subject.run(kv.deleteRange({ prefix: 't/' }))).toMatchObject({ deleted: 2 });
   });
 
@@ -205,6 +214,7 @@ export function describeDriverContract(
         ),
       ).toBe(true);
     }
+
     expect(heard.length).toBeGreaterThan(0);
     expect(new Set(heard.map(({ seq }) => seq)).size).toBe(heard.length);
     stop();
@@ -224,6 +234,7 @@ export function describeDriverContract(
       if (action.type === 'kill' || action.type === 'power-loss') {
         await eventually(() => stateOf(node) === 'down');
       }
+
       await act({ type: 'heal', fault });
       await eventually(isWhole);
     });
@@ -237,14 +248,17 @@ export function describeDriverContract(
       for (let version = 1; version <= 20; version += 1) {
         await subject.run(kv.put('grown', 'x'.repeat(10_000)));
       }
+
       const { revision } = await subject.run(kv.put('grown', 'last'));
       await act({ type: 'compact', revision: null });
       await expect(subject.run(kv.get('grown', { revision: revision - 5 }))).rejects.toMatchObject({
         kind: 'COMPACTED',
       });
+
       const nodes = ids.filter((id) => !unknown.includes(id)).map(asNodeId);
       const { text } = await act({ type: 'defragment', nodes });
       const { leader } = driver.status();
+
       // The leader comes last.
       const last = nodes.find((id) => id === leader) ?? nodes.at(-1);
       expect(text.indexOf(`${last} `)).toBe(Math.max(...nodes.map((id) => text.indexOf(`${id} `))));
@@ -260,6 +274,7 @@ export function describeDriverContract(
       .nodes.map(({ id }) => id)
       .filter((id) => id !== node);
     if (first === undefined || second === undefined) throw new Error('three nodes are needed');
+
     const delay = {
       type: 'link',
       bothWays: false,
@@ -268,6 +283,7 @@ export function describeDriverContract(
       duplicate: 0,
       forMs: null,
     } as const;
+
     const { fault } = await act({ ...delay, from: first, to: second });
     await act({ ...delay, from: second, to: first });
     await act({ type: 'undo' });

@@ -79,6 +79,7 @@ export class EdgeValues {
       );
       return [[], ...items.map((item) => [item]), ...full].filter((list) => accepts(schema, list));
     }
+
     return [...legalCandidates(schema)];
   }
 
@@ -101,6 +102,7 @@ export class EdgeValues {
     const isLarge = Object.values(given).some(
       (value) => typeof value === 'string' && value.length > 4_096,
     );
+
     for (let attempt = 0; attempt < (isLarge ? ATTEMPTS / 10 : ATTEMPTS); attempt += 1) {
       const fields = Object.entries(schema.shape).filter(
         ([, field]) => !isOptional(field) || this.#random.next() < 0.5,
@@ -111,6 +113,7 @@ export class EdgeValues {
       };
       if (accepts(schema, value)) return [value];
     }
+
     return [];
   }
 
@@ -152,10 +155,12 @@ function listCandidates(schema: Schema): readonly unknown[] {
   if (!(schema instanceof z.ZodString)) {
     throw new Error(`Add the edges of ${schema.constructor.name}.`);
   }
+
   const size = schema.maxLength ?? SIZES.find((bytes) => accepts(schema, 'x'.repeat(bytes))) ?? 0;
   if (accepts(schema, 'x'.repeat(size + 1))) {
     throw new Error('A text has a limit that SIZES does not list.');
   }
+
   return [
     '',
     '\0',

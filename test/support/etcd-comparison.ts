@@ -40,6 +40,7 @@ export function comparable(request: Message, { header, ...response }: Message): 
     result['order'] = kvs.map((kv) => kv[field]);
     result['kvs'] = response['more'] ? kvs.length : kvs.toSorted((a, b) => a.key.compare(b.key));
   }
+
   if ('responses' in response) {
     const ops: Message[] = request[response['succeeded'] ? 'success' : 'failure'];
     result['responses'] = response['responses'].map((op: Message, at: number) =>
@@ -49,15 +50,18 @@ export function comparable(request: Message, { header, ...response }: Message): 
       ]),
     );
   }
+
   if ('grantedTTL' in response) {
     Object.assign(result, {
       TTL: Math.sign(response['TTL']),
       keys: response['keys'].toSorted(Buffer.compare),
     });
   }
+
   if ('leases' in response) {
     result['leases'] = response['leases'].map(({ ID }: Message) => String(ID)).sort();
   }
+
   return result;
 }
 
@@ -121,6 +125,7 @@ export class Comparison {
     if (draw.is(0.2)) return this.both('LeaseLeases', {});
     if (draw.is(0.2)) return this.keepAlive(draw.lease());
     if (draw.is(0.85)) return this.#watch();
+
     await this.endWatches();
     const revision = draw.someRevision();
     if (await this.both('Compact', { revision })) this.#compacted = revision;
@@ -137,12 +142,14 @@ export class Comparison {
     const groups =
       Math.ceil(LIMITS.changesPerRevision / LIMITS.transactionOperations) +
       this.draw.pick([1, 2, 3]);
+
     for (let group = 0; group < groups; group += 1) {
       const success = Array.from({ length: LIMITS.transactionOperations }, (_, at) => ({
         request_put: { key: keyOf(group, 2 * at) },
       }));
       await Promise.all([this.#ours, this.#real].map((client) => client.call('Txn', { success })));
     }
+
     const range = { key: keyOf(), range_end: keyOf(0xff), prev_kv: this.draw.is(0.5) };
     await this.openWatch({ ...range, key: keyOf(groups - 1), start_revision: 0 });
     const isDeleted = this.draw.is(0.5)
@@ -150,6 +157,7 @@ export class Comparison {
       : this.both('Txn', {
           success: [{ request_delete_range: range }, { request_put: { key: this.draw.key() } }],
         });
+
     expect(await isDeleted).toBe(true);
     const { revision } = this.draw;
     await this.endWatches();
@@ -195,14 +203,17 @@ export class Comparison {
         (response) => comparable(request, response),
         ({ code, details }) => ({ code, details }),
       );
+
     const ours = await ask(this.#ours);
     if (/duplicate key/.test(ours['details']) && mayHideDuplicate(textOf(method, request))) {
       return this.#count('not sent: duplicate key', 0);
     }
+
     const real = await ask(this.#real);
     if (!isDeepStrictEqual(ours, real)) {
       expect(ours, `call ${this.calls}: ${method} ${textOf(method, request)}`).toEqual(real);
     }
+
     this.draw.revision = Math.max(this.draw.revision, ours['revision'] ?? 0);
     this.#count(ours['details'] ?? method);
     return !('code' in ours);
@@ -245,6 +256,7 @@ export class Comparison {
     const [ours, real] = await Promise.all(
       streams.map(async (stream) => comparable({}, await stream.next())),
     );
+
     expect({ request, response: ours }).toEqual({ request, response: real });
     this.#count('Watch');
     if (ours?.['canceled'] === true) {

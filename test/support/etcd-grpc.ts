@@ -70,10 +70,12 @@ export class EtcdGrpc {
       responseDeserialize,
       this.#metadata,
     );
+
     const responses = on(
       call.on('error', () => {}),
       'data',
     );
+
     return {
       send: (request) => call.write(request),
       next: async () => (await responses.next()).value?.[0],
@@ -92,10 +94,12 @@ export class EtcdGrpc {
       { name },
       this.#metadata,
     );
+
     const responses = on(
       call.on('error', () => {}),
       'data',
     );
+
     return { next: async () => (await responses.next()).value?.[0], cancel: () => call.cancel() };
   }
 

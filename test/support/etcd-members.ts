@@ -75,6 +75,7 @@ export async function startEtcdMembers(options: EtcdMembersOptions = {}): Promis
     snapshots = [],
     etcdFlags = [],
   } = options;
+
   const dir = await mkdtemp(join(tmpdir(), 'raftkv-etcd-'));
   const { basePort, release } = await reservePorts();
   const scheme = isSecure ? 'https' : 'http';
@@ -87,9 +88,11 @@ export async function startEtcdMembers(options: EtcdMembersOptions = {}): Promis
     `--key-file=${file('server.key')}`,
     `--trusted-ca-file=${file('ca.crt')}`,
   ];
+
   const flags = isSecure
     ? ['--cacert', file('ca.crt'), '--cert', file('ann.crt'), '--key', file('ann.key')]
     : [];
+
   const commandLines: (readonly string[])[] = [];
   for (const [at, name] of names.entries()) {
     const identity = [
@@ -123,6 +126,7 @@ export async function startEtcdMembers(options: EtcdMembersOptions = {}): Promis
       ...etcdFlags,
     ]);
   }
+
   const processes: ChildProcess[] = [];
   const start = (at: number): Promise<void> => {
     const env = { ...process.env, ...FRUGAL_GO };
@@ -133,24 +137,29 @@ export async function startEtcdMembers(options: EtcdMembersOptions = {}): Promis
     processes[at] = member;
     return untilServing(member.stderr);
   };
+
   const stop = async (at: number, signal: NodeJS.Signals): Promise<void> => {
     const member = processes[at];
     if (member?.kill(signal) === true) await once(member, 'exit');
   };
+
   const etcdctl = async (...args: string[]): Promise<string> => {
     const endpoints = args.includes('--endpoints') ? [] : ['--endpoints', urls[0] ?? ''];
     return (await run('etcdctl', [...endpoints, ...flags, ...args])).stdout;
   };
+
   const close = async (): Promise<void> => {
     await Promise.all(processes.map((_, at) => stop(at, 'SIGKILL')));
     await Promise.all([release(), rm(dir, { recursive: true, force: true })]);
   };
+
   try {
     await Promise.all(names.map((_, at) => start(at)));
   } catch (error) {
     await close();
     throw error;
   }
+
   const endpoints = urls.map((url) => new URL(url).host);
   return { dir, urls, endpoints, processes, credentials, flags, etcdctl, stop, start, close };
 }
@@ -216,6 +225,7 @@ export async function portServingOnly(
               .pipe(socket);
           }),
         );
+
   const sockets = new Set<Socket>();
   server.on('connection', (socket) => sockets.add(socket.on('error', () => {})));
   await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -223,5 +233,6 @@ export async function portServingOnly(
     server.close();
     for (const socket of sockets) socket.destroy();
   };
+
   return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, close };
 }

@@ -45,12 +45,14 @@ export async function startEtcdWithUser(count: number): Promise<StoreWithUser> {
       name: 'app',
       perm: { permType: 'READWRITE', ...keysUnder(prefix) },
     });
+
   const setup = connect(endpoint);
   for (const name of ['root', 'app']) {
     await setup.call('UserAdd', { name, password: tokenOf(name), options: { no_password: false } });
     await setup.call('RoleAdd', { name });
     await setup.call('UserGrantRole', { user: name, role: name });
   }
+
   await grant(setup, 'a/');
   await setup.call('AuthEnable', {});
   const root = connect(endpoint, await logIn(endpoint, tokenOf('root'), 'root'));
@@ -78,6 +80,7 @@ export async function startNodesWithUser(count: number): Promise<StoreWithUser> 
     nodes.write('limited.token', line);
     return Promise.all(nodes.endpoints.map((_, at) => nodes.reload(at)));
   };
+
   return {
     endpoint: nodes.endpoints.at(-1) ?? '',
     root: nodes.client(count - 1),

@@ -87,15 +87,18 @@ export class EtcdRequests {
       if (this.is(0.1)) return this.someRevision();
       return this.is(0.01) ? -1 : 0;
     };
+
     const sort_target = this.is(0.5)
       ? 'KEY'
       : this.pick(['VERSION', 'CREATE', 'MOD', 'VALUE'] as const);
+
     const limit = this.pick([0, 0, 0, 1, 2, 5, -1]);
     const sort_order = this.pick(
       sort_target === 'KEY' || limit <= 0
         ? (['NONE', 'ASCEND', 'DESCEND'] as const)
         : (['ASCEND', 'DESCEND'] as const),
     );
+
     return {
       ...this.#bounds(),
       limit,
@@ -142,10 +145,12 @@ export class EtcdRequests {
           },
         };
       }
+
       return this.is(0.75)
         ? { request_put: this.put() }
         : { request_delete_range: this.deleteRange() };
     };
+
     return {
       compare: some(() => this.#compare()).slice(0, 2),
       success: some(op),
@@ -162,6 +167,7 @@ export class EtcdRequests {
       VALUE: { value: this.pick(VALUES) },
       LEASE: { lease: this.is(0.4) ? 0 : this.lease() },
     };
+
     const targets = ['VERSION', 'CREATE', 'MOD', 'VALUE', 'LEASE'] as const;
     const target = this.pick(targets);
     return {

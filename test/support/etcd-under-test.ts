@@ -19,6 +19,7 @@ export async function startEtcdUnderTest(
     detach: false,
     ...options,
   });
+
   const driver = await openLocalEtcdCluster(dir, file, { watch: true, ...hold });
   return {
     driver,

@@ -47,14 +47,17 @@ async function sendPut(
       status = `${headers['grpc-status']} ${headers['grpc-message'] ?? ''}`.trim();
     }
   };
+
   stream
     .on('response', note)
     .on('trailers', note)
     .on('error', () => {});
+
   stream.resume().end(frame);
   await new Promise((resolve) => stream.on('close', resolve));
   if (status === '0') return 'ok';
   if (stream.rstCode === constants.NGHTTP2_REFUSED_STREAM) return REFUSED;
+
   return status || `no status, reset with ${stream.rstCode}`;
 }
 

@@ -20,6 +20,7 @@ export function fakeChecks(
     if (promise.id === 'leader-completeness') {
       return { ...promise, state: 'not-yet', checked: 0, lastAt: null, detail: null };
     }
+
     const state = detail === null ? 'holds' : 'broken';
     return {
       ...promise,
@@ -29,6 +30,7 @@ export function fakeChecks(
       detail,
     };
   });
+
   return {
     promises,
     coverage: { from: 1, to: 1_284, behind: 12, skipped: 0 },

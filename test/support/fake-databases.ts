@@ -35,6 +35,7 @@ export function statusesOfDatabases(): ClusterStatus {
     election: null,
     configuration: { voters: fakeIds(3), outgoing: [], learners: [] },
   };
+
   const peers = ['n2', 'n3'].map((id) => fakePeer(id, 36_118));
   let status: ClusterStatus = {
     ...fakeClusterStatus(3),
@@ -42,6 +43,7 @@ export function statusesOfDatabases(): ClusterStatus {
     dir: null,
     term: asTerm(3),
   };
+
   for (const id of fakeIds(3)) {
     const node: Partial<ObservedNode> = {
       url: `https://${id}:2379`,
@@ -52,6 +54,7 @@ export function statusesOfDatabases(): ClusterStatus {
     const role: Partial<MemberStatus> = id === 'n1' ? { role: 'leader', peers } : {};
     status = withNode(status, id, node, { ...progress, ...role });
   }
+
   return {
     ...status,
     leader: asNodeId('n1'),
@@ -69,6 +72,7 @@ export function statusOfFullDatabase(): ClusterStatus {
     { database: databaseOfMiB(90, 95, 95), alarms: ['no-space'] },
     {},
   );
+
   const peers = [fakePeer('n2', 36_118), fakePeer('n3', 3_691)];
   const last = {
     commitIndex: asLogIndex(3_691),
@@ -76,5 +80,6 @@ export function statusOfFullDatabase(): ClusterStatus {
     lastIndex: asLogIndex(3_691),
     durableIndex: asLogIndex(3_691),
   };
+
   return withNode(withNode(full, 'n3', { state: 'paused', silence }, last), 'n1', {}, { peers });
 }

@@ -25,6 +25,7 @@ export async function fakeEtcd(
     revision: '9',
     raft_term: '2',
   };
+
   const server = createServer((request, response) => {
     request.resume();
     const { authorization: token, 'grpc-metadata-hasleader': hasLeader } = request.headers;
@@ -33,15 +34,18 @@ export async function fakeEtcd(
       token,
       ...(hasLeader === 'true' && { needsLeader: true }),
     };
+
     requests.push(asked);
     const body = answer(asked);
     if (body === null) return;
     if (typeof body === 'string') return void response.end(body);
     if (body === undefined && request.method === 'GET') return void response.writeHead(404).end();
+
     response
       .writeHead(body !== undefined && 'code' in body ? 400 : 200)
       .end(JSON.stringify({ header, ...body }));
   });
+
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const close = (): void => void server.close().closeAllConnections();
   onTestFinished(close);

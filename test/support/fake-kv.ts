@@ -82,6 +82,7 @@ export class FakeStore extends FakeService {
           }
         : { type: 'put', key, value, request: null },
     );
+
     assert(
       reply.type === 'put' || reply.type === 'transaction',
       'the store accepts what a test puts',
@@ -103,6 +104,7 @@ export class FakeStore extends FakeService {
       store.restore(own);
       this.#staleStores.set(node, store);
     }
+
     const parts = createEmptyParts();
     this.#rows.clear();
     for (const kv of kvs) {
@@ -116,10 +118,12 @@ export class FakeStore extends FakeService {
       }
       this.#rows.set(kv.key, kv);
     }
+
     this.machine = new KvMachine({
       ...parts,
       revision: asRevision(Math.max(0, ...kvs.map(({ modRevision }) => modRevision))),
     });
+
     this.index = this.machine.revision + 1;
   }
 }

@@ -79,6 +79,7 @@ export class FakeNode {
       },
       REAL_DIAL_HOST,
     );
+
     const handlers =
       options.handlers ??
       createPublicRpcHandlers({
@@ -89,6 +90,7 @@ export class FakeNode {
         forwarder,
         clock: realClock,
       });
+
     const accepted: RpcSocket[] = [];
     const bugs: unknown[] = [];
     const onConnection = (socket: WebSocket, identity: AuthenticatedCaller): void => {
@@ -97,6 +99,7 @@ export class FakeNode {
         else options.onPeer(identity.node, socket);
         return;
       }
+
       const { role } = identity;
       const limits = options.rpcLimits ?? {};
       const admission = options.admission === undefined ? {} : { admission: options.admission };
@@ -112,6 +115,7 @@ export class FakeNode {
         }),
       );
     };
+
     const server = await startWebSocketServer({
       self,
       clusterId: CLUSTER,
@@ -128,6 +132,7 @@ export class FakeNode {
       connections: options.connections,
       handshakeMs: options.handshakeMs,
     });
+
     const node = new FakeNode(service, server, accepted, bugs, forwarder);
     service.known = { id: self, url: node.url };
     return node;

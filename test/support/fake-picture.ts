@@ -141,6 +141,7 @@ export function fakeClusterStatus(
       fakeStatus(id, { ...log, term: at, role, peers, election, votedFor: asNodeId('n1') }, ids),
     );
   });
+
   return {
     name: 'demo',
     dir: '/home/user/.raftkv/demo',

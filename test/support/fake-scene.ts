@@ -29,6 +29,7 @@ export function sceneStatus(): ClusterStatus {
     fakePeer('n4', 1266, { state: 'probe' }),
     fakePeer('n5', 1281),
   ];
+
   status = withNode(status, 'n1', {}, { peers });
   status = withNode(status, 'n3', {}, fakeLog(SCENE_TERMS.slice(0, 1285), 1280));
   status = withNode(
@@ -37,6 +38,7 @@ export function sceneStatus(): ClusterStatus {
     { state: 'down' },
     { ...fakeLog([...SCENE_TERMS.slice(0, 1266), 6, 6], 1266) },
   );
+
   status = withNode(
     status,
     'n5',
@@ -49,6 +51,7 @@ export function sceneStatus(): ClusterStatus {
       election: { elapsedMs: asMillis(350), timeoutMs: asMillis(700) },
     },
   );
+
   const faults = [
     fakeFault(1, 'kill n4', { since: FAKE_NOW - 14_000 }),
     fakeFault(2, 'link n3 n2 --delay 80ms..120ms --both', {
@@ -57,6 +60,7 @@ export function sceneStatus(): ClusterStatus {
     }),
     fakeFault(3, 'isolate n5', { since: FAKE_NOW - 3_000, until: FAKE_NOW + 57_000 }),
   ];
+
   return { ...status, faults };
 }
 
@@ -87,5 +91,6 @@ export function sceneDriver(): FakeDriver {
           });
     driver.kv.set(`user:${String(i).padStart(5, '0')}`, value);
   }
+
   return driver;
 }

@@ -78,6 +78,7 @@ export class FakeService implements NodeKvService, NodeAdminService {
     this.#mustLead();
     this.proposed.push(command);
     if (this.intercept !== null) return this.intercept(command);
+
     const { reply } = this.apply(command);
     // A replica passes the whole entry, of which clients must see only the index and the term.
     const entry = {
@@ -87,6 +88,7 @@ export class FakeService implements NodeKvService, NodeAdminService {
       kind: 'command',
       data: 'secret',
     };
+
     return { reply, at: entry };
   }
 

@@ -35,10 +35,12 @@ export function* checkOutageLengths(cluster: LocalConsole): Generator<string> {
   const { commits, env, isIdle, session } = cluster;
   const { state } = session;
   if (isIdle) return;
+
   const gaps = listGaps(commits).flatMap((ms, i) => [
     ms,
     ms + cluster.hidesLinkMs(commits[i] ?? 0),
   ]);
+
   const openMs = env.now - (commits.at(-1) ?? 0);
   const text = ['overview', 'events', 'faults'].map((view) => readView(state, view)).join('\n');
   for (const [said, words, isBound, minutes = 0, seconds] of text.matchAll(LENGTH)) {
@@ -63,12 +65,14 @@ export async function checkSpares(cluster: LocalConsole): Promise<readonly strin
   const [said, count] =
     /Writes survive (\d+) more/.exec(readView(cluster.session.state, 'overview')) ?? [];
   if (said === undefined) return [];
+
   const { faults, nodes } = cluster.env.driver.status();
   const weight = (id: string): number =>
     faults.filter((fault) => fault.nodes.some((each) => each === id)).length;
   const running = nodes
     .filter(({ state }) => state === 'up')
     .toSorted((a, b) => weight(a.id) - weight(b.id));
+
   cluster.isIdle = false;
   await cluster.pass(2 * FRAME_MS);
   for (const { id } of running.slice(0, Number(count))) cluster.signal(id, 'kill');
@@ -87,6 +91,7 @@ export async function followAdvice(cluster: LocalConsole): Promise<readonly stri
         ? [step.name, ...step.args].join(' ')
         : [],
     );
+
   const nameOf = ({ faults = [], kind, nodes }: Finding): string =>
     [kind, ...nodes, ...faults.map(({ id }) => id)].join();
   for (let round = 0; round < 5; round += 1) {
@@ -98,6 +103,7 @@ export async function followAdvice(cluster: LocalConsole): Promise<readonly stri
       return [`"${linesOf(finding).join(', ')}" does not end "${finding.text}"`];
     }
   }
+
   return ['the advice does not end'];
 }
 
@@ -110,6 +116,7 @@ export function* checkRunningNodes({
   const running: readonly string[] = env.driver
     .status()
     .nodes.flatMap(({ id, state: real }) => (real === 'up' || starts.has(id) ? id : []));
+
   for (const { kind, remedy, text } of problemsOf(state)) {
     const steps = remedy.filter(({ when }) => when === undefined);
     if (
@@ -136,17 +143,20 @@ export function* checkCauses(cluster: LocalConsole): Generator<string> {
   const hung = truth.faults.flatMap(({ action, nodes }) =>
     action.type === 'disk' && action.effect.hang ? nodes : [],
   );
+
   if (
     new Set(hung).size >= majority(truth.nodes.length) &&
     /election (starts soon|in progress)|Writes (work|survive)/.test(overview)
   ) {
     yield 'most disks hang, but writes or an election are promised';
   }
+
   const captions =
     overview.split('\n').find((line) => /minority|majority/.test(line) && line.includes('╳')) ?? '';
   if ((captions.match(/minority/g)?.length ?? 0) > 1 && truth.faults.length === 1) {
     yield 'both sides of a partition are called a minority';
   }
+
   for (const { id, state, status } of truth.nodes) {
     if (state !== 'up' || status === null) continue;
     if (new RegExp(`[╰┗][─━] pause ${id}`).test(overview)) {

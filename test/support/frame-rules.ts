@@ -47,6 +47,7 @@ function checkRoles({ status }: State): readonly string[] {
       if (own.role === 'leader' && other.role === 'leader' && own.term === other.term) {
         return `term ${own.term} has two leaders`;
       }
+
       const hasNotWon =
         other.term < own.term || (other.term === own.term && other.role === 'candidate');
       return own.leader === other.id && hasNotWon
@@ -65,6 +66,7 @@ const extentOf = (row: Row): number =>
 function checkLogs(state: State): readonly string[] {
   const leader = findLeaderNode(state.status);
   if (leader === null || !isReporting(leader)) return [];
+
   const hasEntries = doesClusterReportLogEntries(state.status);
   const rows = hasEntries ? drawLogs(state, { width: 118, height: 20 }, UTF8_GLYPHS) : [];
   const drawn = (id: string): number =>
@@ -81,6 +83,7 @@ function checkLogs(state: State): readonly string[] {
 function checkLinks(state: State): readonly string[] {
   const { cuts } = computeConnectivity(state.status);
   if (cuts.size === 0) return [];
+
   const ids = state.status.nodes.map(({ id }) => id);
   const text = screenText({ ...state, view: 'links', overlay: null });
   return ids.flatMap((from) => {
@@ -119,18 +122,21 @@ function checkOutage(state: State): readonly string[] {
   const writes = plainText(
     drawTimePanel(state, { width: 120, height: SHORT_TIMELINE_ROWS }, UTF8_GLYPHS)[0] ?? [],
   );
+
   const columnsSince = (time: number): string =>
     writes.slice(Math.floor(time / 500) - 2 * Math.floor(wall / 1_000) - 2);
   const notes = events.items.filter(({ kind }) => kind === 'note');
   const news = notes
     .filter(({ time }) => time === wall)
     .map(({ text }) => text.replace(/; expected: .*/, ''));
+
   const lastReport = notes.findLast(({ text }) => text.startsWith('writes '))?.text ?? '';
   const pause = /writes paused for (\S+ s)/.exec(news.join())?.[1];
   const leaderAt = (time: number) => metrics.phases.findLast(({ at }) => at < time)?.leader;
   const kill = status.faults.findLast(
     ({ kind, nodes, since }) => kind === 'kill' && nodes.some((id) => id === leaderAt(since)),
   );
+
   const isReplaced =
     kill !== undefined && wall - kill.since < 30_000 && status.leader !== leaderAt(kill.since);
   const claims = {
@@ -145,6 +151,7 @@ function checkOutage(state: State): readonly string[] {
     'the timeline has no gap where the leader was killed':
       isReplaced && status.leader !== null && !columnsSince(kill.since).includes('━'),
   };
+
   return Object.entries(claims).flatMap(([claim, isFalse]) => (isFalse ? claim : []));
 }
 
@@ -186,9 +193,11 @@ export function findFalseKeyClaims(
   const [title = '', ...below] = lines
     .slice(lines.findIndex((line) => line.includes('─ KEYS')))
     .map((line) => line.split(/││|┬┬|╮╭/)[0] ?? '');
+
   const newest = (stores.get(state.status.leader ?? '') ?? []).toSorted(
     (a, b) => b.modRevision - a.modRevision,
   );
+
   const find = (kvs: readonly KeyValue[], name: string): KeyValue | undefined =>
     kvs.find(({ key }) => key === name);
   const rows = below.flatMap((line) => {
@@ -197,9 +206,11 @@ export function findFalseKeyClaims(
     const kv = find(newest, name);
     return kv === undefined ? [] : { kv, value, other };
   });
+
   const behind = [...stores.values()].find((kvs) =>
     kvs.every(({ modRevision }) => modRevision < (newest[0]?.modRevision ?? 0)),
   );
+
   const differs = (kv: KeyValue): boolean =>
     behind !== undefined && find(behind, kv.key)?.modRevision !== kv.modRevision;
   const isNewest = rows.every(({ kv }, i) => kv.modRevision === newest[i]?.modRevision);
@@ -226,5 +237,6 @@ export function findFalseKeyClaims(
     'a node is behind, but no row differs':
       behind !== undefined && !rows.some(({ kv }) => differs(kv)),
   };
+
   return Object.entries(claims).flatMap(([claim, isFalse]) => (isFalse ? claim : []));
 }

@@ -35,6 +35,7 @@ export async function inCluster(
     timeouts: 'none',
     wrongList: null,
   };
+
   const cluster = simCluster({
     random,
     segmentBytes: 1_048_576,
@@ -42,6 +43,7 @@ export async function inCluster(
     differences,
     ...options,
   });
+
   const machine = clientMachine(cluster);
   const kv = machine.connect();
   const pause = (ms: number): Promise<void> => sleep(machine.runtime.clock, ms);
@@ -55,6 +57,7 @@ export async function inCluster(
     node.start();
     await pause(3_000);
   };
+
   const callAt: World['callAt'] = async ({ id }, method, params) => {
     const listeners = { onNotification: () => {}, onClose: () => {} };
     const connection = await machine.dial({
@@ -66,6 +69,7 @@ export async function inCluster(
     });
     return connection.request(method, params, 1_000);
   };
+
   await runTest(cluster, async () => {
     await kv.openSession({});
     await pause(200);

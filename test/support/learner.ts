@@ -58,6 +58,7 @@ export async function learn(
     learner.signal === undefined
       ? leaving.signal
       : AbortSignal.any([leaving.signal, learner.signal]);
+
   const run = new LessonRun({
     lesson,
     env,
@@ -76,8 +77,10 @@ export async function learn(
           setImmediate(() => run.input({ type: 'repeat' }));
         }
       }
+
       const turn = `${page.page} ${page.kind}`;
       if (turn === answered) return;
+
       const input = learner.react(page);
       if (input !== null) answered = turn;
       if (input !== null) {
@@ -88,6 +91,7 @@ export async function learn(
       }
     },
   });
+
   await run.run();
   return { pages: [...pages.values()], progress };
 }

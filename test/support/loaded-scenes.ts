@@ -19,6 +19,7 @@ export function partitionedUnderLoad(): ClusterStatus {
   const peers = ['n2', 'n3', 'n4', 'n5'].map((id, i) =>
     i < 2 ? fakePeer(id, 3_500) : fakePeer(id, 0, { state: 'probe' }),
   );
+
   status = withNode(status, 'n1', {}, { peers });
   for (const id of ['n4', 'n5']) {
     const votes = { granted: ['n4', 'n5'].map(asNodeId), refused: [] };
@@ -37,5 +38,6 @@ export function partitionedUnderLoad(): ClusterStatus {
       },
     );
   }
+
   return { ...status, faults: [fakeFault(1, 'partition n1,n2,n3 / n4,n5')] };
 }

@@ -83,6 +83,7 @@ export class LocalConsole {
       dir: '/demo',
       nodes: env.driver.status().nodes,
     });
+
     this.status = this.#statuses.status;
     env.driver.onEvent((event) => {
       const text =
@@ -91,6 +92,7 @@ export class LocalConsole {
         words.describe(event.node, event.time, event.raft, env.countVoters(event.node));
       if (text) this.events.push({ ...event, ...text });
     });
+
     host.control = async (id, verb) => {
       if (verb === 'kill' || verb === 'stop') this.starts.delete(id);
       this.#thaw(id);
@@ -100,17 +102,20 @@ export class LocalConsole {
       this.#pids.set(id, Math.round(env.now));
       return null;
     };
+
     // Faults of clients spare the console, so an entry in the ledger is all that it sees of them.
     const clients = new FaultController(
       Object.assign(host, { clientFaultSupport: async () => 'selective' as const }),
       'console',
     );
+
     const driver: ClusterDriver = {
       ...env.driver,
       actionGroups: [...env.driver.actionGroups, 'client-faults'],
       act: (action) => (isClientFaultAction(action) ? clients.set(action) : env.driver.act(action)),
       status: () => this.status,
     };
+
     this.session = new ConsoleSession(
       { size: { columns: 120, rows: 40 }, wall: 0, capabilities: capabilitiesOf(driver) },
       driver,
@@ -190,6 +195,7 @@ export class LocalConsole {
       staysLearner: false,
       force: true,
     } as const;
+
     this.env.driver.act(action).catch(() => {});
     void this.#host.control(id, 'kill');
     void this.#host.control(id, 'start');
@@ -208,6 +214,7 @@ export class LocalConsole {
     const { now } = this.env;
     const cluster = this.#statuses.status;
     if (old.status === null && old.pid === null && !this.starts.has(old.id)) return;
+
     if (old.pid !== null && next.pid !== old.pid) {
       const kill = cluster.faults.findLast(
         ({ kind, nodes }) => ['kill', 'power-loss'].includes(kind) && nodes.includes(old.id),
@@ -218,12 +225,14 @@ export class LocalConsole {
         time: kill?.since ?? now,
       });
     }
+
     const { events, outsidePause } = describeRunChange(old, next, {
       cluster,
       events: this.events,
       wall: now,
       now,
     });
+
     for (const event of events) this.#report(old.id, 'process', event);
     if (outsidePause !== undefined) this.#statuses.addOutsidePause(outsidePause);
   }
@@ -249,6 +258,7 @@ export class LocalConsole {
     const isNoticed =
       now - frozenAt > NOTICED_MS ||
       this.events.some(({ raft, time }) => time > frozenAt && raft?.type === 'election');
+
     const isStalled = real === 'paused' && !isNoticed && own.every(({ type }) => type !== 'pause');
     const state = isStalled || startMs >= START.spawnedMs ? 'up' : real;
     const statuses = this.#statuses;
@@ -258,25 +268,31 @@ export class LocalConsole {
     if (old !== null && (old.state !== state || old.pid !== process.pid)) {
       this.#reportProcess(old, process);
     }
+
     if (state !== 'down') {
       statuses.updateNode(id, { exitReason: undefined });
     } else if (own.some((action) => action.type === 'disk' && action.effect.fail !== null)) {
       statuses.updateNode(id, { exitReason: EXIT_REASON });
     }
+
     if (startMs >= START.silentMs || this.late.has(id)) {
       statuses.updateNode(id, { silence: NO_ANSWER });
     }
+
     const status = driver.reportedStatus(id);
     if (status === null || this.late.has(id)) return;
+
     const stall = this.#stalls.get(id);
     const loopDelay =
       stall !== undefined && now < stall.until
         ? { p99Ms: stall.ms, maxMs: stall.ms }
         : status.loopDelay;
+
     const wallTime = own.reduce(
       (time, action) => time + (action.type === 'clock' ? action.effect.offsetMs : 0),
       now,
     );
+
     const uptimeMs = asMillis(status.uptimeMs + (this.#pids.has(id) ? 0 : FIRST_UPTIME_MS));
     const isDialed = (peer: NodeId): boolean =>
       now - (this.#pids.get(peer) ?? Number.NEGATIVE_INFINITY) > START.dialedMs;
@@ -284,6 +300,7 @@ export class LocalConsole {
       ...link,
       connected: link.connected && isDialed(link.peer),
     }));
+
     // Only real nodes are told which of their restarts were commands.
     statuses.updateNode(id, {
       status: { ...status, links, loopDelay, uptimeMs, wallTime, restarts: undefined },
@@ -308,15 +325,18 @@ export class LocalConsole {
         time,
       });
     }
+
     statuses.updateFaults(truth.faults, truth.endedFaults);
     for (const node of truth.nodes) this.#observe(node, truth);
     for (const node of statuses.status.nodes) {
       statuses.updateNode(node.id, judgeSilentNode(node, statuses.status.nodes, true));
     }
+
     const commitIndex = Math.max(
       this.#commitIndex,
       ...truth.nodes.map(({ status }) => status?.commitIndex ?? 0),
     );
+
     if (commitIndex > this.#commitIndex) this.commits.push(now);
     this.#commitIndex = commitIndex;
     this.status = statuses.status;
@@ -331,6 +351,7 @@ export class LocalConsole {
       now,
       wall: now,
     });
+
     this.onFrame();
   }
 }

@@ -95,6 +95,7 @@ export class LogWorld {
       first === undefined
         ? before.entries
         : [...before.entries.slice(0, first.index - 1), ...batch.entries];
+
     const commit = Math.max(before.commit, Math.min(batch.commit, entries.length));
     this.states.push({ hardState: batch.hardState ?? before.hardState, entries, commit });
     const place = this.states.length - 1;
@@ -116,6 +117,7 @@ export class LogWorld {
           repairFrom: null,
         }
       : hardState;
+
     const current =
       state.term === 0 ? { term: asTerm(1), votedFor: null, repairFrom: null } : state;
     const replace = random.next() < 0.2 && entries.length > commit;
@@ -124,6 +126,7 @@ export class LogWorld {
     const batch = Array.from({ length: count }, (_, i) =>
       this.#entry(random, from + i, current.term),
     );
+
     const last = count === 0 ? entries.length : from + count - 1;
     return {
       hardState: current === hardState ? null : current,
@@ -152,6 +155,7 @@ export class LogWorld {
     if (now <= highest || votedFor !== null || repairFrom !== now) {
       return `term ${now}, vote ${votedFor}, repair from ${repairFrom}`;
     }
+
     const text = Array.from(entries, (entry) => JSON.stringify(entry));
     // A batch that is not whole leaves the beginning of the log that it made.
     const wasThere = this.states.some((state) =>
@@ -160,6 +164,7 @@ export class LogWorld {
     if (!wasThere) {
       return `${entries.length} entries came back that were never the beginning of a log`;
     }
+
     const committed = this.newest.entries
       .slice(0, commitHint)
       .map((entry) => JSON.stringify(entry));
@@ -169,6 +174,7 @@ export class LogWorld {
     if (damage !== null && damage.firstLost !== entries.length + 1) {
       return `lost from ${damage.firstLost} on, of ${entries.length}`;
     }
+
     return null;
   }
 
@@ -183,14 +189,17 @@ export class LogWorld {
     if (match === undefined) {
       return `${recovered.entries.length} entries came back that never followed an acknowledged batch`;
     }
+
     const { term: t, votedFor } = recovered.hardState;
     if (!allowed.some(({ hardState }) => hardState.term === t && hardState.votedFor === votedFor)) {
       return `hard state ${t} ${votedFor}`;
     }
+
     const commits = Math.max(...this.states.map(({ commit }) => commit));
     if (recovered.commitHint > Math.min(commits, recovered.entries.length)) {
       return `commit hint ${recovered.commitHint}`;
     }
+
     return null;
   }
 }

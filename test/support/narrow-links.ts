@@ -42,6 +42,7 @@ export async function onLinks(
     regions: REGIONS,
     bytesPerMs,
   };
+
   const cluster = simCluster({ nodes, distances, valuesRepeat: true });
   cluster.network.frameBytesPerMs = bytesPerMs;
   const machine = clientMachine(cluster);
@@ -50,12 +51,14 @@ export async function onLinks(
     if (error instanceof RpcError) errors.push(error.kind);
     throw error;
   };
+
   const connect: World['connect'] = (options) =>
     machine.connect(
       (_node, send) => (method, params, timeoutMs) =>
         send(method, params, timeoutMs).catch(noteError),
       options,
     );
+
   const kv = connect();
   const pause = (ms: number): Promise<void> => sleep(machine.runtime.clock, ms);
   const run = async (): Promise<void> => {
@@ -66,6 +69,7 @@ export async function onLinks(
     const followers = cluster.voters.filter((node) => node !== leader);
     await test({ kv, connect, machine, cluster, leader, followers, pause, errors });
   };
+
   await runTest(cluster, run, 60_000);
 }
 
@@ -112,10 +116,12 @@ export async function putBurst(
     onNotification: () => {},
     onClose: () => {},
   });
+
   const value = 'x'.repeat(valueBytes);
   const puts = Array.from({ length: count }, (_, at) =>
     connection.request('kv.put', { key: `k${at}`, value }, 6_000),
   );
+
   return (await Promise.allSettled(puts)).filter(({ status }) => status === 'fulfilled').length;
 }
 

@@ -88,24 +88,29 @@ export async function imitateNewerEtcd(endpoint: string): Promise<Relay> {
     const name = METHOD_NAMES.find(
       (each) => each in DIFFERENCES && grpcMethod(each).path === near.url,
     );
+
     const request: Buffer[] = [];
     const far = member.request(near.headers).on('error', () => reply.destroy());
     near.on('data', (part: Buffer) => request.push(part)).pipe(far);
     reply.writeHead(200, { 'content-type': 'application/grpc' });
     reply.on('close', () => far.destroy());
+
     // A refusal has its status in the headers.
     const passStatus = (fields: object) =>
       reply.addTrailers(
         Object.fromEntries(Object.entries(fields).filter(([field]) => field.startsWith('grpc-'))),
       );
+
     far.on('response', passStatus).on('trailers', passStatus);
     (name === undefined ? far : far.pipe(rewrite(name, request))).pipe(reply);
   });
+
   server.on('session', (session) => sessions.add(session));
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const close = () => {
     server.close();
     for (const session of sessions) session.destroy();
   };
+
   return { endpoint: `127.0.0.1:${(server.address() as AddressInfo).port}`, close };
 }

@@ -61,18 +61,21 @@ function describe({ message: kind, stack = '' }: Pick<Error, 'message' | 'stack'
 afterAll(async () => {
   const fakeTimers = vi.isFakeTimers() ? ['fake timers'] : [];
   vi.useRealTimers();
+
   // Node reports the end of a resource in the next turn.
   await nextTurn();
   const findLeaks = () => [
     ...[...open.values()].flatMap(describe),
     ...(hasSpawned ? markedProcesses() : []),
   ];
+
   const deadline = performance.now() + GRACE_MS;
   let found = findLeaks();
   while (found.length > 0 && performance.now() < deadline) {
     await sleep(10);
     found = findLeaks();
   }
+
   hook.disable();
   const leaks = new Set([...fakeTimers, ...found]);
   if (leaks.size > 0) throw new Error(`left behind: ${[...leaks].join('; ')}`);

@@ -31,11 +31,13 @@ class LoggingStore extends FakeService {
     ) {
       throw new RpcError('OVERLOADED');
     }
+
     const before = this.machine.revision;
     const reply = super.propose(command);
     if (this.machine.revision > before) {
       this.applied.push(Number(/#(\d+)/.exec(JSON.stringify(command))?.[1]));
     }
+
     return reply;
   }
 }
@@ -59,6 +61,7 @@ export function connect(
     forwarder: null,
     clock: realClock,
   });
+
   const context = { role: 'client', connection: { callerName: null } } as unknown as RpcCallContext;
   const request = async (method: string, params: Record<string, unknown>): Promise<unknown> => {
     if (method === 'node.role') return { id: self, role: 'leader', term: 1, leader: self };
@@ -66,21 +69,25 @@ export function connect(
     if ('consistency' in params) return reads(serve, params);
     return 'session' in params ? network(serve, params) : serve();
   };
+
   const dial = async () => ({
     open: true,
     request: (method: string, params: object) => request(method, { ...params }),
     close: () => {},
   });
+
   const kv = new ClusterClient({
     endpoints: [{ id: self, url: 'ws://127.0.0.1/n1' }],
     token: 'secret',
     dial,
     ...options,
   });
+
   onTestFinished(() => {
     kv.close();
     vi.useRealTimers();
   });
+
   return { kv, store };
 }
 

@@ -31,6 +31,7 @@ export async function writeOtherData(
   const applied = [...entries].filter(
     ({ index }) => index > (snapshot?.snapshot.last.index ?? 0) && index <= commitHint,
   );
+
   for (const entry of applied) {
     if (entry.kind !== 'command') continue;
     const command = decodeKvCommand(entry.data);
@@ -41,21 +42,25 @@ export async function writeOtherData(
       entry.time,
     );
   }
+
   const last = applied.at(-1);
   if (last === undefined || machine.get(key)?.value !== value) {
     throw new Error(`${key} was not written since the last snapshot`);
   }
+
   const configuration = {
     voters: file.nodes.map((node) => asNodeId(node.id)),
     outgoing: [],
     learners: [],
   };
+
   const head = { last: { index: last.index, term: last.term }, time: last.time, configuration };
   await new Promise<void>((resolve, reject) => {
     snapshots.write(head, createSnapshotChunkSource(machine, 65_536), (error, _) =>
       error === null ? resolve() : reject(error),
     );
   });
+
   await new Promise<void>((resolve) => store.close(() => resolve()));
 }
 
@@ -67,6 +72,7 @@ function open(dir: string, { clusterId }: ClusterConfig, id: string): Promise<Op
     nodeId: asNodeId(id),
     alone: false,
   };
+
   return new Promise((resolve, reject) => {
     openRaftLogStore(options, (error, opened) =>
       error === null ? resolve(opened) : reject(error),

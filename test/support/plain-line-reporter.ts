@@ -30,11 +30,13 @@ export default class PlainLineReporter implements Reporter {
         if (state === 'failed') failures.push(`${file} > ${test.fullName}: ${errors[0]?.message}`);
       }
     }
+
     const unmet = modules.flatMap(findUnmet);
     const skipped = unmet.map(describeSkipped);
     if (unmet.some((each) => each.meta().missingPrograms !== undefined)) {
       skipped.push('On Debian and Ubuntu, .ci/install-programs installs the missing programs.\n');
     }
+
     const lines = failures.map((failure) => `FAILED ${failure.split('\n')[0]}\n`);
     process.stdout.write(
       `\n${[this.#note, ...skipped, ...lines].join('')}${passed} passed, ${failures.length} failed\n`,

@@ -50,6 +50,7 @@ export class PlainTerminal {
     const count = Number(parameters.split(';')[0] || 1);
     const last = this.#cells.length - 1;
     if (final === 'm') return;
+
     if (final === 'A') {
       this.#y = Math.max(0, this.#y - count);
     } else if (final === 'B') {

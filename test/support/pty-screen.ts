@@ -34,12 +34,14 @@ export class PtyScreen {
       allowProposedApi: true,
       scrollback: 0,
     });
+
     const [program = '', ...words] = [
       ...via,
       process.execPath,
       resolve(ROOT, 'bin/raftkv-tui.js'),
       ...args,
     ];
+
     this.#pty = spawn(program, words, {
       name: 'xterm-256color',
       cols: columns,
@@ -56,10 +58,12 @@ export class PtyScreen {
         CI: 'true',
       },
     });
+
     this.#pty.onData((data) => {
       this.#written += data;
       this.#terminal.write(data, () => this.#poll());
     });
+
     this.exited = new Promise((done) => {
       this.#pty.onExit(({ exitCode }) => {
         this.#done = true;

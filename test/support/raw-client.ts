@@ -30,6 +30,7 @@ export function frame(shape: FrameShape): Buffer {
     long.writeBigUInt64BE(BigInt(length));
     head.push(maskBit | 127, ...long);
   }
+
   // A mask of zeros is as good as any to a server.
   return Buffer.concat([Buffer.from(head), masked ? Buffer.alloc(4) : Buffer.alloc(0), payload]);
 }
@@ -124,6 +125,7 @@ export class RawClient {
       }
       at += head + length;
     }
+
     return null;
   }
 
@@ -146,8 +148,10 @@ export function upgradeRequest(
     Authorization: `Bearer ${TOKENS.client}`,
     ...headers,
   };
+
   const lines = Object.entries(all).flatMap(([name, value]) =>
     value === null ? [] : [`${name}: ${value}`],
   );
+
   return `GET ${path} HTTP/1.1\r\n${lines.join('\r\n')}\r\n\r\n`;
 }

@@ -52,18 +52,21 @@ export class RawCluster implements Disposable {
     const handlers = new Map([
       ['kv.event', (params: unknown) => onEvents(parseNotificationParams('kv.event', params))],
     ]);
+
     const token = await readAccessToken(this.#dir, 'admin');
     const dial: DialHost['dial'] = (options, take) =>
       dialWebSocket(options, (webSocket) => {
         this.#webSockets.push(webSocket);
         return take(webSocket);
       });
+
     const url = this.#nodes[node]?.url ?? '';
     const socket = await connectRpcSocket(
       { url, token },
       { handlers, log: () => {} },
       { clock: realClock, dial },
     );
+
     this.#sockets.push(socket);
     return socket;
   }

@@ -50,6 +50,7 @@ export function watchElections(changes: Partial<State> = {}, text?: string): Con
     });
     if (text !== undefined && events.some((event) => event.text.includes(text))) break;
   }
+
   session.take({ type: 'trace', trace: MESSAGES });
   return session;
 }

@@ -117,6 +117,7 @@ export async function playScene(name: string, size: Size): Promise<ConsoleSessio
     session.take({ type: 'lesson', shown: lesson.page });
     session.take({ type: 'trace', trace: { ...EMPTY_MESSAGE_TRACE, rows: lesson.messages } });
   }
+
   for (const { time, status, events } of frames) {
     session.cluster.setClusterStatus(status);
     session.take({
@@ -131,6 +132,7 @@ export async function playScene(name: string, size: Size): Promise<ConsoleSessio
     });
     await new Promise((resolve) => setImmediate(resolve));
   }
+
   await session.send({ type: 'clock', now: 0, wall: FAKE_NOW });
   return session;
 }

@@ -66,11 +66,13 @@ function createCluster({ from, isFixed, limits, megabytes }: ReturnOptions): Sim
     'inflightCatchUpBytes',
     'inflightBytes',
   ] as const;
+
   const scaled = Object.fromEntries(sizes.map((name) => [name, LIMITS[name] / SCALE]));
   const fixed =
     from === 'log'
       ? { inflightBytes: LIMITS.inflightCatchUpBytes / SCALE }
       : { maxInflightPieces: 0 };
+
   return simCluster({
     valuesRepeat: true,
     replicaSettings: {
@@ -91,6 +93,7 @@ export async function measureReturn(options: ReturnOptions): Promise<ReturnFigur
     otherRoundTripMs = roundTripMs,
     uplinkMbits,
   } = options;
+
   const cluster = createCluster(options);
   const { network, queue } = cluster;
   const machine = clientMachine(cluster);
@@ -106,6 +109,7 @@ export async function measureReturn(options: ReturnOptions): Promise<ReturnFigur
       writes = { count: writes.count + 1, totalMs: writes.totalMs + queue.now - startedAt };
     }
   };
+
   const figures = Promise.withResolvers<ReturnFigures>();
   const run = async (): Promise<void> => {
     await put('first', 0);
@@ -117,14 +121,17 @@ export async function measureReturn(options: ReturnOptions): Promise<ReturnFigur
       leader !== null && replica != null && node !== undefined && other !== undefined,
       'three nodes run',
     );
+
     const reach = async (index: number): Promise<void> => {
       while ((node.replica?.appliedIndex ?? 0) < index) await pause(10);
     };
+
     node.crash();
     await pause(1_500);
     for (let key = 0; key < (megabytes * 1e6) / ENTRY_BYTES; key += 1) {
       await put(`key${key}`, ENTRY_BYTES);
     }
+
     const missedIndex = replica.appliedIndex;
     if (from === 'snapshot') replica.requestSnapshot();
     network.delay(leader.id, node.id, roundTripMs);
@@ -133,6 +140,7 @@ export async function measureReturn(options: ReturnOptions): Promise<ReturnFigur
     for (let writer = 0; load !== undefined && writer < load.writers; writer += 1) {
       keepWriting(`writer${writer}`, load.valueBytes).catch(() => {});
     }
+
     await pause(1_500);
     const { elections } = cluster;
     node.start();
@@ -145,9 +153,11 @@ export async function measureReturn(options: ReturnOptions): Promise<ReturnFigur
       meanWriteMs: writes.totalMs / writes.count,
       elections: cluster.elections - elections,
     };
+
     if (uplinkMbits === undefined) await reach(replica.appliedIndex);
     figures.resolve({ ...times, snapshots: cluster.snapshots.installed });
   };
+
   await runTest(cluster, run, 300_000);
   return figures.promise;
 }

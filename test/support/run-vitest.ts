@@ -14,12 +14,14 @@ export function runVitest(files: Record<string, string>): string[] {
   for (const [name, source] of Object.entries(files)) {
     writeFileSync(join(root, `${name}.test.js`), source);
   }
+
   const test = {
     globals: true,
     setupFiles: [join(import.meta.dirname, 'no-leaks.ts')],
     reporters: [join(import.meta.dirname, 'plain-line-reporter.ts')],
     env: { LEAK_GRACE_MS: '0' },
   };
+
   writeFileSync(join(root, 'vitest.config.mjs'), `export default ${JSON.stringify({ test })}`);
   const vitest = resolve(import.meta.dirname, '../../node_modules/.bin/vitest');
   return spawnSync(process.execPath, [vitest, 'run'], { cwd: root, encoding: 'utf8' })

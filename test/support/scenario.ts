@@ -153,11 +153,13 @@ class Scenario {
       electionMsOf,
       ...leases,
     });
+
     cluster.accepts = (message) => !this.#cut.has(`${message.from}>${message.to}`);
     cluster.onEvent = (id, event) => {
       const text = this.#narrates.events ? eventText(event) : null;
       if (text !== null) this.#output.push(`  ${id}: ${text}`);
     };
+
     this.#cluster = cluster;
   }
 
@@ -182,6 +184,7 @@ class Scenario {
     const isPresent = (id: string) =>
       voters.length === 0 || voters.includes(id) || id === candidate;
     cluster.advance(ELECTION_MS);
+
     // A candidate that is behind learns of the newer term by its first attempt and wins the second.
     for (
       let attempts = 0;
@@ -196,6 +199,7 @@ class Scenario {
         cluster.drop(message);
       }
     }
+
     const { role, term: reached } = cluster.status(candidate);
     this.#output.push(
       role === 'leader'
@@ -310,8 +314,10 @@ class Scenario {
           ? ['nothing is certain']
           : cluster.proposalDropped.map(lostText),
     };
+
     const lines = shown[what];
     if (lines === undefined) throw new Error(`cannot show ${what}`);
+
     this.#output.push(...lines());
   }
 

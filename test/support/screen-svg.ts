@@ -90,20 +90,24 @@ export function animationSvg(
   const groups = [
     ...Map.groupBy(all, (element) => shown.map((each) => Number(each.has(element))).join('')),
   ];
+
   const keyframes = groups.map(([pattern], id) => {
     const changes = frames.flatMap(({ atMs }, at) =>
       pattern[at] === pattern[at - 1]
         ? []
         : { time: `${Number(((100 * atMs) / durationMs).toFixed(1))}%`, opacity: pattern[at] },
     );
+
     const steps = [
       ...Map.groupBy(
         [...changes, { time: 'to', opacity: pattern.at(-1) }],
         ({ opacity }) => opacity,
       ),
     ].map(([opacity, own]) => `${own.map(({ time }) => time).join()}{opacity:${opacity}}`);
+
     return `#g${id}{animation-name:g${id}}@keyframes g${id}{${steps.join('')}}`;
   });
+
   return documentSvg(size, title, [
     `<style>@media (prefers-reduced-motion:no-preference){g g{animation:${durationMs}ms step-end infinite}`,
     ...keyframes,
@@ -160,6 +164,7 @@ function rowRuns(terminal: Terminal, row: number): readonly StyledRun[] {
       runs.push({ column, style, text, width: cell.getWidth() });
     }
   }
+
   return runs.map((run) => (showsBlanks(run.style) ? run : withoutLastBlanks(run)));
 }
 
@@ -177,6 +182,7 @@ function styleOf(cell: IBufferCell): CellStyle {
   const background = cell.isBgDefault()
     ? BACKGROUND
     : paletteColor(cell.getBgColor(), cell.isBgRGB());
+
   const inverse = cell.isInverse() !== 0;
   return {
     color: inverse ? background : color,
@@ -220,6 +226,7 @@ function runSvg({ column, style, text, width }: StyledRun, row: number): string 
       ? ''
       : `<rect x="${x}" y="${y}" width="${width * CELL_WIDTH}" height="${ROW_HEIGHT}" fill="${style.background}"/>`;
   if (text.trim() === '' && !style.underline) return area;
+
   const attributes = [
     `x="${x}" y="${y + BASELINE}"`,
     width > 1 ? ` textLength="${width * CELL_WIDTH}"` : '',
@@ -228,6 +235,7 @@ function runSvg({ column, style, text, width }: StyledRun, row: number): string 
     style.dim ? ' opacity=".65"' : '',
     style.underline ? ' text-decoration="underline"' : '',
   ];
+
   return `${area}<text ${attributes.join('')}>${escaped(text)}</text>`;
 }
 

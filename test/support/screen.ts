@@ -48,10 +48,12 @@ function styleOf(cell: TerminalCell): string {
     cell.isUnderline() && 'u',
     cell.isInverse() && 'i',
   ];
+
   const colours = [
     cell.isFgDefault() ? '' : String(cell.getFgColor()),
     cell.isBgDefault() ? '' : `on ${cell.getBgColor()}`,
   ];
+
   return [
     ...marks.filter((mark) => typeof mark === 'string'),
     ...colours.filter((colour) => colour !== ''),

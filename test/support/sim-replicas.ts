@@ -51,6 +51,7 @@ export class SimReplicas {
       onEvent: (id, event) => this.events.push({ id, event }),
       ...options,
     });
+
     this.cluster.start();
   }
 

@@ -39,6 +39,7 @@ export class SimulatedConsole {
       this.messages.add(record);
       if (record.type === 'role' && record.role === 'down') words.forget(record.node);
     });
+
     env.flights.isCountingOnly = !keepsMessages;
     env.driver.onEvent((event) => {
       const text =
@@ -47,12 +48,14 @@ export class SimulatedConsole {
         words.describe(event.node, event.time, event.raft, env.countVoters(event.node));
       if (text) for (const listener of this.#listeners) listener({ ...event, ...text });
     });
+
     this.env = env;
     this.#statuses = new ClusterStatusStore({
       name: 'demo',
       dir: null,
       nodes: env.driver.status().nodes,
     });
+
     this.driver = {
       ...env.driver,
       kvAt: (node) => env.driver.kv.wrap(() => env.at(node)),
@@ -63,6 +66,7 @@ export class SimulatedConsole {
         return () => this.#listeners.delete(listener);
       },
     };
+
     this.driver.onEvent((event) => this.#events.push(event));
     this.session = new ConsoleSession({ size, wall: 0 }, this.driver);
   }
@@ -94,6 +98,7 @@ export class SimulatedConsole {
       }
       this.#draw();
     }
+
     return this.session.text;
   }
 
@@ -144,6 +149,7 @@ export class SimulatedConsole {
       now,
       wall: now,
     });
+
     this.onFrame();
   }
 

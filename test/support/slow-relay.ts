@@ -37,16 +37,19 @@ export async function startSlowRelay(
     from.on('end', () => later(() => to.end()));
     from.on('close', () => later(() => to.destroySoon()));
   };
+
   const options = { noDelay: true, allowHalfOpen: true };
   const relay = createServer(options, (near) => {
     const far = connect({ ...options, host: hostname, port: Number(port) });
     pass(near, far);
     pass(far, near);
   });
+
   await once(relay.listen(0, '127.0.0.1'), 'listening');
   const close = () => {
     relay.close();
     for (const socket of sockets) socket.destroy();
   };
+
   return { endpoint: `127.0.0.1:${(relay.address() as AddressInfo).port}`, close };
 }

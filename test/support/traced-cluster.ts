@@ -63,16 +63,19 @@ export class TracedCluster {
       now: () => env.now,
       after: (ms, run) => kv.runtime.clock.after(asMillis(ms), run),
     };
+
     this.watch = new TraceWatch(
       { trace: (id, { isDetailed }, listener) => this.#subscribe(id, isDetailed, listener) },
       { status, onStatus: () => () => {} },
       () => {},
     );
+
     this.driver = {
       ...env.driver,
       kvAt: (node) => kv.wrap(() => env.at(node)),
       tapMessages: (node, tap) => this.watch.tap(node, tap),
     };
+
     this.#recorder = new JourneyRecorder(this.driver, this.clock);
     env.traceTo((record) => this.#publish(record));
   }
@@ -141,6 +144,7 @@ export class TracedCluster {
       node.oldOmitted = 0;
       return true;
     };
+
     const channel = { bufferedBytes: 0, notify, whenClosed: () => {}, terminate: () => {} };
     const node: TracedNode = {
       publisher: new TracePublisher(id, this.clock),
@@ -148,6 +152,7 @@ export class TracedCluster {
       oldSample: new TraceSample(),
       oldOmitted: 0,
     };
+
     this.#nodes.set(id, node);
     return node;
   }
@@ -155,17 +160,20 @@ export class TracedCluster {
   #publish(record: TraceRecord): void {
     if (record.type === 'role') this.#nodes.get(record.node)?.publisher.add(record);
     if (record.type === 'role' || record.type === 'dropped') return;
+
     const isSent = record.type === 'sent';
     const { from, to } = record.message;
     const [id, peer] = isSent ? [from, to] : [to, from];
     this.onRecord(id, record);
     const node = this.#nodes.get(id);
     if (node === undefined) return;
+
     const isSampledOut =
       this.#options.isOld &&
       !record.isElection &&
       this.detailed.has(id) &&
       !node.oldSample.take(peer, record.time);
+
     if (isSampledOut) node.oldOmitted += Number(isSent);
     else if (record.isElection || node.publisher.wants(peer, isSent)) node.publisher.add(record);
   }

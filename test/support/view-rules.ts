@@ -43,9 +43,11 @@ function canPass({ env }: LocalConsole): (from: string, to: string) => boolean {
       nodes.map(({ id }) => id),
     ),
   );
+
   const running: readonly string[] = nodes
     .filter(({ state }) => state === 'up')
     .map(({ id }) => id);
+
   return (from, to) =>
     running.includes(from) && running.includes(to) && !cuts.includes(`${from}>${to}`);
 }
@@ -68,15 +70,19 @@ export function* checkOverview(cluster: LocalConsole, isAllInjected = true): Gen
   const statusLine = lines.at(-2) ?? '';
   const roles = lines[lines.findIndex((line) => /[│┃] term +[\d-]/.test(line)) - 1];
   if (roles === undefined) throw new Error(`There are no cards:\n${lines.join('\n')}`);
+
   const withRole =
     state.status.nodes.length -
     (roles.match(/down|paused|starting|no answer|unknown/g)?.length ?? 0);
+
   if (!header.includes('WRITES STOPPED') && Number(/(\d)\/\d up/.exec(header)?.[1]) !== withRole) {
     yield 'the header does not count the nodes whose cards have a role';
   }
+
   if (cluster.starts.size > 0 && /no answer|unknown/.test(roles)) {
     yield 'a node that starts is shown as silent';
   }
+
   const passes = canPass(cluster);
   const leaders = state.status.nodes.filter(({ status }) => status?.role === 'leader');
   const most = Math.max(
@@ -87,20 +93,25 @@ export function* checkOverview(cluster: LocalConsole, isAllInjected = true): Gen
           .length,
     ),
   );
+
   for (const [, count] of lines.join().matchAll(/reaches [●○ ]*(\d)\/5/g)) {
     if (Number(count) > most && !cluster.hasHiddenPause) {
       yield 'a leader reaches more nodes than it has working links';
     }
   }
+
   if (cluster.starts.size >= 3 && !header.includes('WRITES STOPPED')) {
     yield 'most nodes are starting, but writes are not stopped';
   }
+
   if (header.includes('WRITES STOPPED') && /Writes (work|survive)/.test(statusLine)) {
     yield 'writes both work and are stopped';
   }
+
   if (statusLine.includes('Check the disk')) {
     yield 'the status line blames the disk for an injected error';
   }
+
   if (isAllInjected && lines.some((line) => line.includes('─ PROBLEMS'))) {
     yield 'the panel of unexplained problems opens';
   }
@@ -125,9 +136,11 @@ function* checkLinksOf(cluster: LocalConsole, id: NodeId, page: string): Generat
   const onlyDuplicates = state.status.faults.every(
     ({ action }) => action.type === 'link' && action.duplicate > 0,
   );
+
   if (onlyDuplicates && /is (slow|lossy)/.test(view)) {
     yield 'a link that only duplicates is called slow or lossy';
   }
+
   for (const [x, { id: peer }] of state.status.nodes.entries()) {
     if (peer === id) continue;
     const row =
@@ -156,15 +169,18 @@ function* checkNode(cluster: LocalConsole, id: NodeId, problems: string): Genera
   const blocked = new RegExp(`The disk of ${id} (hangs or is very slow|is full)`).exec(
     problems,
   )?.[0];
+
   if (blocked !== undefined && !page.includes(blocked)) {
     yield "a node's page omits its blocked disk";
   }
+
   if (
     blocked !== undefined &&
     /(It lacks|not yet on disk).*(searching|acknowledgement|is slow)/.test(why)
   ) {
     yield 'why does not blame a lag on the blocked disk';
   }
+
   if (/Next: (?!(fault )?heal)/.test(why)) yield 'why advises more than healing';
   if (/pre-vote\b/.test(page) && / votes from/.test(page)) {
     yield "a node's page calls pre-votes votes";
@@ -185,6 +201,7 @@ export function* checkSettledViews(cluster: LocalConsole): Generator<string> {
       [];
     if (riddle !== undefined) yield `a view shows "${riddle}"`;
   }
+
   const problems = readPage(state, { type: 'findings', cursor: 0 });
   for (const { id } of status.nodes) yield* checkNode(cluster, id, problems);
   if (
@@ -194,9 +211,11 @@ export function* checkSettledViews(cluster: LocalConsole): Generator<string> {
   ) {
     yield 'a fault is counted twice among the problems';
   }
+
   if (problems.includes('Reads and deletes continue') && commits.at(-1) === env.now) {
     yield 'only reads and deletes are said to continue, but writes do too';
   }
+
   if (status.faults.length > 0) return;
   const kinds = (findings: readonly Finding[]): string => findings.map(({ kind }) => kind).join();
   const doctor = kinds(listProblems({ status, events, wall: env.now, now: env.now }));

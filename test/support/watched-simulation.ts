@@ -63,6 +63,7 @@ export class WatchedSimulation {
     env.traceTo((record) => {
       if (record.isElection) this.messages.add(record);
     });
+
     env.driver.onEvent(({ node, raft, ...event }) => {
       if (node === null || raft === undefined) return;
       this.trace.push({ ...raft, node });
@@ -128,6 +129,7 @@ export class WatchedSimulation {
     const healed = this.env.driver
       .status()
       .faults.filter(({ id }) => fault === null || id === fault);
+
     await this.env.run(this.env.driver.act({ type: 'heal', fault }));
     for (const { id, label } of healed) {
       this.#report({
@@ -177,6 +179,7 @@ export class WatchedSimulation {
         : node.status;
       return { ...node, status: status && { ...status, wallTime: this.#clockOf(node.id) } };
     });
+
     this.truthsByTime.set(now, truth);
     this.recording.append(
       { ...truth, nodes },
@@ -184,6 +187,7 @@ export class WatchedSimulation {
       now,
       now,
     );
+
     this.#lateEvents = this.#newEvents;
     this.#newEvents = [];
   }

@@ -59,17 +59,20 @@ function launch(args: readonly string[], nodeFlags: readonly string[] = []): Pro
       timeout: 2 * TIMEOUT_MS,
     },
   );
+
   const output = { out: '', err: '' };
   for (const name of ['out', 'err'] as const) {
     child[`std${name}`].setEncoding('utf8').on('data', (text: string) => {
       output[name] += text;
     });
   }
+
   const program = {
     child,
     output,
     exited: new Promise<number | null>((done) => child.on('close', done)),
   };
+
   programs.push(program);
   return program;
 }
@@ -116,6 +119,7 @@ async function whileWriting(work: () => Promise<unknown>): Promise<void> {
       acknowledged.push(key);
     }
   };
+
   try {
     await Promise.race([write(), work()]);
   } finally {
@@ -170,25 +174,30 @@ async function removeBesideConsole(): Promise<void> {
     ['attach', '--write'],
     ['--import', new URL('pipes-as-terminal.mjs', import.meta.url).href],
   );
+
   const shown = (text: string): Promise<boolean> =>
     until(`"${text}" in the console`, () => {
       assert.equal(child.exitCode, null, output.err);
       return stripVTControlCharacters(output.out).includes(text);
     });
+
   await shown('5/5 up');
   // With its first fault, the console starts a guard, which is one more process that could hold the
   // folder.
   child.stdin.write(':pause n5\r');
   await until('n5 to pause', async () => (await readStatus()).nodes.at(-1)?.state === 'paused');
+
   // A node must be found without this file too.
   rmSync(join(dir, 'n1/pid.json'));
   assert.match(await run('stop'), /stopped n1, n2, n3, n4, n5/);
   for (const id of ['n1', 'n5']) {
     assert.match(readFileSync(join(dir, id, 'node.log'), 'utf8'), /"stopping"/);
   }
+
   await run('rm', '--yes');
   assert.deepEqual(readdirSync(home), []);
   assert.equal(child.exitCode, null, output.err);
+
   // Ctrl-C quits when it is pressed twice, and a first one may only close the prompt.
   child.stdin.write('\x03\x03\x03');
   assert.equal(await exited, 0, output.err);

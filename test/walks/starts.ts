@@ -118,6 +118,7 @@ export function begin({ kind, size, step }: Start, seed: number, hasLeases: bool
     seed,
     ...(hasLeases ? { leaseMs: ELECTION_MS / 2 } : {}),
   });
+
   const { cluster } = world;
   world.losesHandovers = kind.losesHandovers === true;
   world.pass(0);
@@ -144,6 +145,7 @@ function advance(world: World, { isSlow }: Kind): boolean {
         sum + (core ? core.term + core.lastIndex + core.durableIndex + core.commitIndex : 0),
       0,
     );
+
   const before = state();
   if (isSlow) for (const id of world.ids) if (id !== LEADER) hung.add(id);
   for (const end = cluster.now + ELECTION_MS; state() === before; ) {
@@ -152,6 +154,7 @@ function advance(world: World, { isSlow }: Kind): boolean {
     else if (hung.size > 0) hung.clear();
     else return false;
   }
+
   hung.clear();
   return true;
 }

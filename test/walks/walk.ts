@@ -67,6 +67,7 @@ class Walk {
       this.#elections(),
       this.#requests(),
     ];
+
     // Each walk draws from two or three groups only, so that a certain sequence of actions is
     // common in some walks.
     const drawn = [this.#chance(0.4) ? this.#lostDisk() : this.#pick(groups), this.#pick(groups)];
@@ -87,6 +88,7 @@ class Walk {
       for (const leader of world.leaders) world.cluster.read(leader, 'lease');
       this.#endFaults(left === 1);
     }
+
     this.#expectProgress();
   }
 
@@ -108,6 +110,7 @@ class Walk {
         for (const other of others) world.restoreLink(id, other);
       });
     };
+
     return {
       'hold A>B': (from, to) => this.#mark(world.held, `${from}>${to}`),
       'cut A from B': (id, other) => cut(id, [other]),
@@ -246,6 +249,7 @@ class Walk {
     this.#steps.push(
       `heal${isDistant ? ', at a distance' : ''}${stopsRemoved ? ', stop removed nodes' : ''}`,
     );
+
     let written: { readonly index: number; readonly term: number } | null = null;
     for (const end = cluster.now + PROGRESS_MS; ; ) {
       if (isDistant) world.wave();

@@ -33,11 +33,13 @@ export class World {
       quickDisks: false,
       sharesMessages: true,
     });
+
     const { nodes } = this.cluster;
     this.cluster.accepts = ({ from, to, type }) =>
       nodes.get(to)?.core != null &&
       !(this.losesHandovers && type === 'timeout-now') &&
       (this.#cut.size === 0 || !this.#cut.has(`${from}>${to}`));
+
     this.cluster.startAll(true);
   }
 
@@ -151,6 +153,7 @@ export class World {
     if ((this.cluster.node(id).configuration ?? this.cluster.configuration).voters.join() === id) {
       return false;
     }
+
     const nodes = [...this.cluster.nodes.values()];
     const isLost = ({ disk }: CoreNode): boolean =>
       disk.hasLostData && (disk.isEmpty || disk.hardState.repairFrom !== null);
@@ -158,10 +161,12 @@ export class World {
     const sent = this.cluster.wire.flatMap((message) =>
       message.type === 'append-request' ? message.entries : [],
     );
+
     const coming = sent.flatMap(({ data, kind }) =>
       kind === 'config' ? (decodeConfiguration(data) ?? []) : [],
     );
     if (coming.some((configuration) => containsVoterMajority(configuration, lost))) return false;
+
     return nodes.every(({ core, disk }) => {
       const stored = new MembershipHistory(this.cluster.configuration, disk.entries).current;
       return [stored, core?.configuration ?? stored].every(

@@ -73,6 +73,7 @@ export function overlayKey(state: State, own: OverlayState, key: LineEditorInput
   if (binding?.action === 'copy') {
     return copy(state, overlay?.copy?.(state, own) ?? viewOf(state).copy?.(state));
   }
+
   return overlay?.onKey(state, own, key) ?? state;
 }
 

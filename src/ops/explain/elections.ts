@@ -197,6 +197,7 @@ function findContest(
   const periods = listLeaderlessPeriods(events, former?.term ?? 0);
   const lossReport = periods.findLast(({ node }) => contenders.includes(node))?.firstEvent;
   if (lossReport === undefined) return { loss: null, events: [] };
+
   const loss = findLoss(events, lossReport);
   const opening = loss ?? findFirstReportNear(lossReport, periods);
   const sinceOpening = events.slice(events.indexOf(opening));
@@ -205,6 +206,7 @@ function findContest(
     ...relevantPeriods.flatMap((period) => period.events),
     ...sinceOpening.filter((event) => isOlderLogRefusedBy(event, relevantPeriods)),
   ]);
+
   const isPart = (event: ClusterEvent): boolean =>
     event === loss || event.kind === 'process' || event.kind === 'fault' || raftEvents.has(event);
   return { loss, events: sinceOpening.filter(isPart) };

@@ -42,6 +42,7 @@ describe('width in cells', () => {
         ' ',
       ),
     });
+
     fc.assert(
       fc.property(fc.oneof(anyText, drawn), (text) => {
         expect(measureTextWidth(text)).toBeGreaterThanOrEqual(stringWidth(text));

@@ -25,10 +25,12 @@ function stored(kind: string, apiVersion: string, name: string, namespace: strin
     ...(namespace === '' ? [] : [field(3, namespace)]),
     field(5, 'uid'),
   ]);
+
   const object = Buffer.concat([
     field(1, metadata),
     field(2, Buffer.from([0xff, 0xfe, 0x80, ...new Uint8Array(200)])),
   ]);
+
   const unknown = Buffer.concat([field(1, type), field(2, object), field(3, ''), field(4, '')]);
   return bytesToText(Buffer.concat([Buffer.from('k8s\0'), unknown]));
 }

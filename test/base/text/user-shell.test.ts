@@ -25,6 +25,7 @@ it('on Windows, advice is written for PowerShell, and scripts remain POSIX', () 
       variables: USER_SHELL.runWith({ A: 'plain', B: 'a b' }, 'etcdctl'),
       script: quoteForScript("ann's"),
     };`);
+
   expect(lines).toEqual({
     advice: "raftkv-tui get --home 'ann''s' '--' '-a.b'",
     variables: "$env:A = 'plain'; $env:B = 'a b'; etcdctl",

@@ -42,11 +42,13 @@ async function prepare(script: string, given: Given): Promise<CommandSearch> {
     signal,
     ...given,
   };
+
   const runTrial: CommandSearchOptions['runTrial'] = (faults) =>
     new Trial(setting, faults, {
       ...cluster,
       env: { ...env, RUN: mkdtempSync(join(served.folder, 'run-')) },
     }).run();
+
   return new CommandSearch(setting, {
     kinds: ['lose-request'],
     combinations: 0,
@@ -94,6 +96,7 @@ describe('the search of a command', { ...needs('curl'), timeout: 120_000 }, () =
       verdict: 'unusable',
       runs: 1,
     });
+
     expect(await explore(mailer, { kinds: ['crash-before'], restart: true })).toMatchObject({
       failure: {
         replay: 'crash-before at put:k#1',

@@ -64,9 +64,11 @@ async function play(
   vi.spyOn(HoldingNode.prototype, 'serve').mockImplementation(async (listener) => {
     onHeld = listener;
   });
+
   vi.spyOn(HoldingNode.prototype, 'release').mockImplementation(
     async ({ id }) => void released.add(id),
   );
+
   const admin = { admin: async () => ({}) } as unknown as ClusterClient;
   const injector = new RequestInjector({
     admin,
@@ -76,6 +78,7 @@ async function play(
     isExempt: () => false,
     crash: null,
   });
+
   await injector.start();
   await vi.advanceTimersByTimeAsync(START_MS);
   for (const [call, [connection, request]] of steps.entries()) {
@@ -94,6 +97,7 @@ async function play(
       if (!released.has(id)) await vi.advanceTimersToNextTimerAsync();
     }
   }
+
   await injector.stop();
   const { requests, schedule, skipped, writes } = injector;
   return { requests, schedule, skipped, writes, steps: [], failed: null, hasGivenUp: false };
@@ -112,6 +116,7 @@ async function explore(
     signal: new AbortController().signal,
     ...given,
   };
+
   const search = new CommandSearch(setting, {
     kinds: ['pause'],
     maxRuns: null,
@@ -120,6 +125,7 @@ async function explore(
     runTrial: (faults) => play(steps, faults, setting.prefix),
     ...given,
   });
+
   return { ...(await search.find()), progress, tally: search.tally };
 }
 

@@ -13,6 +13,7 @@ export function shareOneNode(): () => Promise<TrialCluster & { readonly served: 
     admin?.close();
     return served[Symbol.asyncDispose]();
   });
+
   return lazyValue(async () => {
     await served.start(1, { noLogin: true }, { faults: { enabled: true, planFile: 'plan.json' } });
     admin = new ClusterClient({

@@ -21,6 +21,7 @@ async function inject(replay: string) {
     isExempt: () => false,
     crash: null,
   });
+
   await injector.start();
   onTestFinished(() => injector.stop());
   const read = async (): Promise<string | undefined> => (await cluster.admin.get('k')).kv?.value;
@@ -78,6 +79,7 @@ it.each(['disconnect', 'compact'])(
       }
       return release.call(this, held, verdict);
     });
+
     onTestFinished(() => spy.mockRestore());
     const watch = client.stream('Watch');
     watch.send({ create_request: { key } });

@@ -24,6 +24,7 @@ async function untilClaims(service: FakeService, name: string, count: number): P
       keysOnly: true,
       countOnly: true,
     }).count;
+
   while (claims() !== count) {
     await new Promise<void>((resolve) => void service.changeListeners.add(resolve));
   }
@@ -61,6 +62,7 @@ describe('a lock', () => {
       );
       await untilClaims(service, 'report', waiting.length + 1);
     }
+
     expect(held).toEqual([]);
     await first.release();
     await Promise.all(waiting);
@@ -99,6 +101,7 @@ describe('a lock', () => {
     await expect(connect().lock('report', { deadlineMs: 50 })).rejects.toThrow(
       /^'report' was not (free|granted) within 50 ms/,
     );
+
     const controller = new AbortController();
     const cancelled = connect().lock('report', { signal: controller.signal });
     const failure = cancelled.catch((error: unknown) => error);
@@ -257,6 +260,7 @@ describe('an election', () => {
     await first.release();
     await second;
     expect(await election.leader()).toEqual({ value: 'b', token: (await second).token });
+
     // Between the two there may have been a moment without a leader.
     let next = await observer.next();
     if (next.value === null) next = await observer.next();
@@ -317,9 +321,11 @@ it('grants no lock on a response that has waited in a paused process for longer 
       await arrival.promise;
       return response;
     });
+
     const tried = slow.tryLock('report', { ttlMs: 2_000 });
     await paused.promise;
     await kv.lock('report');
+
     // The process handles the response before its overdue timers.
     arrival.resolve();
     await pause(1);

@@ -23,12 +23,14 @@ describe('lead()', () => {
         await world.sleep(2_000);
         await kv.put('state', 'saved');
       });
+
       const failure = world.failureOf(led);
       await started.promise;
       const other = world.connect();
       const seen = other
         .election('job')
         .lead('b', async () => (await other.get('state')).kv?.value);
+
       await kv.end();
       expect(await seen).toBe('saved');
       expect((await failure).error).toMatchObject({ data: { reason: 'client-closed' } });

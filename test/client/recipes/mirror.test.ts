@@ -11,10 +11,12 @@ it('shows no part of a revision that arrives in several notifications', async ()
       success: Array.from({ length: 128 }, (_, at) => ({ put: `a/${part}/${at}`, value: '' })),
     });
   }
+
   const sizes: number[] = [];
   using mirror = await kv.mirror('a/', {
     onChange: (changes, { size }) => sizes.push(changes.length, size),
   });
+
   expect(mirror.size).toBe(768);
   const { revision } = await kv.deleteRange({ prefix: 'a/' });
   await expect.poll(() => mirror.revision).toBe(revision);
@@ -28,6 +30,7 @@ it('reports the differences after a compaction', async () => {
   vi.spyOn(kv, 'watch').mockReturnValueOnce({
     [Symbol.asyncIterator]: () => ({ next: () => compacted.promise }),
   });
+
   const changed = Promise.withResolvers<unknown>();
   using mirror = await kv.mirror('a/', { onChange: changed.resolve });
   await kv.transaction({ success: [{ put: 'a/changed', value: 'new' }, { delete: 'a/deleted' }] });
@@ -36,6 +39,7 @@ it('reports the differences after a compaction', async () => {
     { type: 'put', key: 'a/changed', previous: { value: 'old' } },
     { type: 'delete', key: 'a/deleted' },
   ]);
+
   await kv.put('a/later', '');
   await expect
     .poll(() => [...mirror].map(({ key }) => key))

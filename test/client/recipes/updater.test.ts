@@ -34,15 +34,18 @@ it('ends a retry by its deadline when the update must start again', () =>
       heal = world.cut();
       return 'second';
     };
+
     const { error } = await world.failureOf(kv.update('k', change, { deadlineMs: 400 }));
     void world.sleep(300).then(heal);
     const retried = hasRetry(error)
       ? error.retry({ deadlineMs: 1_000 })
       : expect.fail('the outcome is known');
+
     expect(await world.failureOf(retried)).toMatchObject({
       afterMs: 1_000,
       error: { outcome: 'definite' },
     });
+
     expect(calls).toBe(2);
   }));
 
@@ -60,6 +63,7 @@ it('attaches a new value to the given lease, and otherwise keeps the lease of th
     await expect(kv.update('k', count, { lease: second })).rejects.toMatchObject({
       kind: 'LEASE_NOT_FOUND',
     });
+
     expect((await kv.get('k')).kv).toBeNull();
   }));
 
@@ -74,6 +78,7 @@ it('sets the lease also when a retry starts the update again', () =>
       heal = world.cut();
       return 'lost';
     };
+
     const { error } = await world.failureOf(kv.update('k', change, { lease, deadlineMs: 400 }));
     heal();
     await (hasRetry(error) ? error.retry() : expect.fail('the outcome is known'));

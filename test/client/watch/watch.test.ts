@@ -85,6 +85,7 @@ class Node {
   async dial({ onNotification, onClose }: NodeDialOptions): Promise<NodeConnection> {
     if (this.isDown) throw new RpcError('NO_QUORUM', { detail: this.dialProblem });
     if (this.dialRefusal !== null) throw this.dialRefusal;
+
     let watches = 0;
     const closers: (() => void)[] = [];
     const connection = {
@@ -107,6 +108,7 @@ class Node {
         return this.#answer(socket, method, params);
       },
     };
+
     const socket = {
       bufferedBytes: 0,
       hasAnnouncedFeatures: true,
@@ -121,6 +123,7 @@ class Node {
       },
       whenClosed: (closer: () => void) => closers.push(closer),
     };
+
     this.#connections.add(connection);
     return connection;
   }
@@ -142,6 +145,7 @@ class Node {
         revision: this.machine.revision,
       };
     }
+
     return { kvs: [], count: 0, more: false, revision: this.machine.revision };
   }
 }
@@ -204,6 +208,7 @@ describe('watching with a client', () => {
     const iterator = world.client
       .watch({ prefix: 'k', fromRevision: 1 }, { onStart: (node) => starts.push(node) })
       [Symbol.asyncIterator]();
+
     const heard: number[] = [];
     const visited = new Set<string>();
     for (let round = 0; round < 12; round += 1) {
@@ -216,6 +221,7 @@ describe('watching with a client', () => {
       visited.add(at);
       world.node(at).crash();
     }
+
     for (const node of world.nodes) node.applyUpTo(world.log.length);
     heard.push(...(await take(iterator, 60 - heard.length)).map(({ revision }) => revision));
     expect(heard).toEqual(upTo(1, 60));
@@ -248,6 +254,7 @@ describe('watching with a client', () => {
       node.dialProblem = 'UNABLE_TO_VERIFY_LEAF_SIGNATURE';
       node.kill();
     }
+
     await expect(iterator.next()).rejects.toMatchObject({
       kind: 'FORBIDDEN',
       message: expect.stringContaining('restored'),
@@ -262,15 +269,18 @@ describe('watching with a client', () => {
         { length: 4 * LIMITS.watchEvents },
         (_, i) => `k${String(i).padStart(4, '0')}`,
       );
+
       const success = keys.map((key) => ({ type: 'put' as const, key, value: '', lease: null }));
       world.put('k');
       world.log.push(
         encodeKvCommand({ type: 'transaction', compares: [], success, failure: [], request: null }),
       );
+
       for (const node of world.nodes) {
         node.noticesUntilCrash = 2;
         node.applyUpTo(world.log.length);
       }
+
       world.put('k', 'last');
       const iterator = world.client.watch({ prefix: 'k', fromRevision: 1 })[Symbol.asyncIterator]();
       const told = await take(iterator, keys.length + 2);
@@ -279,9 +289,11 @@ describe('watching with a client', () => {
         ...keys.map((key) => [key, 2]),
         ['k', 3],
       ]);
+
       expect(
         Math.max(...world.nodes.map(({ noticesUntilCrash }) => noticesUntilCrash)),
       ).toBeLessThanOrEqual(0);
+
       await iterator.return?.();
     },
   );
@@ -309,6 +321,7 @@ describe('watching with a client', () => {
     for (let i = 1; i < total; i += 1) {
       world.log.push(encodeKvCommand({ type: 'put', key: 'k', value: '', request: null }));
     }
+
     for (const node of world.nodes) node.applyUpTo(total);
     while (world.watches > 0) await new Promise((resolve) => setImmediate(resolve));
     const rest = await take(iterator, total - 1);
@@ -340,10 +353,12 @@ describe('watching with a client', () => {
     const iterator = world.client
       .watch({ key: 'k', fromRevision: 1, previous: true })
       [Symbol.asyncIterator]();
+
     expect(await take(iterator, 2)).toMatchObject([
       { type: 'put', key: 'k', revision: 1, kv: { value: 'old' }, previous: null },
       { type: 'delete', key: 'k', revision: 2, kv: null, previous: { value: 'old' } },
     ]);
+
     await iterator.return?.();
   });
 
@@ -408,6 +423,7 @@ describe('a watch that lives long', () => {
         { key: 'changed' },
         { prefix: 'same' },
       ]);
+
       world.put('changed', 'missed', world.nodes.slice(0, 2));
       for (const node of world.nodes) node.forget();
       world.node('n3').kill();
@@ -503,6 +519,7 @@ describe('a watch that lives long', () => {
       expect(warn).not.toHaveBeenCalled();
       await vi.advanceTimersByTimeAsync(25_000);
       expect(warn).toHaveBeenCalledTimes(count);
+
       // A mirror gets the same warning, and refuses that option.
       expect(JSON.stringify(warn.mock.calls)).not.toContain('maxOutageMs');
       for (const node of world.nodes) node.isDown = false;

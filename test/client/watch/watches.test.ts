@@ -17,11 +17,13 @@ it('gives each watch its own event, although they share a notification', async (
   const watches = started.map(({ resolve }) =>
     kv.watch({ key: 'k', previous: true }, { onStart: resolve }),
   );
+
   await Promise.all(started.map(({ promise }) => promise));
   await kv.put('k', 'new');
   const [first, second] = await Promise.all(
     watches.map(async (watch) => (await watch[Symbol.asyncIterator]().next()).value),
   );
+
   first.kv.value = first.previous.value = 'changed by the reader';
   expect([second.previous.value, second.kv.value]).toEqual(['old', 'new']);
 });

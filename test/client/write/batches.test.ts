@@ -33,6 +33,7 @@ describe('writes that leave a client together', () => {
         kv.put('a', '2'),
         kv.delete('a'),
       ]);
+
       expect(outcomes).toMatchObject([
         { value: { revision: 1, index: 3 } },
         { reason: { kind: 'LEASE_NOT_FOUND' } },
@@ -41,10 +42,12 @@ describe('writes that leave a client together', () => {
         { value: { revision: 3, index: 3 } },
         { value: { revision: 4, deleted: true } },
       ]);
+
       const seen: string[] = [];
       for await (const { type, revision } of kv.watch({ key: 'a', fromRevision: 1 })) {
         if (seen.push(`${type} ${revision}`) === 3) break;
       }
+
       expect(seen).toEqual(['put 1', 'put 3', 'delete 4']);
       expect(logOf(leader).map(formatRaftLogRow).slice(2)).toMatchObject([
         {
@@ -74,17 +77,20 @@ describe('writes that leave a client together', () => {
       const errors = await Promise.all(
         ['a', 'b', 'c'].map((key) => kv.put(key, 'v', { deadlineMs: 100 }).catch((error) => error)),
       );
+
       for (const heal of heals) heal();
       expect(await errors[1].retry()).toMatchObject({ revision: 2 });
       expect(await Promise.all([errors[2].retry(), errors[0].retry()])).toMatchObject([
         { revision: 3 },
         { revision: 1 },
       ]);
+
       expect(leader.replica?.machine.revision).toBe(3);
       const counts: number[] = [];
       const counter = new WriteCounter(({ writes }) => counts.push(writes));
       const log = logOf(leader);
       expect(log, 'the retries have no entries').toHaveLength(3);
+
       // Another leader may append a retry again.
       const repeated = log.slice(-1).map((entry) => ({ ...entry, index: asLogIndex(4) }));
       counter.rows([...log, ...repeated].map(formatRaftLogRow));
@@ -105,10 +111,12 @@ describe('writes that leave a client together', () => {
         until: null,
         prefix: 'b',
       };
+
       leader.setClientRules([{ ...rule, effect: 'lose-reply' }]);
       const outcomes = await Promise.allSettled(
         ['a', 'b', 'c'].map((key) => kv.put(key, 'v', { deadlineMs: 300 })),
       );
+
       expect(outcomes.map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'fulfilled']);
     }));
 
@@ -140,6 +148,7 @@ describe('writes that leave a client together', () => {
           'command',
           'noop',
         ]);
+
         expect(
           [...cluster.nodes.values()].map(({ replica }) => replica?.coreStatus().snapshotIndex),
         ).toEqual([4, 4, 4]);
@@ -156,6 +165,7 @@ describe('kv.batch', () => {
         sequence,
         after,
       });
+
       const writes = [
         put('a', identity(1)),
         put(''),
@@ -163,6 +173,7 @@ describe('kv.batch', () => {
         put('c', identity(4, [1])),
         put('a', identity(1)),
       ];
+
       expect(
         parseRpcResult('kv.batch', await callAt(follower, 'kv.batch', { writes })).responses,
       ).toMatchObject([
@@ -172,6 +183,7 @@ describe('kv.batch', () => {
         { result: { revision: 2 } },
         { result: { revision: 1 } },
       ]);
+
       await expect(callAt(follower, 'kv.batch', { writes, forward: false })).rejects.toMatchObject({
         kind: 'NOT_LEADER',
       });

@@ -14,6 +14,7 @@ function connectLossy() {
     if (loss === 'reply') serve().catch(() => {});
     return new Promise(() => {});
   });
+
   const lose = async (
     what: Loss,
     writes: () => readonly Promise<unknown>[],
@@ -27,6 +28,7 @@ function connectLossy() {
     for (const error of errors) expect(error).toMatchObject({ outcome: 'unknown' });
     return errors as RpcError[];
   };
+
   return { kv, store, lose };
 }
 
@@ -73,6 +75,7 @@ describe.each(LOSSES)('retry() after a lost %s', (loss) => {
         )),
       );
     }
+
     await settle(errors.map(async (error) => error.retry?.()));
     expect([store.machine.size, store.machine.revision]).toEqual([800, 800]);
   });
@@ -162,6 +165,7 @@ describe('end()', () => {
       ...Array.from({ length: 500 }, (_, id) => kv.put('k', `#${id}`)),
       kv.update('n', () => '#500'),
     ];
+
     const ended = kv[Symbol.asyncDispose]();
     await expect(kv.put('late', '')).rejects.toMatchObject({ data: { reason: 'client-closed' } });
     await settle<unknown>([ended, ...pending]);

@@ -12,10 +12,12 @@ it('starts writes in order as room is freed, and skips one that has stopped wait
   for (const [at, { turn }] of places.entries()) {
     void Promise.resolve(turn).then(() => started.push(at));
   }
+
   const leave = async (at: number): Promise<number[]> => {
     await Promise.resolve(places[at]?.leave());
     return started.splice(0);
   };
+
   expect([await leave(1), await leave(0), await leave(2), await leave(3)]).toEqual([
     [0],
     [2, 3],
@@ -33,10 +35,12 @@ it('lets a delete pass large puts that wait for room in the store', async () => 
     if (command.type === 'put' && isFull) throw new RpcError('STORAGE_FULL');
     return propose(command);
   };
+
   const kv = connect();
   const puts = Array.from({ length: 6 }, (_, i) =>
     kv.put(`k${i}`, 'x'.repeat(LIMITS.valueBytes), { deadlineMs: 30_000 }),
   );
+
   await expect(
     Promise.all([...puts, kv.delete('old', { deadlineMs: 20_000 })]),
   ).resolves.toHaveLength(7);

@@ -67,6 +67,7 @@ it('lists a command before its effects, although it ends after them', () => {
       change: 'kill n2',
     },
   );
+
   expect(ended.state.events.items.map(({ text }) => text)).toEqual(['kill n2', 'killed']);
 });
 

@@ -16,6 +16,7 @@ it('copies a value to the clipboard of the terminal, from the list and from an o
   expect(bench.output.written).toContain(
     `\x1b]52;c;${Buffer.from('grüezi \x1b]0;x\x07').toString('base64')}\x07`,
   );
+
   bench.output.written = '';
   await bench.type('\r', has('VERSIONS'));
   await bench.type('y', () => bench.output.written.includes('\x1b]52;c;'));

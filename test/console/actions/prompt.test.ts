@@ -9,11 +9,13 @@ describe.each(['q', 'quit', 'exit'])(':%s', (word) => {
       question: 'quit',
       yes: { type: 'quit', detach: false },
     });
+
     const attached = { ...consoleState(), ownsNodes: false };
     expect(press(attached, [':', word, 'enter']).effects).toContainEqual({
       type: 'quit',
       detach: false,
     });
+
     expect(press(attached, ['8', word, 'enter']).effects).toContainEqual({
       type: 'quit',
       detach: false,

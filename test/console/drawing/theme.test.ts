@@ -69,6 +69,7 @@ describe('a painted row', () => {
         maxLength: 5,
       },
     );
+
     fc.assert(
       fc.property(texts, (parts) => {
         const row = [...parts.map((part) => span(part, 'good')), span('|')];
@@ -180,6 +181,7 @@ describe.each(['dark', 'light'] as const)(
             matrix.map((row) => row[0] * red + row[1] * green + row[2] * blue) as unknown as Colour,
           );
         });
+
         for (const [i, one] of seen.entries()) {
           for (const other of seen.slice(i + 1)) {
             expect(Math.hypot(...one.map((part, k) => part - (other[k] ?? 0)))).toBeGreaterThan(25);

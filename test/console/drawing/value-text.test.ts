@@ -62,6 +62,7 @@ describe('a value that is JSON', () => {
     const values = fc.array(fc.jsonValue({ stringUnit: 'grapheme-ascii', maxDepth: 3 }), {
       maxLength: 4,
     });
+
     fc.assert(
       fc.property(
         values,

@@ -38,6 +38,7 @@ it.each(['put color blue', 'at n1 put color blue', 'del color', 'lease grant 10s
       line,
       'enter',
     );
+
     expect(finished()).toEqual(['put color red']);
     injected.resolve({ text: 'isolate n2', fault: 1 });
     await expect

@@ -59,16 +59,19 @@ function bench(status = fakeClusterStatus(3)) {
     ];
     return { ...NO_PARTS, body: [JSON.stringify(shown)], cursor: null };
   };
+
   const tasks: Task[] = [];
   const store = new Store(
     consoleState(undefined, status),
     draw,
     (effect) => effect.type === 'task' && tasks.push(effect),
   );
+
   let painted = 0;
   store.subscribe(() => {
     painted += 1;
   });
+
   const stop = startFeed(driver, store, clockwork);
   return { driver, clockwork, store, stop, tasks, counts: () => ({ drawn, painted, statuses }) };
 }
@@ -126,6 +129,7 @@ describe('the feed', () => {
       driver.setClusterStatus(status);
       clockwork.pass(100);
     };
+
     for (let ms = 0; ms < 3_000; ms += 100) waver(ms);
     expect(counts().drawn - before).toBeLessThanOrEqual(6);
     waver(4_000);
@@ -145,6 +149,7 @@ describe('the feed', () => {
         clockwork.pass(1_000);
       }
     };
+
     repeat(10);
     const before = counts().drawn;
     repeat(10);
@@ -156,6 +161,7 @@ describe('the feed', () => {
       now: clockwork.now(),
       wall: clockwork.wall(),
     });
+
     const shown = counts().drawn;
     repeat(5);
     expect(counts().drawn - shown).toBe(5);
@@ -187,8 +193,10 @@ describe('the feed', () => {
           });
         }
       }
+
       return counts().drawn - before;
     };
+
     driver.emit({ text: 'from before the console was opened', time: FAKE_NOW - 60_000 });
     framesIn(1);
     expect(framesIn(9)).toBe(10);
@@ -215,6 +223,7 @@ describe('the feed', () => {
       {},
       { leader: null, election: { elapsedMs: asMillis(300), timeoutMs: asMillis(900) } },
     );
+
     const { clockwork, counts } = bench(waiting);
     const before = counts().drawn;
     clockwork.pass(1_000);

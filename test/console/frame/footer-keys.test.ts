@@ -43,6 +43,7 @@ function listOfferedKeys(state: State): readonly string[] {
   const labels = renderFooter(state, state.size.columns, UTF8_GLYPHS).flatMap(({ text, style }) =>
     style === 'key' ? text.trim().split(' ') : [],
   );
+
   const names = labels.flatMap((label) => {
     if (label === 'letter') {
       return buildFaultMenu(state, selectedNodes(state), undefined).map(({ key }) => key);
@@ -51,16 +52,20 @@ function listOfferedKeys(state: State): readonly string[] {
       { arrows: 'down', Esc: 'escape' }[label] ?? (label.length === 1 ? label : label.toLowerCase())
     );
   });
+
   const answers =
     state.overlay !== null && overlayOf(state)?.isQuestion?.(state.overlay) ? ['y', 'y', 'n'] : [];
+
   // The moves work even where the footer has no room for them.
   const others =
     state.overlay === null
       ? ['j', 'k'].filter((text) => isMoveKey(state, { type: 'text', text }))
       : ['escape'];
+
   const all = [...new Set([...names, ...others]), ...answers].filter(
     (name) => keys(name).length === 1,
   );
+
   // Only letters can be taken for text, so they come more often, except for those that leave or
   // pause the console.
   return all.flatMap((name) => (/^(?![dpq])[a-z]$/i.test(name) ? [name, name, name, name] : name));
@@ -94,6 +99,7 @@ async function improvise(player: ShortcutPlayer, random: RandomSource): Promise<
     strokes.push({ gapMs, name, isSlip: !offered.includes(name) });
     await player.press(0, name);
   }
+
   return strokes;
 }
 
@@ -170,6 +176,7 @@ it('changes nothing that the keys would not change with a required colon, and ra
   expect(more).toEqual([]);
   expect(all.filter(({ hasChanges }) => hasChanges).length).toBeGreaterThan(0.4 * SEQUENCES);
   expect(listLess(clean).length / clean.length, listLess(clean).join('\n')).toBeLessThan(0.015);
+
   // Two wrong letters, or one while a change waits, look like text.
   expect(listLess(slipped).length / slipped.length).toBeLessThan(0.4);
 }, 240_000);

@@ -71,6 +71,7 @@ function filled(state: State, texts: readonly string[]): State {
   const events = texts.map((text, i) =>
     fakeEvent(i + 1, text, { severity: (['info', 'warn', 'error'] as const)[i % 3] ?? 'info' }),
   );
+
   const data = {
     type: 'data',
     status: state.status,
@@ -80,17 +81,20 @@ function filled(state: State, texts: readonly string[]): State {
     now: 1,
     wall: FAKE_NOW,
   } as const;
+
   const transcript = texts.map((line, id) => ({
     id,
     prompt: `${line}> `,
     line,
     result: { lines: [line, line], trailer: line, exit: id % 4 },
   }));
+
   const next = send(state, data).state;
   const listed = keyList.set(
     { ...next, transcript, history: texts },
     { rows: rows as unknown as KeyList['rows'], total: 1000, loadedAt: 0 },
   );
+
   return logEntries.set(listed, {
     loaded: new Map([[asNodeId('n1'), fakeRows(SCENE_TERMS).slice(1200)]]),
   });
@@ -192,6 +196,7 @@ describe('the frame', { timeout: 30_000 }, () => {
       'backspace',
       'ctrl-w',
     );
+
     fc.assert(
       fc.property(
         sizes,
@@ -280,6 +285,7 @@ it('shows the age of the status of a running node, once its answer is later than
     };
     return renderFrame(state, UTF8_GLYPHS).rows.map(plainText).join('\n');
   };
+
   const polled = { requestsPerSecond: 1, isSlowedDown: false };
   expect(shown(undefined, 3_000)).toMatch(/NO CONTACT 3s(.|\n)*status is 3s old/);
   expect(shown(polled, 3_000)).not.toMatch(/status is|no answer|NO CONTACT/);

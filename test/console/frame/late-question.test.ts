@@ -9,6 +9,7 @@ it('asks before it restarts a node that could not be saved, and restarts it only
     failures: ['n3 could not be saved'],
     finish: async () => [],
   });
+
   const driver = Object.assign(new FakeDriver(), { saveLastCopies, isOwner: false });
   const bench = new ConsoleBench(driver, 120, 40);
   await bench.output.until(has('5/5 up'));
@@ -16,6 +17,7 @@ it('asks before it restarts a node that could not be saved, and restarts it only
     await bench.type(':restart n3', has('restart n3'), 2_000);
     await bench.type('\r', has('last copy', 'y/N'), 500);
   };
+
   await ask();
   await bench.type('n', has('Cancelled'), 2_000);
   expect(driver.acted).toEqual([]);

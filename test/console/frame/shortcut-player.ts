@@ -49,6 +49,7 @@ export class ShortcutPlayer {
       }
       return result;
     };
+
     const kv = new KvClient({ ...backend, call });
     this.session = new ConsoleSession(start, {
       ...this.#cluster,
@@ -72,6 +73,7 @@ export class ShortcutPlayer {
       player.session.take({ type: 'key', key: { type: 'paste', text: line }, ...player.#stamp() });
       await player.press(0, 'enter');
     }
+
     await player.pass(5_000);
     player.#changes.length = 0;
     player.#answerMs = answerMs;

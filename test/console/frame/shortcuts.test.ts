@@ -160,6 +160,7 @@ describe.each(['optional', 'required'])('with the colon %s', (colon) => {
       now: player.state.now,
       wall: player.state.wall,
     });
+
     await player.pass(2_000);
     await player.press(0, '-y');
     expect(await listChanges(player)).toEqual([]);

@@ -28,6 +28,7 @@ describe('a terminal smaller than 40x10', () => {
       const { state, effects } = press(tiny(), keys);
       expect([keys, effects, state.view, state.overlay]).toEqual([keys, [], 'overview', null]);
     }
+
     expect(press(tiny(), ['ctrl-z']).effects).toEqual([{ type: 'suspend' }]);
   });
 

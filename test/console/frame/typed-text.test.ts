@@ -105,6 +105,7 @@ describe.each(['in one chunk', 'unevenly'])('text that arrives %s', (pace) => {
           await session.type(['escape', ':traffic off', 'enter'], null);
         }
       }
+
       expect(harmful.filter((line) => !SHORTCUT_SEQUENCES.includes(line))).toEqual([]);
     },
   );

@@ -84,6 +84,7 @@ describe('a command without its colon', () => {
       lines: ['a', 'b', 'c'],
       prose: false,
     });
+
     const typed = type(page, ['put x 1']);
     expect([promptOf(typed.state), typed.effects.filter(isFinal)]).toEqual(['put x 1', []]);
     const moved = type(consoleState(), ['ll', 'set x 1']).state;
@@ -91,6 +92,7 @@ describe('a command without its colon', () => {
       'set x 1',
       press(consoleState(), ['ll']).state.nodeCursor,
     ]);
+
     const session = new ConsoleSession();
     await session.pressApart(TYPING_PAUSE_MS + 50, ['u', 'del x']);
     expect(promptOf(session.state)).toBe('del x');

@@ -80,9 +80,11 @@ describe('restarting', () => {
       question: 'restart n1',
       detail: expect.stringContaining('a new leader'),
     });
+
     expect(press(leader.state, ['y']).effects).toEqual([
       expect.objectContaining({ type: 'act', line: 'restart n1' }),
     ]);
+
     expect(press(healthy(), ['j', 'R']).effects).toEqual([
       expect.objectContaining({ type: 'act', line: 'restart n2' }),
     ]);
@@ -135,6 +137,7 @@ describe('answers of commands', () => {
       consequence,
       where: 'shell',
     }).state;
+
     expect(press(asked, ['y']).effects).toEqual([
       expect.objectContaining({ type: 'act', where: 'shell' }),
     ]);
@@ -149,6 +152,7 @@ describe('answers of commands', () => {
       id,
       lines: ['rev 7  put a 1', 'rev 8  put a 2'],
     }).state;
+
     expect(told.flash?.text).toBe('rev 8  put a 2');
     expect(told.transcript.at(-1)?.soFar).toEqual(['rev 7  put a 1', 'rev 8  put a 2']);
     expect(
@@ -198,6 +202,7 @@ describe('faults from keys', () => {
     const asked = (line: string): unknown =>
       send(consoleState(), { type: 'ask', id: 1, line, action, consequence, where: 'shell' }).state
         .overlay;
+
     expect(asked('kill leader')).toMatchObject({ question: 'kill leader (n2)' });
     expect(asked('kill')).toMatchObject({ question: 'kill (n2)' });
     expect(asked('kill n2')).toMatchObject({ question: 'kill n2' });
@@ -215,12 +220,14 @@ describe('faults from keys', () => {
       question: 'kill n2',
       detail: '2 of 5 remain, no quorum: writes stop',
     });
+
     for (const no of ['n', 'enter', 'escape']) {
       const { state, effects } = press(asked.state, [no]);
       expect(effects).toEqual([]);
       expect(state.overlay).toBeNull();
       expect(state.flash?.text).toBe('Cancelled: kill n2');
     }
+
     expect(types(press(asked.state, ['y']).effects)).toEqual(['act']);
   });
 
@@ -241,6 +248,7 @@ describe('faults from keys', () => {
       consequence: predictActionConsequence(status, action),
       where: 'command',
     }).state;
+
     const worse = withNode(status, 'n4', { state: 'down' });
     const changed = send(asked, {
       type: 'data',
@@ -251,6 +259,7 @@ describe('faults from keys', () => {
       now: 500,
       wall: FAKE_NOW,
     }).state;
+
     const { state, effects } = press(changed, ['y']);
     expect(effects).toEqual([]);
     expect(state.overlay).toMatchObject({
@@ -271,6 +280,7 @@ describe('faults from keys', () => {
       consequence,
       where: 'command',
     }).state;
+
     expect(asked.overlay).toMatchObject({ type: 'confirm', expected: 'demo' });
     expect(press(asked, ['y', 'enter']).effects).toEqual([]);
     expect(press(asked, ['d', 'e', 'm', 'enter']).state.overlay).toBeNull();
@@ -376,6 +386,7 @@ describe('commands', () => {
       where: 'command',
       change: null,
     }).state;
+
     expect(screenText(short)).toContain('› get a   "1"');
     const long = send(running.state, {
       type: 'finished',
@@ -385,6 +396,7 @@ describe('commands', () => {
       where: 'command',
       change: null,
     }).state;
+
     expect(long.overlay).toMatchObject({ type: 'output', lines: ['a', 'b', 'c'] });
     expect(long.transcript.at(-1)?.result?.lines).toEqual(['a', 'b', 'c']);
   });
@@ -406,11 +418,13 @@ describe('commands', () => {
       type: 'command',
       prompt: { line: { text: 'kill ', cursor: 5 } },
     });
+
     const late = send(press(typed, ['x']).state, {
       type: 'completed',
       line: 'ki',
       completion,
     }).state;
+
     expect(late.overlay).toMatchObject({ prompt: { line: { text: 'kix' } } });
   });
 });
@@ -514,6 +528,7 @@ describe('events', () => {
     const events = Array.from({ length: count }, (_, i) =>
       fakeEvent(from + i, `event ${from + i}`, { time: asWallClockTime(FAKE_NOW) }),
     );
+
     return send(state, {
       type: 'data',
       status: state.status,
@@ -546,6 +561,7 @@ describe('events', () => {
       severity: 'warn',
       fault: 3,
     });
+
     const cut = { lines: ['changed the link'], json: { done: '', fault: 3 }, exit: 0 } as const;
     const data = {
       type: 'data',
@@ -555,6 +571,7 @@ describe('events', () => {
       wall: FAKE_NOW,
       status: fakeClusterStatus(5),
     } as const;
+
     const before = send(finished(healthy(), 'cut n1 n2', cut), { ...data, events: [ledger] }).state;
     const after = finished(send(healthy(), { ...data, events: [ledger] }).state, 'cut n1 n2', cut);
     for (const { events } of [before, after]) {
@@ -562,6 +579,7 @@ describe('events', () => {
         'command cut n1 n2',
       ]);
     }
+
     const restarted = finished(before, 'restart n2', done(['restarted n2']));
     expect(restarted.events.items.map(({ text }) => text)).toEqual(['cut n1 n2', 'restart n2']);
     expect(new Set(restarted.events.items.map(({ seq }) => seq)).size).toBe(2);

@@ -52,11 +52,13 @@ describe('the mouse wheel', () => {
       now: 1,
       wall: FAKE_NOW,
     }).state;
+
     expect(screenText(wheel(press(filled, ['5']).state, 'up', 2))).toMatch(/▸.* event 43 /);
     expect(wheel(healthy(), 'down').nodeCursor).toBe('n2');
     expect(wheel(press(healthy(), ['?']).state, 'down', 2)).toMatchObject({
       overlay: { cursor: 6 },
     });
+
     const question = press(healthy(), ['q']).state;
     expect(wheel(question, 'down').overlay).toEqual(question.overlay);
   });

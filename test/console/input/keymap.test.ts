@@ -46,12 +46,14 @@ describe('the key map', () => {
         flash: null,
         marked: [],
       }));
+
       const fresh = {
         ...consoleState(),
         view,
         previous: 'events' as const,
         marked: [consoleState().nodeCursor].filter((id) => id !== null),
       };
+
       const far = { ...press(consoleState(), ['2', 'g']).state, view };
       const virtual = {
         ...consoleState(),
@@ -59,10 +61,12 @@ describe('the key map', () => {
         debug: PAUSED,
         capabilities: new Set([...ALL_CAPABILITIES, 'virtual-time'] as const),
       };
+
       return [...states, fresh, far, virtual].every((state) => {
         return perform(state, action) === state;
       });
     });
+
     // These act on a list that is empty in these states; other tests show them at work.
     expect(
       dead

@@ -30,13 +30,16 @@ async function open(
   const session = new DebugSession(
     typeof cluster === 'string' ? await Timeline.open(`cluster ${cluster}`) : cluster,
   );
+
   const clockwork = Object.assign(new StandingClock(), {
     wall: () => session.timeline.run.env.now,
   });
+
   const bench = new ConsoleBench(new DebugDriver(session), columns, rows, {
     timers: clockwork,
     ...options,
   });
+
   const folder = mkdtempSync(join(tmpdir(), 'raftkv-debug-'));
   onTestFinished(async ({ task }) => {
     if (task.result?.state === 'fail') console.error(bench.output.text);
@@ -47,15 +50,18 @@ async function open(
     await session.close();
     rmSync(folder, { recursive: true });
   });
+
   await bench.output.until(has('step 0', 'PAUSED'));
   const count = session.status().logs.size;
   const type = (keys: string, ...parts: readonly string[]): Promise<string> =>
     bench.type(keys, has(...parts));
+
   /** Keys that make a move. */
   const move = (keys: string): Promise<string> => {
     const before = stepOf(bench.output.text);
     return bench.type(keys, (text) => stepOf(text) !== before);
   };
+
   const filter = (words: string): Promise<string> =>
     bench.type(
       `/\x15${words}\r`,
@@ -63,6 +69,7 @@ async function open(
         !text.includes('filter messages:') &&
         (words === '' ? !/─ filter /.test(text) : text.includes(`filter ${words.slice(0, 20)}`)),
     );
+
   return {
     bench,
     type,
@@ -121,6 +128,7 @@ describe('the debugger', () => {
     ]) {
       await flight(words, 'D');
     }
+
     for (const words of ['n3>n1 vote', 'n1>n3 vote']) await flight(`${words} !reply`, 'D');
     expectScreen(await filter('!n2 election'), 'debug-split-vote-80x24');
     await filter('refused');
@@ -131,6 +139,7 @@ describe('the debugger', () => {
       'candidateId',
       'lastLogIndex',
     );
+
     await type('\x1b', 'WHAT HAPPENED', 'Esc nodes');
     await move('>');
     expect(await until('a leader')).toMatch(/● n[13] leads term 3/);
@@ -160,6 +169,7 @@ describe('the debugger', () => {
       await move(':at n1 put x a\r');
       for (const to of ['n3', 'n4', 'n5']) await flight(`n1>${to} append`, 'x');
       await until('n2 has 1 entry');
+
       // (b) n5 is elected, and its own entry reaches no other node.
       await move(':cut n1 n2\r');
       // n2 has the longest log, and would win as soon as its own timer fires.
@@ -173,6 +183,7 @@ describe('the debugger', () => {
       await on(2, 't');
       for (const fault of [2, 3]) await move(`:heal ${fault}\r`);
       await on(5, 'fk');
+
       // (c) n1 returns, learns the term, is elected, and brings its old entry to a majority.
       await move(':heal 1\r');
       await on(1, 'R');
@@ -187,6 +198,7 @@ describe('the debugger', () => {
       await flight('n2>n1 append-reply', 'D');
       await flight('n1>n2 append', 'x');
       expect(await filter('no commit !commits')).toContain('n1 commits nothing');
+
       // (d) n5 returns, is elected, and replaces that entry.
       await on(1, 'fk');
       await on(5, 'R');

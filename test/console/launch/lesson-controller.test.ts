@@ -24,6 +24,7 @@ it('refuses a cluster of another size before it asks, also while another lesson 
     { io: { env: { XDG_STATE_HOME: home } }, flags: { lang: 'en' } } as never,
     driver,
   );
+
   await controller.open('skip-list');
   onTestFinished(() => controller.leave());
   await expect(controller.preview('lesson', 'fencing-token')).rejects.toThrow(

@@ -44,14 +44,17 @@ describe(':scenario', () => {
     await expect(new ConsoleScenarioPlayer(driver).play('leader-killed')).rejects.toThrow(
       'which this cluster does not show',
     );
+
     await expect(new ConsoleScenarioPlayer(driver).preview('leader-killed')).rejects.toThrow(
       'does not show',
     );
+
     const adopted = adoptClusterForScenario(
       driver,
       { nodes: 5, snapshotEntries: null },
       new AbortController().signal,
     );
+
     await expect(adopted).rejects.toThrow('does not show');
     expect(driver.acted).toEqual([]);
   });

@@ -108,6 +108,7 @@ describe('the narrator', () => {
     const end = narrator.eventsOf(fakeCluster())(
       ({ seq, text }) => void seen.push(`${seq} ${text}`),
     );
+
     const before = seen.length;
     const text = 'say The leader dies, and nobody knows it yet.';
     await narrator.audience.onSentence?.({
@@ -115,11 +116,13 @@ describe('the narrator', () => {
       text,
       statement: { type: 'say', text: text.slice(4), asks: false },
     });
+
     await narrator.audience.onSentence?.({
       line: 2,
       text: 'wait 2s',
       statement: { type: 'pass', ms: 2_000 },
     });
+
     await narrator.audience.onOutput?.(['OK']);
     narrator.end(null);
     expect(shown).toEqual([
@@ -128,11 +131,13 @@ describe('the narrator', () => {
       '> wait 2s',
       'The scenario has ended with the expected results.',
     ]);
+
     expect(seen.slice(before).map((each) => each.replace(/^\d+ /, ''))).toEqual([
       'The leader dies, and nobody knows it yet.',
       '  OK',
       'The scenario has ended with the expected results.',
     ]);
+
     expect(new Set(seen.map((each) => each.split(' ')[0])).size).toBe(seen.length);
     stop();
     end();

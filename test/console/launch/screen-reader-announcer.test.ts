@@ -51,6 +51,7 @@ describe('the spoken console', () => {
       (text) => said.push(text),
       () => wall,
     );
+
     const before = fakeClusterStatus(3);
     spoken.status(before);
     wall += 1_000;
@@ -59,6 +60,7 @@ describe('the spoken console', () => {
     expect(said).toEqual([
       expect.stringMatching(/^Expected of kill n1: n1 drops out, a new leader .*within 0.5 s/),
     ]);
+
     wall += 4_000;
     vi.advanceTimersByTime(1_000);
     expect(said.slice(1)).toEqual([
@@ -66,6 +68,7 @@ describe('the spoken console', () => {
         /^Outcome not as predicted: no leader within the predicted time, writes stopped \(kill n1\).*\.$/,
       ),
     ]);
+
     vi.advanceTimersByTime(60_000);
     expect(said).toHaveLength(2);
     spoken.stop();
@@ -86,6 +89,7 @@ describe('the spoken console', () => {
       node: string,
       event: Partial<ClusterEvent> & { readonly text: string },
     ): void => driver.emit({ time: asWallClockTime(at + ms), node: asNodeId(node), ...event });
+
     told(4, 'n1', { kind: 'process', severity: 'warn', text: 'killed (pid 1)' });
     for (const node of ['n2', 'n3']) {
       const asks = {
@@ -98,6 +102,7 @@ describe('the spoken console', () => {
       told(20, node, { kind: 'vote', text: 'pre-vote for term 2: granted by n3' });
       told(30, node, { kind: 'role', text: 'has no leader yet in term 2' });
     }
+
     const leads = {
       type: 'role',
       role: 'leader',
@@ -105,6 +110,7 @@ describe('the spoken console', () => {
       leader: asNodeId('n2'),
       reason: '',
     } as const;
+
     told(96, 'n2', { kind: 'role', text: 'won term 2 with 2 of 3 in 12 ms', raft: leads });
     vi.advanceTimersByTime(400);
     const fault = fakeFault(1, 'kill n1', { since: at });
@@ -115,6 +121,7 @@ describe('the spoken console', () => {
       text: 'kill n1',
       fault: 1,
     });
+
     const down = withNode(start, 'n1', { state: 'down' });
     const after = withNode(
       withNode(down, 'n3', {}, { leader: asNodeId('n2') }),
@@ -122,6 +129,7 @@ describe('the spoken console', () => {
       {},
       { role: 'leader', leader: asNodeId('n2') },
     );
+
     driver.setClusterStatus({ ...after, leader: asNodeId('n2'), term: asTerm(2), faults: [fault] });
     vi.advanceTimersByTime(40_000);
     expect(said.slice(1)).toEqual([
@@ -130,6 +138,7 @@ describe('the spoken console', () => {
       'n2 leads term 2. n1 is down (fault 1: kill n1). If n2 or n3 fails, writes stop.',
       'To hear the election step by step, type P and press Enter.',
     ]);
+
     speaker.stop();
   });
 
@@ -145,12 +154,14 @@ describe('the spoken console', () => {
       text: 'asks for pre-votes for term 2',
       raft: asks,
     });
+
     driver.emit({
       time,
       node: asNodeId('n3'),
       kind: 'vote',
       text: 'pre-vote for term 2: refused by n1',
     });
+
     driver.emit({
       time,
       node: asNodeId('n2'),
@@ -158,6 +169,7 @@ describe('the spoken console', () => {
       severity: 'error',
       text: 'ended (pid 7)',
     });
+
     vi.advanceTimersByTime(2_000);
     expect(said.slice(1)).toEqual(['12:04:31, n2 ended (pid 7).']);
     speaker.stop();

@@ -24,6 +24,7 @@ it('keeps an answer beside the problems of the cluster, until Esc or the end of 
   expect(await ask(cluster, 'get color', 4_500)).toMatch(
     /8 Shell.* › get color "red" .* All nodes follow n1/,
   );
+
   await cluster.env.run(
     cluster.driver.act({
       type: 'isolate',
@@ -34,6 +35,7 @@ it('keeps an answer beside the problems of the cluster, until Esc or the end of 
       forMs: null,
     }),
   );
+
   expect(await cluster.pass(1_500)).toMatch(/› get color +"red".*\n n5 is cut off/);
   expect(await cluster.press('escape')).not.toContain('›');
   expect(await ask(cluster, 'kill n2')).toContain('› kill n2');
@@ -46,23 +48,29 @@ it('asks one side of a partition, and explains its answers', async () => {
   expect(await ask(cluster, 'at n2 put color pink')).toContain(
     'Refused: n2 is not the leader. Nothing was written. write at n1',
   );
+
   expect(await ask(cluster, 'at n2 get color --consistency stale')).toContain(
     '"red" n2 is up to date',
   );
+
   await ask(cluster, 'partition n1,n2 / n3,n4,n5', 100);
   expect(await ask(cluster, 'at n1 put color grey --deadline 2s', 2_500)).toContain(
     '(unknown) n1 reaches 2 of 5 nodes, and a write needs 3. The write may still be committed, or be discarded; read the key',
   );
+
   await ask(cluster, 'put color blue', 1_000);
   expect(await ask(cluster, 'at n2 put color green')).toContain(
     'Refused: n2 reaches 2 of 5 nodes, and a write needs 3. Nothing was written.',
   );
+
   expect(await ask(cluster, 'at n2 get color')).toMatch(
     /this read needs 3\. --consistency stale reads/,
   );
+
   expect(await ask(cluster, 'at n2 get color --consistency stale')).toMatch(
     /"red" stale: n2 is \d entries behind/,
   );
+
   expect(await ask(cluster, 'at n2 kill n1')).toContain('kill cannot be sent to one node');
   await cluster.press('W');
   expect(await ask(cluster, 'at n3 put color green')).toContain('Read-only');
@@ -81,6 +89,7 @@ it('makes a log conflict with the line that a refusal names, and offers to play 
   expect(await ask(cluster, 'at n5 put x lost')).toContain(
     `to cause a log conflict: heal, then ${line}`,
   );
+
   await ask(cluster, 'heal', 1_000);
   await cluster.press('W');
   expect(await ask(cluster, line)).toContain('Read-only');
@@ -91,6 +100,7 @@ it('makes a log conflict with the line that a refusal names, and offers to play 
   expect(await ask(cluster, `${line} --deadline 2s`, 2_500)).toMatch(
     /\(unknown\) n1 reaches 1 of 5 nodes/,
   );
+
   expect(await cluster.press('escape')).toMatch(/x=lost.*P play election.*H heal all/s);
   await ask(cluster, 'heal', 1_500);
   expect(await ask(cluster, 'get x')).toContain('(nil)');

@@ -92,6 +92,7 @@ describe('the diagnosis on the status line', () => {
       severity: 'error',
       text: "n2 does not serve: its data differ from the majority's. Next: refill n2",
     });
+
     const [, row] = status.nodes;
     expect(row === undefined ? '' : roleName(row)).toBe('diverged');
     const undecided = withNode(
@@ -100,6 +101,7 @@ describe('the diagnosis on the status line', () => {
       {},
       { divergence: { ...divergence, from: [asNodeId('n1')], stopped: false } },
     );
+
     expect(summarize(undecided).text).toBe(
       'The data of n2 differs from that of n1, and no majority agrees. Next: refill n2',
     );
@@ -118,14 +120,17 @@ describe('the diagnosis on the status line', () => {
       severity: 'warn',
       text: 'n2 is repairing its log: no vote until n1 has restored the lost entries. Writes survive 1 more failure.',
     });
+
     const two = withNode(one, 'n3', {}, { repairing: true });
     expect(summarize(two).text).toBe(
       'n2 and n3 are repairing their logs: no votes until n1 has restored the lost entries. If n1, n4 or n5 fails, writes stop.',
     );
+
     const three = {
       ...withNode(two, 'n1', {}, { role: 'follower', repairing: true }),
       leader: null,
     };
+
     expect(summarize(three)).toEqual({
       severity: 'error',
       text: expect.stringMatching(
@@ -166,9 +171,11 @@ describe('the diagnosis on the status line', () => {
       ...status,
       nodes: [...status.nodes, ...fakeClusterStatus(5, terms).nodes.slice(3)],
     };
+
     expect(summarize(nearby).text).toBe(
       'n3 is 300 entries behind. Writes survive 2 more failures.',
     );
+
     const faults = [fakeFault(4, 'disk n3 --slow 300ms', { kind: 'disk' })];
     expect(summarize({ ...nearby, faults }).text).toBe(
       'n3 is 300 entries behind (fault 4: disk n3 --slow 300ms). Writes survive 2 more failures.',
@@ -198,6 +205,7 @@ describe('the diagnosis on the status line', () => {
       severity: 'warn',
       text: 'n2 is down (fault 24: kill n2). Writes survive 1 more failure.',
     });
+
     expect(summarize(withNode(fakeClusterStatus(5), 'n3', {}, null)).text).toContain(
       'n3 is starting.',
     );

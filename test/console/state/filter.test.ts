@@ -66,6 +66,7 @@ describe('/', () => {
             status: { ...node.status, role: node.id === 'n2' ? 'leader' : 'follower' } as const,
           },
     );
+
     const data = {
       type: 'data',
       status: { ...state.status, nodes },
@@ -75,6 +76,7 @@ describe('/', () => {
       now: 9,
       wall: 9,
     } as const;
+
     expect(send(state, data).state.nodeCursor).toBe('n2');
   });
 });

@@ -23,6 +23,7 @@ it('finds the entry of each kind of write among those of other writes', async ()
     const [row] = await cluster.env.driver.logRows(leader, asLogIndex(index), 1);
     expect(row?.text, line).toContain(text);
   }
+
   const { found } = cluster;
   expect(await cluster.type('get a')).toBe(found);
 });
@@ -122,6 +123,7 @@ it('prints the sentences for a screen reader, even if they are asked for before 
     } as const;
     observed.onResult(fixedResult(result), result);
   };
+
   await put();
   await env.pass(200);
   expect(said.splice(0)).toEqual([expect.stringContaining('type J and press Enter')]);

@@ -59,6 +59,7 @@ function detailOf(
     versions === null
       ? null
       : { versions, more: false, compactedBelow: asRevision(0), revision: asRevision(at) };
+
   return {
     key: 'k',
     at: null,
@@ -83,6 +84,7 @@ describe('what each node has', () => {
       n6: { kv: null, revision: 9 },
       n7: { kv: kvOf('b', 8), revision: 9 },
     });
+
     expect(verdicts(detail)).toEqual({
       n1: 'same',
       n2: 'behind',
@@ -92,6 +94,7 @@ describe('what each node has', () => {
       n6: 'differs',
       n7: 'same',
     });
+
     expect(compareReplicas(detail)[1]).toMatchObject({
       text: 'rev 4  v4  has applied up to rev 6',
       other: { value: 'a' },
@@ -123,6 +126,7 @@ describe('asking for a key', () => {
     driver.kv.versions.set('k', [
       { ...put('1', 1), origin: { index: asLogIndex(1), time: asWallClockTime(0), session: 7 } },
     ]);
+
     const rows = [
       {
         prefix: 'k',
@@ -132,6 +136,7 @@ describe('asking for a key', () => {
         writers: [{ session: 7, name: 'web', writes: 1 }],
       },
     ];
+
     const usage = async () => ({ keys: 1, rows, recentWrites: 1, since: 0 });
     expect((await readDetail({ ...driver, usage }, 'k', null)).writers).toEqual(
       new Map([[7, 'web']]),
@@ -150,16 +155,19 @@ describe('asking for a key', () => {
         ? Promise.reject(new RpcError('NO_QUORUM'))
         : get(key);
     };
+
     const { history, problem, answers } = await readDetail(driver, 'k', null);
     expect(asked.map(({ node, consistency }) => [node, consistency])).toEqual([
       ['n1', 'stale'],
       ['n2', 'stale'],
     ]);
+
     expect([...answers]).toEqual([
       ['n1', { kv: expect.objectContaining({ value: '1' }), revision: 1 }],
       ['n2', { problem: 'no answer' }],
       ['n3', { problem: 'down' }],
     ]);
+
     expect([history?.versions.length, problem]).toEqual([1, null]);
   });
 
@@ -173,24 +181,28 @@ describe('asking for a key', () => {
       if (options.node === asNodeId('n2')) throw new RpcError('COMPACTED');
       return { kv: kvOf('1', 1), revision: 99 };
     };
+
     for (let i = 0; i < 10; i += 1) driver.kv.set('other', '');
     const call = driver.kv.call.bind(driver.kv);
     driver.kv.call = (method, params, options) => {
       asked.push(params as HistoryPage);
       return call(method, params, options);
     };
+
     const nodes = [
       { id: asNodeId('n1'), state: 'up', revision: 7 },
       { id: asNodeId('n2'), state: 'up', revision: 8 },
       { id: asNodeId('n3'), state: 'paused', revision: 6 },
       { id: asNodeId('n4'), state: 'up', revision: null },
     ] as const;
+
     const { history, answers } = await readDetail(driver, 'k', { revision: 8, nodes });
     expect(asked.map(({ node, revision: at, before }) => [node, at ?? before])).toEqual([
       ['n1', 7],
       ['n2', 8],
       [undefined, 9],
     ]);
+
     expect(history?.revision).toBe(8);
     expect([...answers]).toEqual([
       ['n1', { kv: expect.objectContaining({ value: '1' }), revision: 7 }],
@@ -209,11 +221,13 @@ describe('asking for a key', () => {
         'key',
       ),
     ).toBeUndefined();
+
     const state = answered(asked, [put('b', 2), put('a', 1)]);
     expect(keyDetail.get(state)).toMatchObject({
       loading: null,
       history: { versions: { length: 2 } },
     });
+
     // A late answer changes nothing.
     expect(keyDetail.get(answered({ ...asked, state }, []))).toEqual(keyDetail.get(state));
   });
@@ -278,10 +292,12 @@ describe('a key that is open', () => {
           session: 9,
         },
       }));
+
       const text = shown({
         ...answered(opened({ columns, rows: 40 }), versions),
         wall: Date.parse('2026-03-02T12:00:00'),
       });
+
       expect(text).toMatch(/v3 +09:30:00/);
       expect(text).toMatch(/v2 +Jan 01 09:30:00/);
       expect(text).toMatch(/v1 +Mar 02 2025 09:30:00/);

@@ -8,6 +8,7 @@ it('draws again when a part that is named, or what else is given, is another', (
     drawn += 1;
     return `${view} ${width}`;
   });
+
   const state = consoleState();
   const later = { ...state, now: state.now + 1 };
   expect([draw(state, 80), draw(state, 80), draw(later, 80)]).toEqual(Array(3).fill('overview 80'));

@@ -39,6 +39,7 @@ describe('metrics', () => {
       [1_500, at(1_200, 0)],
       [2_100, at(1_200, 0)],
     ]);
+
     expect(
       samples.map(({ commitsPerSecond, waiting, commitMs }) => [
         commitsPerSecond,
@@ -88,6 +89,7 @@ describe('metrics', () => {
         looks.push([ms, at(1 + commit, last - commit)]);
         taken = { ms, print };
       }
+
       return fold(looks).samples.map(({ commitMs }) => commitMs);
     }
 
@@ -112,10 +114,12 @@ describe('metrics', () => {
       [7_000, at(700, 0)],
       [8_000, at(700, 0)],
     ]);
+
     const wall = FAKE_NOW - (FAKE_NOW % 1_000) + 8_000;
     const rates = (end: number, count: number) =>
       metricSeries(metrics, end, count, ({ commitsPerSecond }) => commitsPerSecond);
     expect(rates(wall, 9)).toEqual([null, 100, 100, null, null, null, null, null, 0]);
+
     // An earlier moment shows nothing of what came after it.
     expect(rates(wall - 7_000, 2)).toEqual([null, 100]);
   });

@@ -61,6 +61,7 @@ function at(
     faults,
     leader: leader === null ? null : asNodeId(leader),
   };
+
   for (const { id } of status.nodes) {
     const leads = id === leader;
     const log = {
@@ -80,6 +81,7 @@ function at(
       },
     );
   }
+
   return status;
 }
 
@@ -209,11 +211,13 @@ describe('the forecast of a fault', () => {
         })),
       };
     };
+
     const before = { ...quiet(5, 'n1'), faults: [] };
     const frames: readonly Frame[] = [
       [-2_000, before],
       [200, quiet(6, 'n3'), won(96, 'n3')],
     ];
+
     expect(judged(frames, 3_000).observed).toBe('n3 leads term 2 after 96 ms, no writes meanwhile');
   });
 
@@ -254,11 +258,13 @@ describe('the forecast of a fault', () => {
       [80, at(115, both, 'n3', 4)],
       [3_000, stalled(at(115, both, 'n3', 5), 2_900)],
     ];
+
     expect(judged(stopped, 3_000)).toMatchObject({
       verdict: 'kept',
       predicted: 'no quorum: writes stop',
       observed: 'no election, writes are stopped',
     });
+
     const on: readonly Frame[] = [...BUSY, [80, at(115, both, 'n3')], [1_500, at(118, both, 'n3')]];
     expect(judged(on, 3_000)).toMatchObject({ verdict: 'broken', wrong: ['writes continued'] });
     const slow = [set('link n1 n2 --delay 80ms..120ms')];
@@ -267,6 +273,7 @@ describe('the forecast of a fault', () => {
       [80, at(115, slow, 'n1', 4)],
       [5_000, stalled(at(115, slow, 'n1', 4), 4_900)],
     ];
+
     expect(judged(stuck, 5_000)).toMatchObject({ verdict: 'broken', wrong: ['writes stopped'] });
   });
 
@@ -276,10 +283,12 @@ describe('the forecast of a fault', () => {
       [ms + 2_100, stalled(at(commit, slow, 'n1', 4), 2_100)],
       [ms + 2_300, at(commit + 4, slow)],
     ];
+
     const outcome = judged(
       [...BUSY, [80, at(115, slow)], ...stall(100, 115), ...stall(2_500, 119)],
       5_000,
     );
+
     expect(outcome).toMatchObject({
       verdict: 'broken',
       observed: 'no election, writes paused 2 times, last for 2.3 s',
@@ -293,6 +302,7 @@ describe('the forecast of a fault', () => {
       [80, at(5, slow)],
       [6_000, at(5, slow, 'n1', 1)],
     ];
+
     expect(judged(oneWrite, 6_100)).toMatchObject({ verdict: 'kept', wrong: [] });
     expect(
       judged([...oneWrite, [9_000, stalled(at(5, slow, 'n1', 1), 3_000)]], 9_000),
@@ -309,11 +319,13 @@ describe('the forecast of a fault', () => {
       verdict: 'kept',
       predicted: 'n3 drops out, no election, writes continue',
     });
+
     const fought: readonly Frame[] = [
       ...BUSY,
       [80, at(115, cut)],
       [2_000, at(116, cut, 'n2'), won(1_900, 'n2')],
     ];
+
     expect(judged(fought, 3_000)).toMatchObject({ verdict: 'broken', wrong: ['n2 was elected'] });
   });
 
@@ -328,18 +340,22 @@ describe('the forecast of a fault', () => {
         3_000,
       ).observed,
     ).toBe('no election, no writes meanwhile');
+
     const second = [...killed, fakeFault(2, 'isolate n2', { since: FAKE_NOW + 100 })];
     expect(
       judged([...BUSY, [80, at(115, killed, null)], [400, at(115, second, null)]], 4_000).verdict,
     ).toBe('cut short');
+
     expect(
       judged([...BUSY, [80, at(115, killed, null)], [400, at(115, [], null)]], 4_000).verdict,
     ).toBe('cut short');
+
     const handed: readonly Frame[] = [
       ...BUSY,
       [80, at(115, idle)],
       [900, at(116, idle, 'n2'), transfer(500), won(600, 'n2')],
     ];
+
     expect(judged(handed, 4_000).verdict).toBe('cut short');
   });
 
@@ -364,6 +380,7 @@ describe('the forecast of a fault', () => {
         [100, at(6, [set('kill n2')])],
       ]).trials.list,
     ).toEqual([]);
+
     const unseen = [set('kill n2', { since: FAKE_NOW - 60_000 })];
     expect(
       play([
@@ -393,8 +410,10 @@ describe('the forecast of a fault', () => {
       metrics = addMetricsSample(metrics, status, time, added);
       trials = updatePredictions(trials, status, time);
     });
+
     const [trial] = trials.list;
     if (trial === undefined) throw new RangeError('no trial');
+
     const events = read.events().map(({ event }) => event);
     expect(
       formatOutcome(
@@ -431,6 +450,7 @@ describe('the console', () => {
       start,
       ...[...KILL, [900, at(130, killed, 'n3')] as const].map(data),
     );
+
     const told = state.events.items.filter(({ kind }) => kind === 'note');
     expect(told).toEqual([
       expect.objectContaining({ text: 'writes resume after 0.1 s' }),
@@ -440,6 +460,7 @@ describe('the console', () => {
         fault: 1,
       }),
     ]);
+
     expect(effects.filter(({ type }) => type === 'record')).toEqual(
       told.map((event) => ({ type: 'record', event })),
     );
@@ -473,12 +494,14 @@ describe('the console', () => {
       checks: null,
       place: { count: 0, of: 0 },
     };
+
     const past = send(start, ...BUSY.map(data), { type: 'moment', move: 'here', moment }).state;
     const { state } = send(past, ...KILL.slice(15).map(data), {
       type: 'clock',
       now: 400,
       wall: FAKE_NOW + 400,
     });
+
     expect(state.events.items).toEqual([]);
     expect(state.live?.events.at(-1)?.text).toContain('as predicted: n3 leads');
   });

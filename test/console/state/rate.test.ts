@@ -12,6 +12,7 @@ it('shows the commit rate of nodes that are polled every four seconds', () => {
     ...fakeClusterStatus(3),
     polling: { requestsPerSecond: 0.5, isSlowedDown: true },
   };
+
   let state = consoleState(undefined, polled);
   const rates: number[] = [];
   for (let second = 0; second < 30; second += 1) {
@@ -23,6 +24,7 @@ it('shows the commit rate of nodes that are polled every four seconds', () => {
     });
     if (second >= 12) rates.push(state.rate.perSecond);
   }
+
   expect(rates.filter((rate) => rate < 75 || rate > 125)).toEqual([]);
 });
 
@@ -55,6 +57,7 @@ it.each<[string, readonly Look[]]>([
       revision: asRevision(commit),
       wallTime: asWallClockTime(FAKE_NOW + sentMs),
     };
+
     const status = withNode(fakeClusterStatus(1), 'n1', { seenAt: now }, counters);
     const data = {
       type: 'data',
@@ -64,9 +67,11 @@ it.each<[string, readonly Look[]]>([
       events: [],
       dropped: 0,
     } as const;
+
     state = update(state, { ...data, now, wall: FAKE_NOW + now }).state;
     return state.rate.perSecond;
   };
+
   const looks: readonly Look[] = [
     [0, 0, 10],
     [1_000, 1_000, 10],
@@ -74,12 +79,14 @@ it.each<[string, readonly Look[]]>([
     [15_000, 15_000, 110],
     [16_000, 16_000, 110],
   ];
+
   expect(Math.max(...looks.map(take))).toBe(0);
   expect(
     state.metrics.samples.filter(
       ({ commitsPerSecond, writesPerSecond }) => commitsPerSecond || writesPerSecond,
     ),
   ).toEqual([]);
+
   take([17_000, 17_000, 130]);
   expect([take([18_000, 18_000, 150]), state.metrics.samples.at(-1)?.writesPerSecond]).toEqual([
     20, 20,

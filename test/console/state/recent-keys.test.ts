@@ -30,6 +30,7 @@ function largeStore(compactedBelow = 0) {
       kv: store.rows.get(key) ?? expect.fail(key),
     });
   };
+
   for (let i = 500; i > 0; i -= 1) put(`k${i}`);
   const replayed: number[] = [];
   const kv = new KvClient({
@@ -41,6 +42,7 @@ function largeStore(compactedBelow = 0) {
       await new Promise((resolve) => signal?.addEventListener('abort', resolve));
     },
   });
+
   const load = (changes: Partial<RecentKeysRequest> = {}) =>
     loadRecentKeys(kv, {
       node: asNodeId('n1'),
@@ -50,6 +52,7 @@ function largeStore(compactedBelow = 0) {
       known: null,
       ...changes,
     });
+
   return { put, load, replayed };
 }
 
@@ -113,6 +116,7 @@ it('follows the store on the overview at 80x24, and reads nothing while the stor
       {},
       { revision: asRevision(session.store.rows.size), keys: session.store.rows.size },
     );
+
     return session.send({
       type: 'data',
       status,
@@ -123,6 +127,7 @@ it('follows the store on the overview at 80x24, and reads nothing while the stor
       wall: now,
     });
   };
+
   expect(await tell(0)).toMatch(/Write a key +:put/);
   session.store.put({ key: 'a', value: 'older' });
   session.store.put({ key: 'b', value: 'newer' });

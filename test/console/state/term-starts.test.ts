@@ -9,6 +9,7 @@ it('finds where each term begins with few reads, and reads only the new term lat
     reads += 1;
     return { index, term: STARTS.findLastIndex((start) => start <= index) + 1 };
   };
+
   const known = await findTermStarts(read, [1, 2_000_000], []);
   expect(reads).toBeLessThan(45);
   reads = 0;
@@ -16,6 +17,7 @@ it('finds where each term begins with few reads, and reads only the new term lat
   expect(all.map(({ index }) => index)).toEqual([
     1, 900_000, 900_001, 900_002, 2_399_999, 2_400_000, 2_400_010,
   ]);
+
   expect(reads).toBeLessThan(23);
 });
 

@@ -42,6 +42,7 @@ describe('traffic', () => {
       failPuts(session, new RpcError(kind));
       await vi.advanceTimersByTimeAsync(1_000);
     }
+
     expect(session.text).toMatch(/━ \d\d refused +╌ 50 unknown/);
     // The samples have the time of the real clock.
     const { traffic, wall } = session.state;
@@ -49,9 +50,11 @@ describe('traffic', () => {
       ...sample,
       wall: wall - 500 * (traffic.samples.length - i),
     }));
+
     expect(await session.send({ type: 'traffic', report: { ...traffic, samples } })).toMatch(
       /writes .*╌╌━━/,
     );
+
     await session.press('t');
   });
 

@@ -26,6 +26,7 @@ async function given(
     onHelp: () => taken.push('help'),
     onReply: (reply) => taken.push(`reply ${reply}`),
   });
+
   input.on('data', (chunk) => taken.push(String(chunk)));
   input.setRawMode(true);
   for (const piece of pieces) {
@@ -34,6 +35,7 @@ async function given(
     vi.advanceTimersByTime(gapMs);
     await new Promise((done) => setImmediate(done));
   }
+
   vi.advanceTimersByTime(2_000);
   await new Promise((done) => setImmediate(done));
   return taken;

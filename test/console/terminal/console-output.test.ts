@@ -25,6 +25,7 @@ describe.each([
         `${value} ${value} ${value} ${value} ${value}`,
       );
     }
+
     const bench = new ConsoleBench(driver, columns, rows);
     await bench.output.until(has('3/3 up'));
     await bench.type('4', (text) => has('KEYS 1 of 5', 'key4')(text) && !text.includes('asking'));
@@ -36,6 +37,7 @@ describe.each([
     expect(expected.filter((row) => /key\d/.test(row)).length).toBeGreaterThanOrEqual(
       VALUES.length,
     );
+
     expect(steadyText(narrow.cells)).toEqual(expected);
     expect(steadyText(wide.cells)).toEqual(expected);
     await bench.detach();

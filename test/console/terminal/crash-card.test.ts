@@ -20,6 +20,7 @@ it('gives the terminal back, leaves nobody listening, and ends with a report', a
     open: async () => '',
     leave: async () => {},
   };
+
   const bench = new ConsoleBench(driver, 80, 24, { lessons: lessons as never });
   await bench.output.until(has('3/3 up'));
   driver.emit({ text: 'just before' });
@@ -32,6 +33,7 @@ it('gives the terminal back, leaves nobody listening, and ends with a report', a
       },
     },
   );
+
   tell(broken as never);
   const { exitCode, reason } = await bench.ended;
   expect(exitCode).toBe(70);

@@ -116,6 +116,7 @@ describe('the keys of an action', () => {
         ['heal-all', 'u'],
       ]),
     );
+
     expect(problems).toEqual([]);
     expect(keymap.find(({ action }) => action === 'heal-all')?.keys).toEqual(['u']);
     const bad = buildKeymap(
@@ -126,6 +127,7 @@ describe('the keys of an action', () => {
         ['nothing', 'x'],
       ]),
     );
+
     expect(bad.problems).toHaveLength(3);
     expect(bad.problems[0]).toContain('keys.undo is ignored: X is already bound');
     expect(bad.keymap.find(({ action }) => action === 'undo')?.keys).toEqual(['u']);
@@ -167,6 +169,7 @@ describe('with other keys for everything', () => {
           expect(footer(here), binding.action).not.toContain(` ${old} ${binding.hint} `);
         }
       }
+
       const quit = press(here, [letterOf.get('quit') ?? '']);
       expect(quit.state.overlay?.type).toBe('confirm');
       expect(press(here, ['q']).state.flash?.text).toContain('q does nothing here.');
@@ -192,6 +195,7 @@ describe('with other keys for everything', () => {
     const palette = screen(update(tall, keyMessage(letterOf.get('palette') ?? '')).state).join(
       '\n',
     );
+
     for (const binding of activeBindings(state)) {
       if (FIXED_ACTIONS.includes(binding.action)) continue;
       const row = new RegExp(

@@ -14,6 +14,7 @@ it('names the faults that end with the console, and not those of others', async 
     });
     return { text: 'isolated n2', fault: 2 };
   };
+
   const bench = new ConsoleBench(driver, 120, 40, { writable: true });
   await bench.output.until(has('LEADER'));
   await bench.type(':isolate n2\r', has('2 faults', '> isolate n2', 'isolated n2'));

@@ -18,6 +18,7 @@ it('keeps an alarm in sight, and puts the remedy of the chosen finding on the pr
       'WRITES STOPPED: the disk of the leader n1 is full',
     ),
   );
+
   await bench.type('j', has('▸ ! n4 is down'));
   await bench.type('\r', has('> restart n4', 'WRITES STOPPED: the disk of the leader n1 is full'));
   await bench.type('\x03', has('q quit'));

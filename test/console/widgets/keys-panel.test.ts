@@ -33,6 +33,7 @@ it('shows both sides of a partition, also in the past, and one column after the 
   expect(split).toMatch(
     /n1 n2 +╳ n3 \(stale\).*\n│◆color +blue +╳ red .*\n│ new +2 +╳ \(not there\).*\n│ old +\(deleted\) +╳ 1 /,
   );
+
   const { status, wall } = cluster.session.state;
   await play(cluster, 'heal', 'put color green');
   expect(await cluster.pass(4_500)).toMatch(/│ color +green +rev \d/);
@@ -70,10 +71,12 @@ it('shows no value for a node that does not answer', async () => {
         ? Promise.reject(new RpcError('NO_QUORUM'))
         : cluster.env.peek(null)(method, params, options),
   );
+
   const other = new ConsoleSession({ size: SIZE }, { ...cluster.driver, kv });
   expect(await other.send({ type: 'clock', now: 0, wall: 0 })).toMatch(
     /color +red +╳ \(no answer\)/,
   );
+
   expect(await play(cluster, 'pause n3')).toMatch(/color +red +╳ \(paused\)/);
 });
 
@@ -84,6 +87,7 @@ it('tells a screen reader once which values differ', async () => {
     () => (method, params, options) =>
       cluster.env.peek(options.node ?? null)(method, params, options),
   );
+
   const said: string[] = [];
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
@@ -103,6 +107,7 @@ it('gives rows to the plots only while a delay is high', async () => {
     await play(cluster, 'put color red');
     await cluster.pass(1_000);
   }
+
   expect(cluster.session.text).toMatch(
     /DISK SYNC TIME n2 \d{2,3}ms.*\n(│.*\n){4}╰─ ! fault {2}\+ healed {2}● election/,
   );

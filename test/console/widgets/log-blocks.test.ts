@@ -81,14 +81,17 @@ it('takes little from the block of a node that lacks few of its entries', () => 
     { state: 'down' },
     fakeLog(terms.slice(0, 268), 268),
   );
+
   const logs = {
     status,
     loaded: new Map(),
     history: [273, 274].map((index) => ({ index, term: terms[index - 1] ?? 0 })),
   };
+
   const [whole = 0, , short = 0] = draw(status, [], { logs, normalLag: 50 }).rows.map(
     ([block]) => block?.cells,
   );
+
   expect(short / whole).toBeGreaterThan(0.85);
   expect(short).toBeLessThan(whole);
 });
@@ -119,6 +122,7 @@ it('keeps a conflicting write and the newest one whole at 80x24, while the log g
     await cluster.type(line);
     await cluster.pass(1_500);
   }
+
   for (let i = 0; i < 10; i += 1) {
     await cluster.type(`put city Lisbon${i}`);
     const [logs] = /LOG.*(?:\n│.*)+/.exec(await cluster.pass(800)) ?? [];

@@ -51,6 +51,7 @@ describe('the groups of nodes', () => {
           { links, ...(id === 'n3' && { uptimeMs: asMillis(uptimeMs) }) },
         );
       }, fakeClusterStatus(3));
+
     expect([800, 9_000].map(unconnected).map(groupsOf)).toEqual([
       ['n1,n2,n3 quorum'],
       ['n1,n2 quorum', 'n3'],

@@ -133,10 +133,12 @@ it('knows of an outage that fell between two statuses, but invents none for a tr
     leader: asNodeId('n2'),
     reason: '',
   } as const;
+
   const evidence = {
     events: [fakeEvent(1, 'won term 2', { time: 6_200, raft })],
     previousAt: 5_000,
   };
+
   const outagesOf = (status: typeof healthy) =>
     listOutages(addPhase(addPhase([], healthy, 0), status, 9_000, evidence));
   const late = { ...elected, faults: [fakeFault(1, 'kill n1', { since: 5_400 })] };

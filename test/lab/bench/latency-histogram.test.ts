@@ -12,6 +12,7 @@ describe('the latencies of a load', () => {
       minLength: 1,
       maxLength: 300,
     });
+
     fc.assert(
       fc.property(latencies, fc.constantFrom(0.5, 0.9, 0.99, 0.999, 1), (values, fraction) => {
         const histogram = new LatencyHistogram();
@@ -64,6 +65,7 @@ describe('progress', () => {
       progress.update(state);
       quiet.update(state);
     }
+
     expect(written).toHaveLength(3);
     expect(written[0]).toBe(
       '[#######.................]  30%  3,000 records  1,000/s  7.00 s left\n',

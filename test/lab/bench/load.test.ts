@@ -42,6 +42,7 @@ function store(serviceMs: (call: number) => number): BenchmarkTarget & { calls: 
     get: () => target.call(),
     range: () => target.call(),
   };
+
   return target;
 }
 
@@ -137,6 +138,7 @@ describe('a closed loop', () => {
     const running = runBenchmarkLoad([store(() => 10)], given, {
       measured: async (_, completed) => void looks.push(completed),
     });
+
     await vi.runAllTimersAsync();
     const { errors, operations, perSecond, slices } = await running;
     expect(operations).toBeGreaterThanOrEqual(198);
@@ -146,6 +148,7 @@ describe('a closed loop', () => {
       perSecond,
       0,
     );
+
     expect(errors.size).toBe(0);
     const [begin = 0, end = 0] = looks;
     expect(end - begin).toBeGreaterThanOrEqual(198);
@@ -160,11 +163,13 @@ describe('a closed loop', () => {
       if (calls % 2 === 0) throw new RpcError('OVERLOADED');
       if (calls % 5 === 0) throw new Error('not ours');
     };
+
     const broken: BenchmarkTarget = { ...store(() => 1), put };
     const { errors, latency, operations } = await measured(
       broken,
       options({ rate: null, seconds: 1 }),
     );
+
     expect(errors.get('OVERLOADED')).toBe(50);
     expect(errors.get('OTHER')).toBe(10);
     expect(latency.count).toBe(operations);

@@ -82,16 +82,19 @@ describe('--compare', () => {
       latencyMs: { ...resultWith().latencyMs, p99: 2 },
       usage: [],
     });
+
     expect(computeBenchmarkRatios(now, resultWith())).toMatchObject({
       'operations/s': 1.5,
       'p99 ms': 0.5,
       'leader us/op': null,
     });
+
     const text = formatBenchmarkComparison(
       resultWith(),
       resultWith({ machine: { cores: 4, model: 'a core', node: 'v22' } }),
       'f',
     ).join('\n');
+
     expect(text).toMatch(/follower us\/op +20\.0 +20\.0 +1\.00 x/);
     expect(text).toContain(
       'note: the saved measurement ran on 4 x a core, Node v22, this one on 2 x a core, Node v24',
@@ -110,6 +113,7 @@ describe('the report', () => {
       measured,
       true,
     ).join('\n');
+
     expect(text).toMatch(/n1 +leader +50\.0 % +40\.0 us +128 MiB/);
     expect(text).toMatch(/n3 +follower +- +30\.0 us +-/);
     expect(text).toContain('3 operations were never sent');
@@ -156,6 +160,7 @@ describe('UsageMeter', () => {
       };
       return { ...fakeClusterStatus(), nodes: [viewOf(fakeStatus(asNodeId('n1'), status))] };
     };
+
     let cluster = at(1_000, 100);
     const driver = { status: () => cluster, refresh: () => Promise.resolve() };
     const meter = new ResourceUsageMeter(driver);
@@ -170,6 +175,7 @@ describe('UsageMeter', () => {
       coreShare: 0.5,
       memoryBytes: 50_000_000,
     });
+
     expect(report?.rows[1]).toMatchObject({ node: null, role: 'this client' });
     expect(report?.rolesChanged).toBe(false);
   });
@@ -181,10 +187,12 @@ describe('UsageMeter', () => {
         processor: { userMs: 500, systemMs: 0 },
       }),
     ];
+
     const driver = {
       status: () => ({ ...fakeClusterStatus(), nodes: views.map(viewOf) }),
       refresh: () => Promise.resolve(),
     };
+
     const meter = new ResourceUsageMeter(driver);
     await meter.poll(0);
     views[0] = fakeStatus(asNodeId('n1'), {
@@ -192,6 +200,7 @@ describe('UsageMeter', () => {
       uptimeMs: asMillis(100),
       processor: { userMs: 90, systemMs: 0 },
     });
+
     await meter.poll(10);
     expect(meter.report()).toMatchObject({
       rolesChanged: true,

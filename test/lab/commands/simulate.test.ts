@@ -63,9 +63,11 @@ describe('simulate', () => {
       historiesGivenUp: 0,
       options: { seed: 7, seconds: 2 },
     });
+
     expect(Object.keys(first.options)).toEqual(
       expect.arrayContaining(['ailment', 'meekness', 'patienceMs']),
     );
+
     expect(second.hash).toBe(first.hash);
   });
 
@@ -126,6 +128,7 @@ describe('simulate', () => {
       }));
       return sumSimulationResults(results, { elapsedMs: 1, jobs: 1, overrides: { seconds: 1 } });
     };
+
     expect(hasSimulationPassed(totalsWith(10), 0)).toBe(true);
     const slow = totalsWith(11);
     expect(hasSimulationPassed(slow, 0)).toBe(false);
@@ -133,6 +136,7 @@ describe('simulate', () => {
     const text = formatSimulationResults([result, result], slow).join('\n');
     expect(text).toMatch(/within 3001 ms .*at most 3000 ms/);
     expect(text).toMatch(/^verdict .* recover too slowly$/m);
+
     // Of a few seeds, one that splits its votes again and again decides it.
     expect(hasSimulationPassed(totalsWith(11, 999), 0)).toBe(true);
   });
@@ -148,6 +152,7 @@ describe('simulate', () => {
       true,
       false,
     ]);
+
     expect(formatSimulationResults([], totalsOf(300)).join()).toContain(
       'full-quota: 0 reached, 0 hit, which is not a pass',
     );
@@ -161,6 +166,7 @@ describe('simulate', () => {
       attemptMs: 60,
       latencyMs: [20, 40] as const,
     };
+
     const setting = { options, plants: { request: () => null } };
     const failed = await simulateCluster(setting);
     const shrunk = await shrinkFaultSchedule(setting, failed, 4);
@@ -168,6 +174,7 @@ describe('simulate', () => {
     expect(text).toMatch(
       /^seed 1 violates an invariant at step \d+, \d+\.\d+ virtual seconds:\n {2}a write takes effect at most once/,
     );
+
     expect(text).toMatch(/\d+ of its \d+ faults are enough to reproduce it/);
     expect(text).toContain('the last events with these faults alone');
     expect(text).toMatch(/again: raftkv-tui simulate --seed 1$/);

@@ -29,6 +29,7 @@ function fakes(lanes: number, { turnsOf = () => 1, bad = [] }: Fakes = {}) {
     },
     close: () => closed.push(place),
   });
+
   return { started, closed, lanes: Array.from({ length: lanes }, (_, place) => lane(place)) };
 }
 

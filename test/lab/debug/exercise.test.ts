@@ -41,6 +41,7 @@ async function open(script: ScenarioScript) {
     }
     return session.status().summary;
   };
+
   return { session, play, goal: () => session.status().goal };
 }
 
@@ -65,10 +66,12 @@ describe('an exercise', () => {
       }
       expect(goal()?.conclusion).toMatch(/\.$/);
     }
+
     expect(goal()).toMatchObject({ reached: solutions.length, count: solutions.length });
     expect(
       await failureOf(parseScenarioScript('saved.txt', session.timeline.toScenario())),
     ).toBeNull();
+
     await play('u');
     expect(goal()?.reached).toBe(solutions.length - 1);
   });
@@ -133,18 +136,23 @@ describe('the large steps', () => {
     expect(await play('e2')).toMatch(
       /^n2 lost the pre-vote\. n1, n3, n4 and n5 refused: the leader was alive/,
     );
+
     expect(await play('w1 r2')).toBe(
       'n2 appended x=1. Index 2 is on 2 of 5 nodes: not committed yet.',
     );
+
     expect(await play('k1 e5')).toBe(
       'n5 won term 2. n3 and n4 voted for it. n2 refused: the log of n5 is not up to date (§5.4.1).',
     );
+
     expect(await play('r3 r2')).toBe(
       'n2 deleted x=1 and appended 1 entry. Index 2 is on 3 of 5 nodes, so n5 commits up to index 2.',
     );
+
     expect(await play('k5 k2 k3 e4')).toBe(
       'n4 lost the pre-vote. n1, n2, n3 and n5 did not answer.',
     );
+
     await expect(play('e1')).rejects.toThrow('n1 is down. Restart it first.');
     await expect(play('r4')).rejects.toThrow('there is none');
   });

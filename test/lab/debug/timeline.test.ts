@@ -113,6 +113,7 @@ describe('a timeline', () => {
         expect(stateOf(timeline)).toEqual(before);
       },
     );
+
     await fc.assert(property, { numRuns: RUNS });
   });
 
@@ -128,6 +129,7 @@ describe('a timeline', () => {
         expect(stateOf(timeline)).toEqual(before);
       },
     );
+
     await fc.assert(property, { numRuns: searchSize(20) });
   });
 
@@ -162,6 +164,7 @@ describe('a timeline', () => {
         expect(stateOf(opened)).toEqual(stateOf(timeline));
       },
     );
+
     await fc.assert(property, { numRuns: RUNS });
   }, 180_000);
 
@@ -194,6 +197,7 @@ describe('a timeline', () => {
     expect(driver.checks.status().promises.find(({ id }) => id === 'election-safety')?.state).toBe(
       'holds',
     );
+
     // The monitor is told that n2 leads too.
     const { invariants } = timeline.run.env;
     const observe = invariants.observe.bind(invariants);
@@ -204,6 +208,7 @@ describe('a timeline', () => {
     expect(driver.checks.status().promises.filter(({ state }) => state === 'broken')).toMatchObject(
       [{ id: 'election-safety' }],
     );
+
     await expect(timeline.forward()).rejects.toBeInstanceOf(UsageError);
     await backTo(timeline, 0);
     expect(driver.debugger.status().violation).toBeNull();

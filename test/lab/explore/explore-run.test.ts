@@ -79,6 +79,7 @@ describe('process.exit', () => {
         await world.spawn('other', () => world.sleep(100).then(() => 'other')),
       );
     });
+
     expect(seen).toEqual([undefined, 'other']);
   });
 
@@ -131,11 +132,13 @@ describe('the real process', () => {
     onTestFinished(() => {
       process.exitCode = undefined;
     });
+
     process.exitCode = real;
     const main = async (client: RaftKvClient): Promise<void> => {
       await client.get('k');
       process.exitCode = code;
     };
+
     const { omissions } = await search((world) => world.spawn('app', main), { faults: ['delay'] });
     expect(process.exitCode).toBe(1);
     expect(omissions).toEqual(

@@ -92,10 +92,12 @@ it.each(Object.entries(USES))(
       if (currentProgram.getStore() !== undefined) sent.push(call[0]);
       return request.apply(this, call);
     });
+
     onTestFinished(() => spy.mockRestore());
     const losses = (await run(use, [])).schedule.openings
       .map(({ fault }) => fault)
       .filter(({ kind }) => kind === 'lose-request');
+
     expect(losses, sent.join(' ')).toHaveLength(sent.length);
     expect((await run(use, losses.slice(-1))).schedule.hits).toHaveLength(1);
   },

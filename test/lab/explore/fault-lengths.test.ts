@@ -66,11 +66,13 @@ describe('the timeout after a fault', () => {
       for (const ttlMs of [7_200_000, 20_000, 5_000]) await client.grantLease(ttlMs);
       await new Promise(() => {});
     };
+
     const run = (replay: string): Promise<unknown> =>
       search((world) => world.spawn('app', main), { replay, timeoutMs: 1_000 });
     await expect(run('delay at app#1')).rejects.toThrow(
       /^The test has not finished within 21s .*timeoutMs/,
     );
+
     await expect(run('no faults')).rejects.toThrow(
       /^The test has not finished within 1s .*timeoutMs/,
     );

@@ -24,6 +24,7 @@ it.each(Object.entries(NODE_PROGRAMS))(
       // past this one.
       output.push(await sleep(5, 'still alive'));
     };
+
     const real: unknown[] = [];
     const virtual: unknown[] = [];
     await record(real);

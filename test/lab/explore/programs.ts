@@ -34,6 +34,7 @@ const repeatedWrite: Test = async (world, isCareful) => {
       });
     }),
   );
+
   await world.heal();
   assert.equal(await read(world.client(), 'sold'), '1');
 };
@@ -48,6 +49,7 @@ const missingFence: Test = async (world, isCareful) => {
         success: [{ put: `paid/${name}`, value: '10' }],
       });
     });
+
   await Promise.all([pay('worker-a'), pay('worker-b')]);
   await world.heal();
   assert.ok(
@@ -67,6 +69,7 @@ const twoWrites: Test = async (world, isCareful) => {
       await client.delete('todo/1').then(() => client.put('doing/1', value));
     }
   });
+
   await world.heal();
   assert.equal((await world.client().range({})).count, 1, 'the job is lost');
 };
@@ -120,6 +123,7 @@ const twoLeaders: Test = async (world, isCareful) => {
     newestToken = token;
     if (writers.at(-1) !== writer) writers.push(writer);
   };
+
   const schedule = (name: string): Promise<unknown> =>
     world.spawn(name, async (client) => {
       await using term = await client.election('scheduler').campaign(name, { ttlMs: 2_000 });
@@ -128,6 +132,7 @@ const twoLeaders: Test = async (world, isCareful) => {
         await world.sleep(700);
       }
     });
+
   await Promise.all([schedule('a'), schedule('b')]);
   assert.equal(
     new Set(writers).size,
@@ -145,6 +150,7 @@ const lostUpdate: Test = async (world, isCareful) => {
       else await client.put('members', add(await read(client, 'members')));
       return true as const;
     });
+
   const [ann, bob] = await Promise.all([join('ann'), world.sleep(50).then(() => join('bob'))]);
   await world.heal();
   const members = (await read(world.client(), 'members')) ?? '';
@@ -167,6 +173,7 @@ const unreleasedLock: Test = async (world, isCareful) => {
         if (isCareful) await lock.release();
       }
     });
+
   await Promise.all([report('job-a'), report('job-b')]);
 };
 

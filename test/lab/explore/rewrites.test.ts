@@ -34,6 +34,7 @@ it.each(RUNS_LONG_SEARCHES ? ALL : SOME)(
     const { options, wrap }: Rewrite = WAYS[how];
     const test = PROGRAMS[name] ?? expect.fail(name);
     const kind = KINDS[name] ?? expect.fail(name);
+
     // A delay has a fixed length. A pause is the same fault for a program that takes longer.
     const faults: ExploreOptions['faults'] = kind === 'delay' ? [kind, 'pause'] : [kind];
     const search = (isCareful: boolean): Promise<unknown> =>
@@ -44,9 +45,11 @@ it.each(RUNS_LONG_SEARCHES ? ALL : SOME)(
         faults,
         ...options,
       });
+
     await expect(search(false)).rejects.toThrow(
       /^(?:AssertionError|The test has not finished).*reduced to 1 fault/s,
     );
+
     expect(await search(true)).toMatchObject({ untried: [] });
   },
 );

@@ -37,6 +37,7 @@ async function search(
     findLimit: () => null,
     ...host,
   });
+
   await result.find(runProgram([]));
   return { order, result };
 }

@@ -68,6 +68,7 @@ const leaderReport: Test = async (world, isCareful) => {
       success: [{ put: `reports/${name}`, value: '' }],
     });
   });
+
   await world.heal();
   assert.ok((await count(world.client(), 'reports/')) <= 1, 'there are two reports');
 };
@@ -104,6 +105,7 @@ const leasedClaim: Test = async (world, isCareful) => {
       }
     }
   });
+
   await world.heal();
   assert.ok((await count(world.client(), 'done/')) <= 1, 'the job was completed twice');
 };
@@ -127,6 +129,7 @@ const timedClaim: Test = async (world, isCareful) => {
       }
     }
   });
+
   await world.heal();
   assert.ok((await count(world.client(), 'done/')) <= 1, 'the job was completed twice');
 };
@@ -141,6 +144,7 @@ const poller: Test = async (world, isCareful) => {
       await world.sleep(MINUTE_MS);
     }
   });
+
   await world.sleep(1_000);
   await world.client().put('mode', 'new');
   await world.heal();
@@ -173,6 +177,7 @@ const idempotencyKey: Test = async (world, isCareful) => {
     });
     return isCareful ? result : client.transaction({ success: [seen] });
   };
+
   await world.spawn('shop', (client) => charge(client).catch(() => charge(client)));
   await world.heal();
   assert.ok((await count(world.client(), 'charges/')) <= 1, 'the order was charged twice');

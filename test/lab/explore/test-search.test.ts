@@ -38,6 +38,7 @@ describe.each(Object.entries(PROGRAMS))('%s', (name, test) => {
       (world) => test(world, false),
       RUNS_FULL_SEARCHES ? {} : { faults },
     );
+
     expect(message).toMatch(/reduced to 1 fault.*⚡[^\n]+programs\.ts:\d+/s);
     // `npm run bench -- explore` gives each careful form a whole search.
     const kind = replay.split(' ')[0] as 'crash';
@@ -62,6 +63,7 @@ describe('a failure', () => {
       },
       { faults: ['crash', 'delay'] },
     );
+
     expect(replay).toMatch(/^crash at app#\d, crash at app#\d$/);
   });
 
@@ -81,10 +83,12 @@ describe('a failure', () => {
       await world.spawn('app', (client) => client.put('a key', 'line 1\n"2"'));
       assert.fail('It is wrong.');
     };
+
     const { file } = await failureOf(test, {
       replay: 'kill-leader at app#1',
       file: undefined as never,
     });
+
     onTestFinished(() => rmSync(dirname(file), { recursive: true }));
     const timeline = await loadScenario(parseScenarioScript(file, readFileSync(file, 'utf8')));
     await timeline.until(() => timeline.run.step === timeline.moves.length, 60_000);
@@ -102,6 +106,7 @@ describe('a failure', () => {
         await world.spawn('app', () => void task(world));
         await world.sleep(100);
       };
+
     const bug = test((world) => world.sleep(1).then(() => JSON.parse('{')));
     expect((await failureOf(bug, ONCE)).message).toMatch(/SyntaxError.*Thrown by app/s);
     const refused = test((world) => world.client().leaseTimeToLive(99));
@@ -115,6 +120,7 @@ describe('a failure', () => {
       { key: 'claims/1', exists: false },
       { key: 'owner', value: 'w1', version: { above: 2 } },
     ];
+
     const { message } = await failureOf(async (world) => {
       await world
         .client()
@@ -122,12 +128,14 @@ describe('a failure', () => {
       await world.client().get('k');
       assert.fail();
     }, ONCE);
+
     const [head = '', ...rows] = message.split('\n\n')[1]?.split('\n') ?? [];
     const column = (from: string, to: string): string =>
       rows.map((row) => row.slice(head.indexOf(from), head.indexOf(to)).trim()).join('|');
     expect(column('call', 'result').replaceAll('|', ' ')).toBe(
       'transaction if claims/1 is missing, owner has value = w1 and has version > 2: delete jobs/1; else get owner get k',
     );
+
     expect(column('result', 'line')).toBe('the condition failed|||not found');
   });
 });
@@ -142,6 +150,7 @@ describe('the faults', () => {
       for (const key of ['a', 'b']) await world.client().put(key, '');
       await world.sleep(100);
     };
+
     expect(await explore(test, ONCE)).toMatchObject({ calls: 3 });
     expect(seen.splice(0)).toEqual(['a', 'b']);
     await explore(test, { ...QUIET, replay: 'pause-after at app#3' });
@@ -199,6 +208,7 @@ describe('the faults', () => {
       await world.heal();
       await read();
     };
+
     await explore(test, { ...QUIET, replay: `${kind} at app#1` });
     expect(seen).toEqual(['unknown', atDeadline, atEnd]);
   });
@@ -217,6 +227,7 @@ describe('the faults', () => {
       void world.spawn('app', main, { restart: false });
       await world.sleep(6_500);
     };
+
     await explore(test, { ...QUIET, replay: `${kind} at app#1` });
     expect([...seconds]).toEqual(expected);
   });
@@ -283,10 +294,12 @@ describe('its limits', () => {
     const { message } = await failureOf((world) => world.spawn('app', () => stored(1)), {
       timeoutMs: 1_000,
     });
+
     const { summary } = await explore((world) => Promise.race([stored(1), putOnce(world)]), {
       ...QUIET,
       maxRuns: 2,
     });
+
     for (const text of [message, summary]) {
       expect(text).toMatch(/a real timer at .*Look it up at each call.*setScheduler/s);
       expect(text).not.toContain('a fake');
@@ -319,10 +332,12 @@ describe('its limits', () => {
       vi.useRealTimers();
       globalThis.Date = realDate;
     });
+
     const { message } = await failureOf((world) => {
       vi.setSystemTime(0);
       return world.spawn('app', (client) => client.put('now', String(Date.now())));
     });
+
     expect(message).toMatch(/not deterministic.*has replaced Date, as a runner's fake timers/s);
     expect(message).not.toContain('randomUUID');
   });
@@ -356,15 +371,18 @@ describe('its limits', () => {
       'The longest pause or cut-off lasted 6s. If a program relies on a longer time, set the option outageMs above it.',
       'Faults were cut short at 1 place (late-request). The test has returned before their end. Await world.heal() before its assertions.',
     ]);
+
     const cut = await explore(putOnce, { ...QUIET, maxRuns: 3 });
     expect(cut).toMatchObject({
       isComplete: false,
       runs: 3,
       summary: expect.stringMatching(/1 of \d+ .*CUT SHORT by maxRuns/),
     });
+
     expect(cut.summary).toMatch(
       /never tried:\n {2}app put at \S+test\.ts:\d+: delay, crash-before, /,
     );
+
     expect(cut.untried.flatMap(({ kinds }) => kinds)).not.toContain('lose-reply');
   });
 
@@ -383,11 +401,13 @@ describe('its limits', () => {
           for (const key of ['a', 'b', 'c']) await client.put(key, '');
         });
       };
+
       const { singleFaults } = await explore(test, {
         log: () => {},
         faults: ['delay', 'crash'],
         ...budget,
       });
+
       expect(singleFaults).toEqual({ total: 6, tried });
     },
   );
@@ -427,14 +447,17 @@ describe('virtual time', () => {
         await timers
           .setTimeout(5_000, null, { signal: AbortSignal.timeout(1_000) })
           .catch(({ name }) => seen.push(name));
+
         seen.push(
           Date.parse(new Date().toISOString()) - wall,
           Math.round(performance.now() - monotonic),
           Math.random(),
         );
       }, ONCE);
+
       return seen;
     };
+
     const first = await observe();
     expect(first).toEqual(['AbortError', 3_000, 3_000, expect.any(Number)]);
     expect(await observe()).toEqual(first);
@@ -461,10 +484,12 @@ describe('virtual time', () => {
         randomUUID,
         globalThis.crypto.getRandomValues,
       ];
+
       const before = globals();
       expect(
         (await failureOf((world) => world.sleep(5).then(() => assert.fail('wrong')))).message,
       ).toContain('wrong');
+
       expect(globals().filter((value, at) => value !== before[at])).toEqual([]);
     },
   );

@@ -46,6 +46,7 @@ function textsOf(lesson: Lesson): readonly BilingualText[] {
       ...step.choices.flatMap(({ text, because }) => (because === null ? [text] : [text, because])),
     ];
   };
+
   return [
     lesson.title,
     lesson.summary,
@@ -87,9 +88,11 @@ describe.each(LESSONS)('the lesson $name', (lesson) => {
         }
       }
     }
+
     const ids = stepsOf(lesson)
       .filter(isQuestion)
       .map(({ id }) => id);
+
     expect(new Set(ids).size).toBe(ids.length);
     for (const step of stepsOf(lesson)) {
       if (step.type !== 'ask' || typeof step.choices === 'function') continue;
@@ -133,6 +136,7 @@ describe.each(LESSONS)('the lesson $name', (lesson) => {
         .filter(({ verdict }) => verdict === 'none' || verdict === 'other')
         .map(({ text }) => text),
     ).toEqual([]);
+
     expect(
       outcomes
         .filter(({ verdict, because }) => verdict === 'wrong' && because === null)
@@ -142,11 +146,13 @@ describe.each(LESSONS)('the lesson $name', (lesson) => {
         .filter(({ verdict, predicted }) => verdict === 'wrong' && /^\d/.test(predicted ?? ''))
         .map(({ predicted }) => predicted),
     );
+
     for (const page of pages) {
       if (language === 'zh') expect(page.text).not.toMatch(AMBIGUOUS);
       else expect(page.text).toMatch(ASCII);
       expectToFit(page);
     }
+
     expect(pages.at(-1)).toMatchObject({ kind: 'end', remember: lesson.remember[language] });
     expect(progress.at(-1)).toMatchObject({ done: true, part: 0, step: 0 });
   });

@@ -55,6 +55,7 @@ it('compares the prediction with the outcome, and explains a wrong one', async (
     text,
     outcome: () => ({ choice: 'two', text: bilingual('it was two', '是二') }),
   };
+
   const wrong = await learn(lessonOf([ASK, compare]), await open(), { react: choosing(0) });
   expect(wrong.pages.find(({ kind }) => kind === 'outcome')).toMatchObject({
     verdict: 'wrong',
@@ -62,10 +63,12 @@ it('compares the prediction with the outcome, and explains a wrong one', async (
     because: 'not one',
     text: 'it was two',
   });
+
   const right = await learn(lessonOf([ASK, compare]), await open(), {
     react: choosing(1),
     language: 'zh',
   });
+
   expect(right.pages.find(({ kind }) => kind === 'outcome')).toMatchObject({
     verdict: 'right',
     predicted: '二',
@@ -80,14 +83,17 @@ it('reports an unexpected outcome, and a missing prediction', async () => {
     text,
     outcome: () => ({ choice: null, text }),
   };
+
   const { pages } = await learn(lessonOf([ASK, other]), await open(), { react: choosing(0) });
   expect(pages.find(({ kind }) => kind === 'outcome')).toMatchObject({
     verdict: 'other',
     repeats: true,
   });
+
   const skipped = await learn(lessonOf([ASK, other]), await open(), {
     react: (page) => (page.kind === 'busy' ? null : { type: 'next' }),
   });
+
   expect(skipped.pages.find(({ kind }) => kind === 'outcome')).toMatchObject({
     verdict: 'none',
     predicted: null,
@@ -102,6 +108,7 @@ it('judges a number by its ratio', async () => {
     unit: bilingual('ms', '毫秒'),
     most: 10_000,
   };
+
   const verdicts = [700, 900, 1_100, 470, 460].map(async (guessed) => {
     const compare: LessonStep = {
       type: 'compare',
@@ -114,6 +121,7 @@ it('judges a number by its ratio', async () => {
     });
     return pages.find(({ kind }) => kind === 'outcome')?.verdict;
   });
+
   expect(await Promise.all(verdicts)).toEqual(['right', 'close', 'wrong', 'close', 'wrong']);
 });
 
@@ -123,6 +131,7 @@ it('pages back without undoing anything', async () => {
     { type: 'explain', text: bilingual('second', '二') },
     { type: 'explain', text: bilingual('third', '三') },
   ]);
+
   const seen: string[] = [];
   const inputs: LessonUserInput[] = [
     { type: 'next' },
@@ -135,6 +144,7 @@ it('pages back without undoing anything', async () => {
     { type: 'next' },
     { type: 'next' },
   ];
+
   const run = new LessonRun({
     lesson,
     env: await open(),
@@ -149,6 +159,7 @@ it('pages back without undoing anything', async () => {
       if (input !== undefined) setImmediate(() => run.input(input));
     },
   });
+
   await run.run();
   expect(seen.slice(0, 8)).toEqual([
     'first',
@@ -170,6 +181,7 @@ it('starts a part with the required leader, even if the leader has changed', asy
       statements: ['expect n1 is leader', 'expect n2 has no entries', 'put lesson:x 1'],
     },
   ]);
+
   const env = await open();
   const seen: LessonPage['kind'][] = [];
   const meddle = async (): Promise<void> => {
@@ -177,6 +189,7 @@ it('starts a part with the required leader, even if the leader has changed', asy
     await env.until(() => Promise.resolve(env.driver.status().leader === 'n2'), 5_000);
     run.input({ type: 'next' });
   };
+
   const run = new LessonRun({
     lesson,
     env,
@@ -194,6 +207,7 @@ it('starts a part with the required leader, even if the leader has changed', asy
       }
     },
   });
+
   await run.run();
   expect(seen).toEqual(['busy', 'ready', 'busy', 'done', 'end']);
 });
@@ -204,6 +218,7 @@ it('repeats a part on request, on a healed cluster', async () => {
     { type: 'do', text, statements: ['isolate n2'] },
     { type: 'compare', of: 'what', text, outcome: () => ({ choice: 'one', text }) },
   ]);
+
   const env = await open();
   const { pages } = await learn(lesson, env, {
     react: (page) => {
@@ -213,6 +228,7 @@ it('repeats a part on request, on a healed cluster', async () => {
       return { type: rounds === 1 ? 'repeat' : 'next' };
     },
   });
+
   expect(kinds(pages)).toEqual(['busy', 'busy', 'outcome', 'busy', 'busy', 'outcome', 'end']);
 });
 
@@ -222,12 +238,14 @@ it('removes the added nodes before a repetition and at the end', async () => {
     { type: 'do', text, statements: ['member add'] },
     { type: 'compare', of: 'what', text, outcome: () => ({ choice: 'one', text }) },
   ]);
+
   const env = await open();
   const names = (): string =>
     env.driver
       .status()
       .nodes.map(({ id }) => id)
       .join();
+
   const seen: string[] = [];
   await learn(lesson, env, {
     react: (page) => {
@@ -237,6 +255,7 @@ it('removes the added nodes before a repetition and at the end', async () => {
       return { type: rounds === 1 ? 'repeat' : 'next' };
     },
   });
+
   expect(seen).toEqual(['n1,n2,n3,n4', 'n1,n2,n3,n5']);
   await restoreClusterAfterLesson(env, lesson);
   expect(names()).toBe('n1,n2,n3');
@@ -260,6 +279,7 @@ it('resumes by replaying the commands, without repeating the questions', async (
       },
     ],
   );
+
   const leaving = new AbortController();
   let kept: LessonProgressState = INITIAL_LESSON_PROGRESS;
   const run = new LessonRun({
@@ -277,6 +297,7 @@ it('resumes by replaying the commands, without repeating the questions', async (
       if (input !== null) setImmediate(() => run.input(input));
     },
   });
+
   await expect(run.run()).rejects.toThrow(expect.objectContaining({ name: 'AbortError' }));
   expect(kept).toMatchObject({ part: 1, step: 2, predictions: { what: 'one' }, done: false });
   const env = await open();
@@ -284,12 +305,14 @@ it('resumes by replaying the commands, without repeating the questions', async (
     react: choosing(1),
     progress: parseLessonProgress(JSON.parse(JSON.stringify(kept)), lesson),
   });
+
   expect(again.pages.map(({ kind, step }) => `${kind} ${step}`)).toEqual([
     'busy 4',
     'explain 4',
     'outcome 5',
     'end 5',
   ]);
+
   expect(again.pages[2]).toMatchObject({ verdict: 'right', predicted: 'one' });
   expect(env.driver.status().faults.map(({ command }) => command)).toEqual(['isolate n2']);
 });
@@ -320,6 +343,7 @@ it('leaves no faults and no keys of the lesson behind', async () => {
   const steps: readonly LessonStep[] = [
     { type: 'do', text, statements: ['put lesson:a 1', 'put lesson:b 2', 'kill n3', 'cut n1 n2'] },
   ];
+
   await learn(lessonOf(steps), env, { react: choosing(0) });
   expect(env.driver.status().faults).toHaveLength(2);
   await restoreClusterAfterLesson(env, lessonOf());
@@ -342,6 +366,7 @@ it('ignores invalid fields in the progress file', () => {
   ]) {
     expect(parseLessonProgress(json, lesson)).toEqual(INITIAL_LESSON_PROGRESS);
   }
+
   const odd = {
     part: 1,
     step: 4,
@@ -349,6 +374,7 @@ it('ignores invalid fields in the progress file', () => {
     verdicts: { what: 'brilliant', else: 'close' },
     done: true,
   };
+
   expect(parseLessonProgress(odd, lesson)).toEqual({
     part: 1,
     step: 0,

@@ -62,6 +62,7 @@ export class OldClient {
     if (lease !== null && lease.validUntil > kv.runtime.clock.now() + RENEWAL_MS) {
       this.#start({ renewal: () => untilAborted(lease.signal) });
     }
+
     this.#start({
       'put behind an unknown outcome': () => kv.put('app/put', 'v'),
       'cas behind that put': () => kv.cas('app/put', 'v', 'w'),
@@ -83,6 +84,7 @@ export class OldClient {
       leader: () => kv.election('taken').leader(),
       status: () => kv.status(asNodeId('n1')),
     });
+
     this.#startWaiting('new');
     await this.#check();
     this.#start(this.#later);
@@ -105,6 +107,7 @@ export class OldClient {
     this.#lease = await kv.lease({ ttlMs: TTL_MS });
     this.#start({ 'held lock': () => untilAborted(held.signal) });
     this.#startWaiting('waiting');
+
     // The client learns the life of its cluster meanwhile, and so does not write to one that starts
     // from empty disks.
     await new Promise<void>((resolve) => world.queue.after(2_000, resolve));
@@ -121,6 +124,7 @@ export class OldClient {
     if (!hasRetry(error)) {
       throw new Error(`the ${name} has an unknown outcome, but it gets: ${error}`);
     }
+
     this.#later[`retry of ${name}`] = async () => {
       const retried = await error.retry().catch((thrown: unknown) => thrown);
       const isUnknown = retried instanceof RpcError && retried.outcome === 'unknown';

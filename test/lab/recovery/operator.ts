@@ -44,6 +44,7 @@ const readBackup: LiveRestore['readBackup'] = async (send) => {
       })),
     ),
   );
+
   const { bytes, keysHash } = encoder.end();
   await send(bytes);
   return keysHash;
@@ -68,6 +69,7 @@ export async function operate(world: World, attempt: Attempt): Promise<string> {
       attempt.onProgress(text);
     },
   };
+
   const run = async (): Promise<string> => {
     try {
       return (await recoverLive(options, await calls.survey()))?.plan === null
@@ -78,6 +80,7 @@ export async function operate(world: World, attempt: Attempt): Promise<string> {
       return String(error);
     }
   };
+
   const interruption = Promise.race([hangAfter(calls, maxCalls), sleep(program.clock, lifetimeMs)]);
   const said = await Promise.race([run(), interruption.then(() => 'interrupted')]);
   world.note(`${name}: ${said}`);

@@ -68,6 +68,7 @@ export class RecoveryRun {
       'the first writes succeed',
       () => this.#keys.length > 2 && this.#serving.length === ids.length,
     );
+
     const oldClient = this.#hasOldClient ? new OldClient(world) : null;
     await oldClient?.begin();
     if (this.#command === 'recover') await this.#loseMost();
@@ -77,6 +78,7 @@ export class RecoveryRun {
     } else {
       for (let rounds = world.random.integer(1, 4); rounds > 0; rounds -= 1) await this.#struggle();
     }
+
     await this.#finish();
     const isNew = this.#serving.some(isInNewCluster);
     if (isNew) await oldClient?.expectRefusals();
@@ -192,11 +194,13 @@ export class RecoveryRun {
       world.partition([lagging]);
       await world.pass(2_500);
     }
+
     this.#keys = this.#keys.filter((key) => survivors.some((machine) => has(machine, key)));
     for (const machine of first.filter((each) => !survivors.includes(each))) {
       machine.isDestroyed = world.chance(0.25);
       this.#lostVolumes.set(machine, machine.mount());
     }
+
     // A surviving leader steps down before it can help the lagging node.
     await world.pass(1_500);
     world.heal();
@@ -210,6 +214,7 @@ export class RecoveryRun {
     if (world.chance(0.3)) world.partition(side);
     else if (world.chance(0.4)) queue.after(random.integer(0, 600), () => world.partition(side));
     else if (world.chance(0.6)) world.heal();
+
     for (const machine of this.#alive) {
       const { disk } = machine;
       if (world.chance(0.4)) {
@@ -228,11 +233,13 @@ export class RecoveryRun {
         disk.failNext(world.pick(['rename', 'syncDir', 'create']), random.integer(0, 12));
       }
     }
+
     for (const place of [side, otherSide].filter(({ length }) => length > 0)) {
       const lifetimeMs = world.chance(0.3) ? random.integer(20, 700) : 7_000;
       void this.#operate(world.pick(place), this.#command, lifetimeMs);
       await world.pass(random.integer(0, world.pick([20, 500])));
     }
+
     await world.until('the operators are done', () => this.#operators === 0);
     await world.pass(700);
   }
@@ -262,6 +269,7 @@ export class RecoveryRun {
         world.queue.after(10, () => this.#cutOff(founder));
       }
     };
+
     const said = await operate(world, {
       command,
       number: this.#attempts,
@@ -270,6 +278,7 @@ export class RecoveryRun {
       maxCalls,
       onProgress,
     });
+
     this.#hasRestored ||= command !== 'recover' && said.endsWith('done');
     this.#operators -= 1;
     return said;
@@ -299,6 +308,7 @@ export class RecoveryRun {
       machine.disk.disarmCrash();
       machine.disk.failNext(null);
     }
+
     await world.until('the operators are done', () => this.#operators === 0);
     world.heal();
     await world.pass(3_000);
@@ -309,18 +319,22 @@ export class RecoveryRun {
       this.#command = command;
       said = await this.#repeat(command);
     }
+
     world.demand(
       /done$|needs no recovery/.test(said),
       `a repeated command succeeds, but it says: ${said}`,
     );
+
     await this.#expectAllKeys();
     const again = await this.#repeat(
       command === 'recover' ? command : world.pick(['restore', 'replace']),
     );
+
     world.demand(
       /^already done$|needs no recovery/.test(again),
       `a command that has succeeded is recognized, but: ${again}`,
     );
+
     await this.#expectAllKeys();
   }
 
@@ -332,8 +346,10 @@ export class RecoveryRun {
       'writes succeed',
       () => this.#keys.length > count && this.#leader !== undefined,
     );
+
     const kept = this.#keys.filter((key) => this.#command !== 'replace' || !this.#oldKeys.has(key));
     const keys = [...(this.#hasRestored ? BACKUP_KEYS : []), ...kept];
+
     // The old cluster does not fill an empty disk while a member is silent.
     const holders = (): readonly Machine[] =>
       this.#leader && !isInNewCluster(this.#leader) ? [this.#leader] : this.#serving;
@@ -341,6 +357,7 @@ export class RecoveryRun {
       'all members serve',
       () => holders().length > 0 && holders().every((each) => has(each, keys.at(-1) ?? '')),
     );
+
     const lost = keys.filter((key) => !holders().every((machine) => has(machine, key)));
     if (lost.length > 0) {
       throw new Error(`no acknowledged write is lost, but these are: ${lost.join(', ')}`);
@@ -360,6 +377,7 @@ export class RecoveryRun {
     const others = members.filter(
       (machine) => machine !== keeper && this.#lostVolumes.has(machine),
     );
+
     if (
       keeper !== undefined &&
       keeper.id !== 'added' &&
@@ -380,6 +398,7 @@ export class RecoveryRun {
       const added = this.#addMember('later', false);
       await world.until('the new member serves', () => this.#serving.includes(added));
     }
+
     await this.#expectAllKeys();
     const removed = world.machines.find(({ isDestroyed }) => isDestroyed);
     if (removed !== undefined) await this.#bootOldMachine(removed);
@@ -423,6 +442,7 @@ export class RecoveryRun {
         outcome = String(error);
       },
     );
+
     await this.world.until('a client has its answer', () => outcome !== undefined);
     if (outcome !== 'written') {
       throw new Error(`a client reaches the serving cluster, but it gets: ${outcome}`);

@@ -42,6 +42,7 @@ export class World {
       onMessage: () => {},
       deliverLate: () => {},
     };
+
     this.network = new SimNetwork({
       queue: this.queue,
       random: this.random.fork('network'),
@@ -169,6 +170,7 @@ export class Machine {
       leaseReads: false,
       readQuota: () => null,
     };
+
     const hooks = {
       enter: (run: () => void) => this.#process?.enter(run),
       onCrashPoint: () => this.crash(),
@@ -178,6 +180,7 @@ export class Machine {
         this.disk.armCrash(/./, random.integer(0, 16));
       },
     };
+
     const options = {
       queue,
       random: random.fork(id),
@@ -185,6 +188,7 @@ export class Machine {
       now: () => queue.now,
       ...hooks,
     } as const;
+
     this.disk = new SimDisk(options, new SimFolder(asNodeId(id)));
   }
 
@@ -208,6 +212,7 @@ export class Machine {
       onDrop: () => {},
       onBug: (error) => world.queue.fail(error),
     };
+
     const host = createSimHost({
       self,
       probe,
@@ -218,10 +223,12 @@ export class Machine {
       log: (_level, message, detail) =>
         world.note(`${this.id}: ${message} ${JSON.stringify(detail)}`),
     });
+
     const onFatal = (error: Error): void =>
       self.enter(() =>
         this.disk.failed && error.name === 'StorageError' ? this.crash() : world.queue.fail(error),
       );
+
     const loaded = loadSimConfig(this.#json, host.files);
     const { folder: _, ...readOnly } = loaded;
     startNode(host, world.hasReadOnlyConfig ? readOnly : loaded, { onFatal }).catch(onFatal);

@@ -27,6 +27,7 @@ async function withoutN1(voters: number): Promise<ScenarioEnvironment> {
       force: false,
     }),
   );
+
   await env.pass(1_000);
   await env.poll();
   return env;

@@ -40,6 +40,7 @@ describe('a scenario', () => {
       '----',
       'none',
     ]);
+
     expect(failure?.message.split('\n').slice(-2)).toEqual([
       '  actual    (integer) 1',
       '  actual    (integer) 1',
@@ -118,6 +119,7 @@ describe('a scenario', () => {
       'put x second',
       'finish w',
     ]);
+
     expect(outputs).toEqual([
       ['p: OK', 'OK', expect.stringContaining('first'), expect.stringContaining('second')],
     ]);
@@ -156,6 +158,7 @@ describe('a scenario', () => {
         .concat(['old', 'new', 'the others'].map((who) => `${who}: x=1@t1 -@t2 x=2@t2 |`)),
       seed,
     );
+
     expect({ failure, outputs: outputs.length }).toEqual({ failure: null, outputs: 1 });
   });
 
@@ -176,6 +179,7 @@ describe('a scenario', () => {
         { update: true, audience: { onOutput: () => void times.push(env?.now ?? 0) } },
       );
     }
+
     expect(times.length).toBe(4);
     expect(times.slice(2)).toEqual(times.slice(0, 2));
   });
@@ -192,6 +196,7 @@ describe('a scenario', () => {
         '----',
       ].concat(['w: OK', 'OK', 'w: OK', '"2"']),
     );
+
     expect(failure).toBeNull();
   });
 
@@ -205,6 +210,7 @@ describe('a scenario', () => {
       'expect n3 is down',
       'end pause',
     ]);
+
     expect(failure?.message).toBe(
       'a.txt:7: no fault was injected by "pause"; write end, followed by the statement that injected the fault',
     );

@@ -21,14 +21,17 @@ describe('a script', () => {
       title: 'Title: a scenario.',
       shape: { nodes: 3, snapshotEntries: null },
     });
+
     expect(script('cluster 5 led by n1 with snapshots every 50').shape).toEqual({
       nodes: 5,
       snapshotEntries: 50,
     });
+
     expect(blocks.map(({ line, expected }) => ({ line, expected }))).toEqual([
       { line: 4, expected: ['OK'] },
       { line: 9, expected: null },
     ]);
+
     expect(blocks[0]?.sentences.map(({ line, text }) => `${line} ${text}`)).toEqual([
       '2 cluster 3',
       '3 put x 1',
@@ -41,6 +44,7 @@ describe('a script', () => {
       ['OK', 'too'],
       ['"1"'],
     ]);
+
     expect(told.split('\n')).toEqual([
       ...STORY.slice(0, 5),
       'too',
@@ -51,6 +55,7 @@ describe('a script', () => {
       '"1"',
       '',
     ]);
+
     expect(
       replaceExpectedOutputs(parseScenarioScript('a.txt', told), told, [[], []]).split('\n'),
     ).toEqual([...STORY.slice(0, 3), '', 'say The end.', 'get x', '']);

@@ -35,11 +35,13 @@ async function expectTheSame(script: ScenarioScript): Promise<void> {
     },
     onSentence: () => env?.pass(PAUSE_MS),
   };
+
   const { failure } = await runScenarioScript(
     script,
     (shape) => VirtualEnvironment.open(shape, OTHER_SEED),
     { audience },
   );
+
   expect(failure?.message, `seed ${OTHER_SEED}, with pauses`).toBeUndefined();
 }
 
@@ -57,6 +59,7 @@ describe('a bundled scenario', () => {
           update,
         },
       );
+
       expect(failure?.message).toBeUndefined();
       if (!update && RESEEDED.includes(name)) await expectTheSame(script);
       if (update) writeFileSync(file, replaceExpectedOutputs(script, text, outputs));

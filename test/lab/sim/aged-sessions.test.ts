@@ -14,6 +14,7 @@ it('lets a session of an aged cluster expire only once it has had a large reply'
     replica?.propose(encodeKvCommand(command), simDeadlineFromNow(clock, 1_000), () => {});
     return cluster.pass(100);
   };
+
   await commit({ type: 'open-session' });
   const request = { session: cluster.referee.commitIndex, sequence: 1, acknowledged: 0 };
   await commit({ type: 'cas', key: 'a', expect: null, value: 'small', request });
@@ -25,5 +26,6 @@ it('lets a session of an aged cluster expire only once it has had a large reply'
     value: 'x'.repeat(100),
     request: { ...request, sequence: 2 },
   });
+
   expect(() => cluster.referee.sessionExpired(request)).not.toThrow();
 });

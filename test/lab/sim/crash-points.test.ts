@@ -48,6 +48,7 @@ class Story {
       segmentBytes: 8_192,
       onDown: (_, byItself) => expect(byItself).toBe(false),
     });
+
     const victim = this.#node(node);
     victim.disk.armCrash(/./, steps);
     victim.whenCrashPoint(what !== 'its process is killed', () => {
@@ -71,6 +72,7 @@ class Story {
       () => [...cluster.nodes.values()].every(({ replica }) => replica !== null),
       500,
     );
+
     cluster.nodes.get(asNodeId('n1'))?.replica?.campaign();
     for (let key = 0; key < 9; key += 1) await this.#put(`a${key}`);
     await this.#replaceTail();
@@ -79,6 +81,7 @@ class Story {
       await cluster.until(() => cluster.hasConverged(), 10_000),
       'all nodes become equal',
     ).toBe(true);
+
     for (const node of cluster.nodes.values()) {
       cluster.referee.checkLast(node);
       for (const [key, value] of this.#acknowledged) {
@@ -98,6 +101,7 @@ class Story {
       await cluster.until(() => [...cluster.nodes.values()].every(hasEntries), 10_000),
       'all have joined',
     ).toBe(true);
+
     const old = await this.#leader();
     cluster.setLinks(createNodeIsolationFaults(old.id, [...cluster.nodes.keys()]));
     for (let count = 0; count < 3; count += 1) this.#propose(old, 'lost', String(count), () => {});
@@ -105,6 +109,7 @@ class Story {
       const leader = cluster.leader();
       return leader !== null && leader !== old;
     };
+
     expect(await cluster.until(isDeposed, 10_000), 'another leads').toBe(true);
     await this.#put('b0');
     const { commitIndex = 0, durableIndex = 0 } = old.replica?.coreStatus() ?? {};
@@ -132,6 +137,7 @@ class Story {
         return;
       }
     }
+
     throw new Error(`nobody acknowledges ${key}`);
   }
 
@@ -172,6 +178,7 @@ describe('a cluster of three', () => {
   const cases = ['n1', 'n2', 'n3'].flatMap((victim) =>
     DEATHS.map((death) => ({ victim, ...death })),
   );
+
   // Outside of `npm run prove`, each node dies in one way, at every ninth step.
   const stride = RUNS_LONG_SEARCHES ? 1 : 9;
   it.each(RUNS_LONG_SEARCHES ? cases : cases.filter((_, i) => i % 7 === 0))(
@@ -191,6 +198,7 @@ describe('a cluster of three', () => {
         }
         steps += stride;
       } while (story.reached);
+
       // A story that has lost one of its parts would prove less.
       expect(steps).toBeGreaterThan(90);
       expect(story.lostTail).toBe(3);

@@ -34,6 +34,7 @@ const WRITES: Readonly<Record<string, Write>> = {
 async function check(world: ServedCluster, write: Write, isApplied: boolean): Promise<void> {
   const { cluster, kv } = world;
   const { id: lease } = await kv.grantLease(600_000);
+
   // The lease monitor would take a revocation for an early expiry.
   cluster.referee.leases.revokedWithoutSession(lease);
   const { revision: rev } = await kv.put(key.toString(), '');
@@ -44,6 +45,7 @@ async function check(world: ServedCluster, write: Write, isApplied: boolean): Pr
   cluster.setLinks([
     { from: '*', to: follower.id, drop: 1, delayMs: [0, 0], duplicate: 0, until: null },
   ]);
+
   if (!isApplied) await world.sleep(3_000);
   const outcome = await write(world.etcd(follower), { key, lease, rev });
   cluster.setLinks([]);

@@ -111,6 +111,7 @@ describe('a cluster whose disks are all full', () => {
     async (seed) => {
       const env = await World.start(seed);
       env.fill(true);
+
       // Entries in flight when the disks became full block no later ones, however large they are.
       for (let i = 0; i < 4; i += 1) await env.write('put', `large-${i}`, 60_000);
       expect(await env.write('put', 'small')).toBe('STORAGE_FULL');
@@ -120,6 +121,7 @@ describe('a cluster whose disks are all full', () => {
         expect(await env.write('delete', `before-${id}`)).toBe('ok');
         expect(await env.write('put', 'small')).toBe('STORAGE_FULL');
       }
+
       (await env.leader()).crash();
       expect(await env.read()).toBe('ok');
       env.fill(false);

@@ -36,6 +36,7 @@ describe('a kept seed', () => {
       found: expect.stringMatching(/^[0-9a-f]{7,40}$/),
       fixed: expect.stringMatching(/^[0-9a-f]{7,40}$/),
     });
+
     expect(file.startsWith(`${kept.seed}-`)).toBe(true);
     for (const { kind } of kept.schedule ?? []) expect(SIM_FAULT_KINDS).toContain(kind);
   });
@@ -50,6 +51,7 @@ describe('a kept seed', () => {
         overrides === null
           ? {}
           : { distant: false, folders: false, hardship: null, bursts: false, ...overrides };
+
       const options = generateSimOptions(seed, {
         aged: false,
         littleMemory: false,
@@ -58,6 +60,7 @@ describe('a kept seed', () => {
         shortPauses: false,
         ...chosen,
       });
+
       const shrunk = schedule === null ? [] : [{ options, schedule }];
       for (const setting of RUNS_LONG_SEARCHES ? [...shrunk, { options }] : shrunk) {
         const { failure, figures } = await simulateCluster(setting);

@@ -20,6 +20,7 @@ function leaderWithLease() {
     leases: { isCounting: true, remainingMs: () => (state.isEnding ? null : 1) },
     machine: { leases: new Map([[LEASE, { ttlMs: TTL_MS }]]) },
   } as unknown as Replica;
+
   const monitor = new LeaseMonitor(() => queue.now);
   /** With a turn of the leader every 100 ms. */
   const pass = (ms: number): void => {
@@ -28,6 +29,7 @@ function leaderWithLease() {
       while (queue.step(queue.now + 100));
     }
   };
+
   const end = (): void => {
     state.isEnding = true;
     monitor.observe(node, replica, TERM);
@@ -38,6 +40,7 @@ function leaderWithLease() {
       revision: asRevision(9),
     });
   };
+
   monitor.observe(node, replica, TERM);
   return { queue, clock, monitor, node, pass, end };
 }

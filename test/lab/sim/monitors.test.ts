@@ -54,6 +54,7 @@ it.each([
     tornBytes: 0,
     damage: null,
   };
+
   expect(() =>
     referee.restarted(n1, { ...log, hardState: { term, votedFor: null, repairFrom: null } }),
   ).toThrow(invariant);
@@ -69,6 +70,7 @@ it('a snapshot may replace the log only when its name is synced', () => {
     sizeBytes: 0,
     hash: '',
   };
+
   const check = (): void =>
     checkSynced(memory, { hardState: null, reset, entries: [], commit: index }, false);
   memory.create(`/data/snap/${snapshotFileName(index, term)}`, () => {});

@@ -73,6 +73,7 @@ describe('virtual time', () => {
       queue.after(ms, () => {});
       while (queue.step(queue.now + ms));
     };
+
     const wall = clock.wallTime();
     pass(10);
     expect(clock.now()).toBe(110);
@@ -104,9 +105,11 @@ describe('a simulated disk', () => {
       },
       new SimFolder(asNodeId('n1')),
     );
+
     const settle = (): void => {
       while (queue.step(Number.POSITIVE_INFINITY));
     };
+
     return { queue, disk, settle };
   };
   const written = (env: ReturnType<typeof diskOf>): (string | null)[] => {
@@ -208,6 +211,7 @@ describe('the durability check of a disk', () => {
       syncTimes: () => ({ p50Ms: 0, p99Ms: 0, maxMs: 0, count: 0 }),
       close: () => {},
     };
+
     const watched = checker.watch(store);
     for (const each of batches) watched.append(each, () => {});
     return checker;
@@ -245,16 +249,19 @@ describe('the durability check of a disk', () => {
       hardState: { term: asTerm(inTerm), votedFor: null, repairFrom: asTerm(inTerm) },
       damage,
     });
+
     const check = (found: RecoveredNodeState, isCorrupted = true) =>
       checkerAfter(history, 3).checkRecovered(found, isCorrupted);
     for (const entries of [[], [entry(1)], [entry(1), entry(2)], [entry(1), entry(2, 2)]]) {
       expect(() => check(repairing(entries, 3))).not.toThrow();
     }
+
     expect(() => check(repairing([entry(1)], 3), false)).toThrow(/only rot damages a log/);
     expect(() => check(repairing([entry(1)], 2))).toThrow(/a repair begins in a new term/);
     expect(() => check({ ...recovered([entry(1)], 3), damage })).toThrow(
       /a repair begins in a new term/,
     );
+
     expect(() => check(repairing([entry(1, 2)], 3))).toThrow(/what remains of a damaged log/);
     // What was replaced stands in the file still: a second damage, before its replacement, brings
     // it back.
@@ -263,6 +270,7 @@ describe('the durability check of a disk', () => {
     expect(() =>
       twice.checkRecovered(repairing([entry(1), entry(2, 2), entry(3, 2)], 4), true),
     ).toThrow(/what remains of a damaged log/);
+
     expect(() => twice.checkRecovered(repairing([entry(1), entry(2)], 4), true)).not.toThrow();
     expect(() => twice.checkRecovered(repairing([entry(1), entry(2, 2)], 5), true)).toThrow(
       /what remains of a damaged log/,
@@ -287,11 +295,13 @@ function extendedCommand({ random, index, key, current, request }: ExtendedComma
   if (kind < 0.35) {
     return { type: 'compact', revision: asRevision(random.integer(0, index >> 1)), request };
   }
+
   const operations = (list: number): TransactionOperation[] =>
     Array.from({ length: random.integer(0, 4) }, (_, place): TransactionOperation => {
       const start = `k${random.integer(0, 5)}`;
       const end = random.next() < 0.2 ? null : `k${random.integer(0, 5)}~`;
       if (random.next() < 0.2) return { type: 'delete', start, end };
+
       const query = {
         ...SIM_ALL_KEYS_QUERY,
         start,
@@ -300,6 +310,7 @@ function extendedCommand({ random, index, key, current, request }: ExtendedComma
         reverse: random.next() < 0.3,
       };
       if (random.next() < 0.3) return { type: 'range', query };
+
       return {
         type: 'put',
         key: `k${random.integer(0, 5)}`,
@@ -307,6 +318,7 @@ function extendedCommand({ random, index, key, current, request }: ExtendedComma
         lease,
       };
     });
+
   const compares = [valueEquals(key, current)].slice(random.integer(0, 2));
   return { type: 'transaction', compares, success: operations(0), failure: operations(1), request };
 }
@@ -351,6 +363,7 @@ describe('the model of the store', () => {
         expect([...model.leases.keys()]).toEqual([...machine.leases.keys()]);
         replies.add(model.replyAt(index)?.type);
       }
+
       expect(replies.size).toBe(10);
       expect(model.revision).toBe(machine.revision);
       expect(model.revision).toBeGreaterThan(400);
@@ -365,16 +378,19 @@ describe('the trace', () => {
       for (const word of words) trace.note('n1', word);
       return trace;
     };
+
     const many = Array.from({ length: 200 }, (_, i) => `line ${i}`);
     expect(traced(many).hash()).toBe(traced(many).hash());
     expect(traced(many).hash()).not.toBe(
       traced([...many.slice(0, 100), 'another', ...many.slice(101)]).hash(),
     );
+
     expect(
       traced(many)
         .last(3)
         .map(({ what }) => what),
     ).toEqual(['line 197', 'line 198', 'line 199']);
+
     expect(traced(['one']).last(3)).toHaveLength(1);
   });
 

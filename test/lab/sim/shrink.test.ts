@@ -40,6 +40,7 @@ describe('shrinking', () => {
       expect((await simulateCluster({ options, schedule })).failure).toBeNull();
       return;
     }
+
     expect.unreachable('the bug was not found');
   }, 60_000);
 });

@@ -58,6 +58,7 @@ function link(
     duplicate: 0,
     until: null,
   };
+
   return ({ id }, { cluster }) =>
     cluster.setLinks(
       directions.flatMap((direction) =>
@@ -361,9 +362,11 @@ it('fires no alert for a restart that catches up within a minute', needs('promto
     await world.keepWriting(1_900);
     scrapes = await scrapeUnderLoad(world, 14, 5_000);
   }, options);
+
   const isBehind = scrapes.map((statuses) =>
     [...statuses.values()].some((status) => status?.isCatchingUp),
   );
+
   expect([isBehind[10], isBehind[12]]).toEqual([true, false]);
   await expectAlertFor(null, scrapes, 5);
 });
@@ -399,6 +402,7 @@ it('keeps all nodes ready during a delete that takes longer than a follower may 
       const { cluster, kv, nodes } = world;
       await Promise.all(Array.from({ length: 400 }, (_, i) => kv.put(`large/${i}`, '')));
       await world.sleep(500);
+
       // Applying takes no virtual time, so each node pauses after each slice.
       for (const node of nodes) {
         const machine = node.replica?.machine;
@@ -410,11 +414,13 @@ it('keeps all nodes ready during a delete that takes longer than a follower may 
           cluster.queue.after(20, () => node.resume());
         });
       }
+
       const startedAt = cluster.queue.now;
       const deleted = kv.deleteRange({ prefix: 'large/' }, { deadlineMs: 30_000 }).then(() => true);
       while (!(await Promise.race([deleted, world.sleep(100)]))) {
         expect(nodes.map(isReady)).toEqual([true, true, true]);
       }
+
       expect(cluster.queue.now - startedAt).toBeGreaterThan(MAX_LAG_MS + 1_000);
     },
     { replicaSettings: { applySlice: 1 } },

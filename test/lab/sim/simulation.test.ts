@@ -38,8 +38,10 @@ describe('a simulated cluster', () => {
       // An excused seed ends at a loss that no node could prevent, so another takes its place.
       if (!result.figures.excuse) results.push(result);
     }
+
     const sum = (part: (result: SimResult) => number): number =>
       results.reduce((total, result) => total + part(result), 0);
+
     // Runs in which nothing happens would prove nothing.
     expect(sum(({ figures }) => figures.operations.ok)).toBeGreaterThan(SEEDS * 150);
     expect(sum(({ figures }) => figures.operations.unknown)).toBeGreaterThan(0);
@@ -76,6 +78,7 @@ describe('a simulated cluster', () => {
       'revoke-lease',
       'compact',
     ];
+
     const listRare = (): readonly string[] => names.filter((name) => (done.get(name) ?? 0) <= 5);
     for (
       let seed = 1;
@@ -96,6 +99,7 @@ describe('a simulated cluster', () => {
         if (result.outcome === 'ok') done.set(name, (done.get(name) ?? 0) + 1);
       }
     }
+
     expect(listRare()).toEqual([]);
   }, 60_000);
 
@@ -120,6 +124,7 @@ describe('a simulated cluster', () => {
       options,
       onTrace: (line) => lines.push(JSON.stringify(line)),
     });
+
     let place = 0;
     const second = await simulateCluster({
       options,
@@ -130,6 +135,7 @@ describe('a simulated cluster', () => {
         place += 1;
       },
     });
+
     expect(second).toEqual(first);
     expect(place).toBe(first.figures.steps);
     expect(

@@ -25,6 +25,7 @@ async function hold(lostAt: number): Promise<{
       if (reads === 3) resolve();
     }),
   );
+
   const operations: RecordedOperation[] = [];
   const recorder = new OperationRecorder((operation) => operations.push(operation));
   const kv = recordedClient(client, historyLog(recorder, 'holder'), 1_000);

@@ -18,10 +18,12 @@ describe('who looks on while a cluster is tortured', () => {
         { verdict: 'not-linearizable', detail: 'a read misses a put' },
       ),
     );
+
     expect(observer.violations).toEqual([
       'one-vote: n3 voted twice',
       'not linearizable: a read misses a put',
     ]);
+
     observer.stop();
   });
 

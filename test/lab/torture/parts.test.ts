@@ -52,6 +52,7 @@ describe('the final check', () => {
         ]),
       ),
     ).toEqual([]);
+
     expect(
       describeUnexpectedValues(
         settled,
@@ -102,6 +103,7 @@ describe('a healed cluster', () => {
     expect(findStateHashMismatches(at('n3', 8, at('n2', 9, at('n1', 9))))).toEqual([
       'at index 3 n3 has state 8, n1 has 9',
     ]);
+
     expect(
       findStateHashMismatches(
         withNode(at('n3', 9, at('n2', 9, at('n1', 9))), 'n2', {}, { appliedIndex: asLogIndex(2) }),

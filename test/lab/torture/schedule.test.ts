@@ -103,14 +103,17 @@ describe('a planned fault', () => {
     for (const action of actions('kill-minority', 5)) {
       expect(action).toMatchObject({ nodes: { length: 2 } });
     }
+
     for (const action of actions('partition-follower', 5)) {
       expect(action?.type === 'partition' && action.groups[0]?.includes(asNodeId('n1'))).toBe(
         false,
       );
     }
+
     for (const action of actions('ring', 5)) {
       expect(action?.type === 'partition' && action.groups.length).toBe(5);
     }
+
     for (const action of actions('bridge', 5)) {
       const [left = [], right = []] = action?.type === 'partition' ? action.groups : [];
       expect(left.filter((id) => right.includes(id))).toHaveLength(1);

@@ -24,6 +24,7 @@ it('reads a gzipped backup that arrives byte by byte, and refuses a truncated on
     { input: Readable.from(bytes), err: process.stderr },
     async (part) => void forwarded.push(part),
   );
+
   expect([found.revision, Buffer.concat(forwarded)]).toEqual([7, plain]);
   await expect(
     loadBackupFile('-', { input: Readable.from(bytes.slice(0, -4)), err: process.stderr }),

@@ -34,6 +34,7 @@ describe('backup', () => {
         write(key, page % 2 === 0 ? null : `${page}`);
       }
     });
+
     fill(store.write, 2_500);
     const whole = store.machine.hash();
     const run = await cli(['backup', file, '--json'], { cluster: store.cluster });
@@ -44,6 +45,7 @@ describe('backup', () => {
       revision: 2_500,
       hash: expect.stringMatching(/^[0-9a-f]{14}$/),
     });
+
     expect(store.machine.hash()).not.toBe(whole);
     const checked = JSON.parse((await cli(['backup', '--verify', file, '--json'])).out);
     expect(checked).toMatchObject({
@@ -53,9 +55,11 @@ describe('backup', () => {
       hash: made.hash,
       time: made.time,
     });
+
     const again = await cli(['backup', `${file}2`, '--rev', '2500', '--json'], {
       cluster: store.cluster,
     });
+
     expect(JSON.parse(again.out)).toMatchObject({ keys: 2_500, revision: 2_500, hash: made.hash });
   });
 
@@ -65,6 +69,7 @@ describe('backup', () => {
       fill(write, keys);
       return cli(['backup', file, '--json', '--quiet'], { cluster });
     };
+
     writeFileSync(file, 'not a backup');
     for (const name of ['a.backup.revision-3', 'a.backup.revision-3-2']) {
       for (const keys of [3, 3]) expect(await backUp(keys)).toMatchObject({ exit: 0, err: '' });
@@ -77,6 +82,7 @@ describe('backup', () => {
       expect(err).toContain(name);
       expect(readFileSync(join(dir, name))).toEqual(good);
     }
+
     expect(readdirSync(dir)).toHaveLength(3);
   });
 
@@ -87,6 +93,7 @@ describe('backup', () => {
       exit: 0,
       out: expect.stringContaining('1520'),
     });
+
     const old = readFileSync(file);
     const always = changingStore(10, (write) => fill(write, 20));
     fill(always.write, 1_500);
@@ -123,12 +130,14 @@ describe('backup', () => {
     for (const index of [3, 5, 7]) {
       apply(index, { type: 'grant-lease', ttlMs: index * 1_000, request: null });
     }
+
     const success = [3, 7].map((lease) => ({
       type: 'put' as const,
       key: `lock/${lease}`,
       value: '\udcff',
       lease,
     }));
+
     apply(8, { type: 'transaction', compares: [], success, failure: [], request: null });
     const listLeases: typeof cluster.kv.listLeases = async ({ after = 0 } = {}) => {
       const rest = [...machine.leases.values()].filter(({ id }) => id > after);
@@ -137,9 +146,11 @@ describe('backup', () => {
         .map(({ id, ttlMs }) => ({ id, ttlMs, remainingMs: 1, keyCount: 1 }));
       return { leases, more: rest.length > 1, count: machine.leases.size };
     };
+
     const run = await cli(['backup', file], {
       cluster: { ...cluster, kv: withMethods(cluster.kv, { listLeases }) },
     });
+
     expect(run).toMatchObject({ exit: 0 });
     const restored = (await loadBackupFile(file, { input: process.stdin, err: process.stderr }))
       .machine;
@@ -172,6 +183,7 @@ describe('backup', () => {
         /a\.backup is not a valid backup: (at byte \d+|within the first \d+ bytes): \w/,
       );
     };
+
     await fc.assert(
       fc.asyncProperty(fc.nat(whole.length - 1), fc.nat(7), async (at, bit) => {
         const flipped = Buffer.from(whole);
@@ -181,6 +193,7 @@ describe('backup', () => {
       }),
       { seed: 25, numRuns: 60 },
     );
+
     await isRefused(Buffer.concat([whole, Buffer.from('x')]));
   });
 
@@ -189,14 +202,17 @@ describe('backup', () => {
       exit: 2,
       err: expect.stringContaining('no such file'),
     });
+
     expect(await cli(['backup', file, '--rev', 'x'])).toMatchObject({
       exit: 2,
       err: expect.stringContaining('--rev cannot be "x"'),
     });
+
     expect(await cli(['backup', '-'], { tty: true })).toMatchObject({
       exit: 2,
       err: expect.stringContaining('cannot be written to a terminal'),
     });
+
     expect(await cli(['backup', '-', '--json'])).toMatchObject({ exit: 2 });
   });
 });

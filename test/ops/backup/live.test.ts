@@ -58,6 +58,7 @@ function writeBackup(...keys: readonly [string, ...string[]]): string {
     modRevision: revision,
     version: 1,
   };
+
   const file = join(root, keys[0]);
   writeFileSync(
     file,
@@ -67,6 +68,7 @@ function writeBackup(...keys: readonly [string, ...string[]]): string {
       encoder.end().bytes,
     ]),
   );
+
   return file;
 }
 
@@ -123,9 +125,11 @@ it('restores only a whole backup, only into an empty store, and can be repeated'
       /^already restored 1 key.*kept: +1 later change\n/s,
     );
   }
+
   expect((await live('restore', file, '--yes', '--replace', '--quiet')).err).toMatch(
     /nothing was changed.*--again/,
   );
+
   await has('n1', 'later');
   expect((await live('recover', '--empty', '--yes')).err).toContain('n1 has 2 keys');
   for (const key of ['saved', 'later']) await call('n1', 'kv.delete', { key });
@@ -202,6 +206,7 @@ it.each([
       await vi.waitFor(() => expect(kill).toHaveBeenCalledWith(process.pid, 'SIGINT'));
       throw new Error('the process has ended');
     });
+
     onTestFinished(() => spy.mockRestore());
     const { err } = await live('restore', writeBackup('saved'), '--replace', '--yes');
     expect(err).toMatch(new RegExp(`${state}.*the process has ended`, 's'));
@@ -224,6 +229,7 @@ describe('a write during a restore', () => {
       }
       return original.apply(this, args);
     });
+
     onTestFinished(() => spy.mockRestore());
   }
 
@@ -396,10 +402,12 @@ it('keeps a node that has left bound to its attempt, also after a restart', asyn
     cause: 'log-conflict',
     recovery: 'left-cluster',
   });
+
   const attempt = 'c'.repeat(32);
   await expect(
     call('n1', 'recovery.leave', { attempt, after: 0, replaces: CLUSTER }),
   ).rejects.toThrow('Another restore');
+
   const members = { members: [{ id: 'n1', url: urlOf('n1') }], learners: [], removed: [] };
   const founding = { attempt, last: null, highest: { index: 1, term: 1 }, now: 0, ...members };
   await expect(call('n1', 'recovery.found', founding)).rejects.toThrow('Another restore');
@@ -419,9 +427,11 @@ it('begins an empty cluster only when every member answers without keys', async 
     await start(id);
     return live('recover', '--empty', '--yes');
   };
+
   expect((await beginAfterStarting('n1', { isEmptied: true })).err).toContain(
     'no answer from n2, which may have data',
   );
+
   expect((await beginAfterStarting('n2', { isEmptied: false })).err).toContain('is not empty');
   await stop('n1', 'n2');
   rmSync(data('n1'), { recursive: true });

@@ -17,6 +17,7 @@ it('counts the leases whose client a restarted node has forgotten', () =>
         status: await kv.call('node.status', {}, { node: node.id }),
       })),
     );
+
     const { clients, leases } = await listClients(kv, { ...status, nodes });
     expect(clients.reduce((sum, client) => sum + client.leases, 0)).toBe(1);
     expect(leases).toBe(2);

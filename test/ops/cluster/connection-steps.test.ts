@@ -18,6 +18,7 @@ beforeEach(async () => {
     tokens: accessTokens(TOKENS),
     hostNames: [],
   };
+
   server = await startWebSocketServer({
     ...self,
     host: '127.0.0.1',
@@ -83,5 +84,6 @@ it('finds that a program listens which never answers', async () => {
     { step: 'connection', ok: true },
     { step: 'token', ok: false, text: expect.stringContaining('100 ms') },
   ]);
+
   silent.close();
 });

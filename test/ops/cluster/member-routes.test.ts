@@ -43,6 +43,7 @@ function forward(pick: () => string, isOld = false, slowMember?: string): void {
       take,
     );
   });
+
   onTestFinished(() => spy.mockRestore());
 }
 
@@ -123,11 +124,13 @@ it("relays only to members, and only with the rights of the caller's token", asy
     onTestFinished(() => connection.close());
     return connection;
   };
+
   const asClient = await open('n3', tokenOf('client'));
   expect(await asClient.request('node.status', {}, 5_000)).toMatchObject({ id: 'n3' });
   await expect(asClient.request('node.credentials', {}, 5_000)).rejects.toMatchObject({
     kind: 'FORBIDDEN',
   });
+
   await expect(open('n3', tokenOf('other'))).rejects.toMatchObject({ kind: 'UNAUTHENTICATED' });
   await expect(open('n3', tokenOf('peer'))).rejects.toThrow('is not relayed');
   await expect(open('n9', tokenOf('admin'))).rejects.toThrow('n9 is not a member according to n1');

@@ -29,6 +29,7 @@ function watchFileChanges(): void {
     for (let at = resolve(String(args[0])); at.startsWith(top); at = dirname(at)) named(at);
     return first;
   });
+
   vi.spyOn(fs, 'rename').mockImplementation(async (from, to) => {
     await real.rename(from, to);
     for (const path of [...unsynced]) {
@@ -38,6 +39,7 @@ function watchFileChanges(): void {
     }
     named(to);
   });
+
   vi.spyOn(fs, 'open').mockImplementation(async (...args) => {
     const file = await real.open(...args);
     const path = resolve(String(args[0]));
@@ -47,12 +49,15 @@ function watchFileChanges(): void {
       named(path);
       await writeFile.apply(file, written);
     };
+
     file.sync = async () => {
       await sync.apply(file);
       unsynced.delete(path);
     };
+
     return file;
   });
+
   syncBuiltinESMExports();
 }
 

@@ -10,6 +10,7 @@ it('lifts a halt only while the cluster has no leader, and names the nodes that 
     {},
     { halted: { cause: 'older-disk', detail: '' } },
   );
+
   const admin = vi.fn().mockResolvedValue({ lifted: true });
   const ids = ['n2', 'n3'].map(asNodeId);
   await expect(trustDisks({ admin }, cluster, ids)).rejects.toThrow('Use refill n3 instead');
@@ -17,6 +18,7 @@ it('lifts a halt only while the cluster has no leader, and names the nodes that 
     text: 'lifted the halt of n3',
     notes: ['n2 has not halted as out of date'],
   });
+
   expect(admin.mock.calls.map(([node]) => node)).toEqual(['n3']);
 });
 

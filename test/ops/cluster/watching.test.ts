@@ -27,6 +27,7 @@ describe('the picture', () => {
     const stop = keeper.onChange(() => {
       told += 1;
     });
+
     keeper.updateNode(n1, { state: 'up', pid: 1 });
     keeper.updateNode(n2, { state: 'up', pid: 2 });
     await turn();
@@ -81,6 +82,7 @@ describe('the picture', () => {
       owner: 'cli',
       action: { type: 'kill', nodes: [n1, n2], forMs: null },
     };
+
     keeper.updateFaults([fault]);
     keeper.updateFaults([{ ...fault, nodes: [n2], command: 'kill n2' }]);
     expect(keeper.status.faults[0]?.command).toBe('kill n2');
@@ -112,12 +114,14 @@ describe('events in words', () => {
       }),
       3,
     );
+
     const won = words.describe(
       n1,
       1_163,
       { type: 'role', role: 'leader', term: asTerm(8), leader: n1, reason: '' },
       3,
     );
+
     expect(won).toEqual({
       kind: 'role',
       severity: 'info',
@@ -134,13 +138,16 @@ describe('events in words', () => {
       granted: false,
       refusal: 'leader-is-alive',
     });
+
     expect(new EventFormatter().describe(n1, 0, refused, 3)?.text).toBe(
       'pre-vote for term 9: refused by n2 (leader is alive)',
     );
+
     const repairing = { ...refused, refusal: 'repairing' } as const;
     expect(new EventFormatter().describe(n1, 0, repairing, 3)?.text).toContain(
       'pre-vote for term 9: refused by n2 (it is repairing its log)',
     );
+
     const begun = { type: 'repair', since: asTerm(9), state: 'begun' } as const;
     expect(new EventFormatter().describe(n1, 0, begun, 3)).toMatchObject({
       kind: 'log',
@@ -156,6 +163,7 @@ describe('events in words', () => {
       { type: 'role', role: 'leader', term: asTerm(2), leader: n1, reason: '' },
       3,
     );
+
     const follow: RaftEvent = {
       type: 'role',
       role: 'follower',
@@ -163,10 +171,12 @@ describe('events in words', () => {
       leader: n2,
       reason: 'newer term',
     };
+
     expect(words.describe(n1, 0, follow, 3)).toMatchObject({
       severity: 'warn',
       text: 'steps down and follows n2 in term 3 (newer term)',
     });
+
     expect(words.describe(n1, 0, follow, 3)).toMatchObject({ severity: 'info' });
   });
 
@@ -175,6 +185,7 @@ describe('events in words', () => {
     const learn = (leader: typeof n1 | null, reason: string) =>
       words.describe(n2, 0, { type: 'role', role: 'learner', term: asTerm(1), leader, reason }, 3)
         ?.text;
+
     expect([
       learn(null, 'n2 waits until it is added'),
       learn(null, 'n2 waits for a leader'),

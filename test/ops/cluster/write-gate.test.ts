@@ -16,9 +16,11 @@ describe('a protected cluster', () => {
       () => guarded.kv.retryUnknown(),
       () => guarded.act({ type: 'kill', nodes: [asNodeId('n1')], forMs: null }),
     ];
+
     for (const change of changes) {
       await expect(change()).rejects.toMatchObject({ kind: 'FORBIDDEN', outcome: 'definite' });
     }
+
     expect([driver.acted, driver.kv.calls]).toEqual([[], []]);
     expect((await guarded.kv.get('k')).kv).toBeNull();
     gate.setOpen(true);
@@ -39,9 +41,11 @@ describe('a protected cluster', () => {
       kv.retryUnknown(),
       kv.call('cluster.campaign', {}),
     ];
+
     await Promise.all(
       changes.map((change) => expect(change).rejects.toMatchObject({ kind: 'FORBIDDEN' })),
     );
+
     expect((await kv.listLeases()).leases).toEqual([]);
     gate.setOpen(true);
     expect((await kv.transaction({})).succeeded).toBe(true);

@@ -116,6 +116,7 @@ export function fakeCluster(
       cluster.closed = true;
     },
   };
+
   return cluster;
 }
 

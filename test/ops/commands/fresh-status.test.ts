@@ -37,6 +37,7 @@ function afterPause(first: Partial<MemberStatus>, third: Partial<MemberStatus>):
     { state: 'down' },
     null,
   );
+
   const term = asTerm(2);
   const status = withNode(
     withNode(silent, 'n1', {}, first),
@@ -44,6 +45,7 @@ function afterPause(first: Partial<MemberStatus>, third: Partial<MemberStatus>):
     {},
     { term, lastTerm: term, votedFor: null, ...third },
   );
+
   return { ...status, term, leader: first.leader === null ? null : status.leader };
 }
 

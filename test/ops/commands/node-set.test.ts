@@ -41,6 +41,7 @@ describe('parseNodeSet', () => {
         {},
         { ...own, role: 'pre-candidate', leader: null },
       );
+
       for (const id of ['n2', 'n3']) status = withNode(status, id, { state: 'paused' }, null);
       expect(
         parseNodeSet('followers', {

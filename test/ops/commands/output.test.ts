@@ -26,6 +26,7 @@ describe('the form of results', () => {
     expect((await runShellLine('-w json range', context)).lines).toEqual(
       (await runShellLine('range -w json', context)).lines,
     );
+
     const table = await runShellLine('range -w table', context);
     expect(table.lines).toEqual([
       'KEY        VALUE          REV  VERSION  CREATED',
@@ -33,11 +34,13 @@ describe('the form of results', () => {
       '"city:1"   "Ulm"            1        1        1',
       '"city:20"  "東京\\x1b[2J"    2        1        2',
     ]);
+
     expect(table.raw).toBe(table.lines.map((line) => `${line}\n`).join(''));
     expect(table.trailer).toContain('2 of 2');
     expect((await runShellLine('get city:1 --write-out json', context)).lines).toEqual([
       '{"key":"city:1","value":"Ulm","createRevision":1,"modRevision":1,"version":1}',
     ]);
+
     expect((await runShellLine('range', context)).lines[0]).toBe('1) "city:1" "Ulm"');
   });
 

@@ -42,6 +42,7 @@ describe('parseArguments', () => {
       ['start', 'a'],
       ['end', 'b'],
     ]);
+
     expect(args.flags).toMatchObject({
       limit: 5,
       reverse: true,

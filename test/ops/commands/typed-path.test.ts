@@ -14,6 +14,7 @@ it.each([
     paths.push(file);
     return '';
   };
+
   const controls = { saveRecording: open, playScenario: open } as ConsoleControls;
   const context = {
     driver: new FakeDriver(),
@@ -22,6 +23,7 @@ it.each([
     signal: new AbortController().signal,
     console: controls,
   };
+
   await runShellLine(line, { ...context, surface: 'console' });
   expect(paths).toEqual([path]);
 });

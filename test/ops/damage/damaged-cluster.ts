@@ -84,6 +84,7 @@ export class DamagedCluster extends NodeGroup {
       electionMs: 3_000,
       ...snapshots,
     });
+
     const cluster = new DamagedCluster(home, dir, count);
     await writeNodeConfigs(dir, file, cluster.ids);
     await cluster.#writeHalf(0, cluster.olderDir);
@@ -95,6 +96,7 @@ export class DamagedCluster extends NodeGroup {
     for (const id of this.ids) {
       await this.startNode(id, { isNewCluster: first === 0, host: { probe: SMALL_SEGMENTS } });
     }
+
     await this.serves();
     await this.#withClient(async (client, readStatuses) => {
       await until(async () => (await readStatuses()).every(({ life }) => life !== undefined));
@@ -107,6 +109,7 @@ export class DamagedCluster extends NodeGroup {
         await until(async () => (await readStatuses()).every(hasStored), 2);
       }
     });
+
     await this.stop();
     cpSync(this.dir, copy, { recursive: true });
   }
@@ -158,6 +161,7 @@ export class DamagedCluster extends NodeGroup {
       clusterFilePaths.log(this.dir, id),
       `${JSON.stringify({ level: 'error', message: 'cannot start', error })}\n`,
     );
+
     writeFileSync(
       clusterFilePaths.process(this.dir, id),
       JSON.stringify({ pid: process.pid, started: 'earlier' }),
@@ -174,20 +178,24 @@ export class DamagedCluster extends NodeGroup {
       until(async () => {
         const statuses = await readStatuses();
         if (statuses.length < this.running.size) return null;
+
         const able = statuses.filter((status) => whyNotServing(status) === null);
         if (statuses.some(isServingLeader)) return able.length === statuses.length && 'serves';
         if (able.length < majority(this.ids.length) || statuses.every(refusesAllPeers)) {
           return 'halts';
         }
+
         const candidate = findBestElectionCandidate(statuses, this.ids.length);
         if (candidate === null || performance.now() < campaignedAt + CAMPAIGN_INTERVAL_MS) {
           return null;
         }
+
         campaignedAt = performance.now();
         await client.admin(candidate, 'cluster.campaign', {}, { retry: false }).catch(() => null);
         return null;
       }, 10),
     );
+
     return outcome === 'serves';
   }
 

@@ -43,6 +43,7 @@ function listCells(size: number, hasSnapshots: boolean) {
       }
     }
   }
+
   return cells;
 }
 
@@ -119,6 +120,7 @@ class Operator {
     if (command !== 'refill') {
       return expect(await cluster.run(command, ...args)).toMatchObject({ exit: 0 });
     }
+
     const [id = ''] = args;
     expect(await cluster.serves()).toBe(true);
     await cluster.stopNode(id);

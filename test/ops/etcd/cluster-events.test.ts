@@ -22,6 +22,7 @@ function clusterStatusOf(
       leader: asNodeId(leader),
       sync: { p50Ms: sync, p99Ms: sync, maxMs: sync, count: 100 },
     };
+
     return {
       id,
       url: `http://${id}:2379`,
@@ -32,6 +33,7 @@ function clusterStatusOf(
       ...change,
     };
   });
+
   return {
     name: 'etcd',
     dir: null,
@@ -51,6 +53,7 @@ function eventsBetween(
     ...first,
     nodes: first.nodes.map((node) => ({ ...node, status: null })),
   };
+
   const told: string[] = [];
   for (const [status, now] of statuses) {
     for (const { node, text } of detector.compare(before, status, now)) {
@@ -58,6 +61,7 @@ function eventsBetween(
     }
     before = status;
   }
+
   return told;
 }
 
@@ -96,10 +100,12 @@ describe('the cause of an election', () => {
         uptimeMs: asMillis(uptimeMs),
       }),
     };
+
     const events = eventsBetween(
       [clusterStatusOf('n1', 2, 0), 0],
       [clusterStatusOf('n2', 3, 10_500, { n1 }), 10_000],
     );
+
     expect(events).toContainEqual(expect.stringContaining(`n2 leads in term 3 (${cause}`));
   });
 
@@ -112,10 +118,12 @@ describe('the cause of an election', () => {
         uptimeMs: asMillis(90_000),
       }),
     };
+
     const events = eventsBetween(
       [clusterStatusOf('n1', 2, 0), 0],
       [clusterStatusOf('n2', 3, 1_500, { n1 }), 1_000],
     );
+
     expect(events).toContain('n2 leads in term 3 (the previous leader n1 seems to be cut off)');
   });
 
@@ -144,12 +152,14 @@ it('alarms and a database that comes near its quota are told once', () => {
     allocatedBytes,
     quotaBytes: 100,
   });
+
   const told = eventsBetween(
     [clusterStatusOf('n1', 2, 0, { n3: { database: database(50), alarms: [] } }), 0],
     [clusterStatusOf('n1', 2, 1, { n3: { database: database(85), alarms: [] } }), 1],
     [clusterStatusOf('n1', 2, 2, { n3: { database: database(100), alarms: ['no-space'] } }), 2],
     [clusterStatusOf('n1', 2, 3, { n3: { database: database(20), alarms: [] } }), 3],
   );
+
   expect(told.slice(-3)).toEqual([
     'n3 its database is over 80 % of its quota',
     'n3 alarm NOSPACE: the cluster refuses writes',

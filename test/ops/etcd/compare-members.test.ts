@@ -21,14 +21,18 @@ function compare(members: Readonly<Record<string, Member>>, ...silent: string[])
       hash = (at: number) => at,
       compacted = () => -1,
     } = members[node] ?? {};
+
     const header = { revision: revision() };
     if (method === 'Range') return { header };
+
     const compact_revision = compacted();
     if (request.revision !== 0 && (request.revision ?? 0) <= compact_revision) {
       throw new RpcError('COMPACTED');
     }
+
     return { header, hash: hash(request.revision || header.revision), compact_revision };
   };
+
   return compareMembers(
     { call } as unknown as EtcdCaller,
     Object.keys(members).map(asNodeId),
@@ -63,6 +67,7 @@ it('says which members it could not compare', async () => {
   const denied = (): never => {
     throw new RpcError('FORBIDDEN', { reason: 'etcd-permission' });
   };
+
   const three = await compare({ a: {}, b: { hash: denied }, c: {} });
   expect(three.skipped).toEqual([{ node: 'b', reason: expect.stringMatching(/root/) }]);
   for (const [silent, skipped] of [
@@ -73,6 +78,7 @@ it('says which members it could not compare', async () => {
       (await compare({ a: {}, b: {}, c: {} }, ...silent)).skipped.map(({ node }) => node),
     ).toEqual([...skipped]);
   }
+
   const uneven = await compare({ a: { compacted: () => 1 }, b: { compacted: () => 2 } });
   expect([uneven.groups, uneven.skipped.length]).toEqual([[], 2]);
 });

@@ -30,6 +30,7 @@ async function openWith(
       { 'cluster/member/list': { members }, 'maintenance/status': STATUS }[request.path]
     );
   });
+
   const driver = await openEtcdCluster([first.url], { watch: false, credentials: NO_CREDENTIALS });
   onTestFinished(() => driver.close());
   await driver.refresh(refreshMs);
@@ -50,10 +51,12 @@ it('takes the state of its own processes from the system, and of a member that w
     if (path === 'cluster/member/list') return { members: listed };
     return path === 'maintenance/status' ? { ...STATUS, leader: '4' } : undefined;
   });
+
   const listed: object[] = [
     { ID: 1, name: 'n1', clientURLs: [stopped] },
     { ID: 4, name: 'n4', clientURLs: [running.url] },
   ];
+
   const local: LocalEtcdMemberController = {
     handlers: {},
     ownsNodes: false,
@@ -63,6 +66,7 @@ it('takes the state of its own processes from the system, and of a member that w
     detach: () => {},
     close: async () => {},
   };
+
   const driver = new EtcdDriver({
     name: 'lab',
     dir: '/lab',
@@ -71,12 +75,14 @@ it('takes the state of its own processes from the system, and of a member that w
     caller: new EtcdCaller(new EtcdTransport([stopped, running.url], NO_CREDENTIALS), []),
     findProcess: async (id) => (id === 'n1' ? { state: 'paused', pid: 4_211 } : null),
   });
+
   onTestFinished(() => driver.close());
   await driver.refresh(REFRESH_MS);
   expect(driver.status().nodes.map(({ id, pid, state }) => [id, state, pid])).toEqual([
     ['n1', 'paused', 4_211],
     ['n4', 'up', null],
   ]);
+
   // Without /debug/vars and /metrics, as behind a proxy, the status is enough to know the leader.
   expect(driver.status()).toMatchObject({ leader: 'n4', term: 2 });
 });
@@ -97,18 +103,21 @@ it('reports a cancelled read as such, without advice on the endpoints', async ()
   const second = await fakeEtcd({ member: 2 }, ({ path }) =>
     path === 'maintenance/status' ? STATUS : undefined,
   );
+
   const { driver } = await openWith(second.url);
   const stop = new AbortController();
   const calls = [
     driver.kv.get('k', { signal: stop.signal }),
     driver.kv.get('k', { signal: AbortSignal.abort() }),
   ];
+
   stop.abort();
   const reason = {
     name: 'AbortError',
     outcome: 'definite',
     message: 'the call was cancelled, and has changed nothing',
   };
+
   expect(await Promise.allSettled(calls)).toMatchObject([{ reason }, { reason }]);
 });
 
@@ -117,9 +126,11 @@ it('refuses endpoints of different clusters, also if they tell their ids only af
     if (path === 'auth/authenticate') return { token: 't' };
     return token === undefined ? { code: 3, message: 'etcdserver: user name is empty' } : undefined;
   };
+
   const members = await Promise.all(
     [7, 8].map((cluster) => fakeEtcd({ cluster, member: 1 }, answer)),
   );
+
   const credentials = { ...NO_CREDENTIALS, user: 'root', password: 'secret' };
   await expect(
     openEtcdCluster(
@@ -209,10 +220,12 @@ it('says in text and exit code that a result is partial', async () => {
       /n2 were not compared: [^\n]*nothing listens.*n1 were not compared/s,
     ),
   });
+
   expect(await run('defragment', 'all')).toMatchObject({
     exit: 1,
     err: expect.stringMatching(/defragmenting n1.*only 1 of 2.*Skipped n2: .*nothing listens/s),
   });
+
   expect(first.requests.filter(({ path }) => path === 'maintenance/defragment')).toHaveLength(1);
 });
 
@@ -241,9 +254,11 @@ it('refuses a snapshot whose checksum is wrong or missing', async () => {
     parts
       .map((blob) => `${JSON.stringify({ result: { blob: blob.toString('base64') } })}\n`)
       .join('');
+
   const { driver } = await openWith(await closedPort(), ({ path }) =>
     path === 'maintenance/snapshot' ? lines() : undefined,
   );
+
   const save = async (): Promise<readonly Buffer[]> => {
     const saved: Buffer[] = [];
     for await (const { bytes } of driver.snapshots.stream(new AbortController().signal)) {
@@ -251,6 +266,7 @@ it('refuses a snapshot whose checksum is wrong or missing', async () => {
     }
     return saved;
   };
+
   expect(await save()).toEqual(parts);
   for (parts of [[database], [database.subarray(1), checksum]]) {
     await expect(save()).rejects.toThrow(/checksum/);

@@ -25,9 +25,11 @@ async function openPair(hangs: (member: number, request: FakeRequest) => boolean
       ),
     ),
   );
+
   listed.push(
     ...members.map(({ url }, at) => ({ ID: at + 1, name: `n${at + 1}`, clientURLs: [url] })),
   );
+
   const urls = members.map(({ url }) => url);
   const etcd = await openEtcdCluster(urls, { watch: false, credentials: NO_CREDENTIALS });
   onTestFinished(() => etcd.close());
@@ -45,16 +47,19 @@ describe('defragment', () => {
       hasBegun ||= path === DEFRAGMENT;
       return hasBegun && member === 1;
     });
+
     const lines: string[] = [];
     await expect(defragment({ onProgress: (line) => lines.push(line) })).rejects.toThrow(
       /only 1 of 2 members: n2 .*Skipped n1: /,
     );
+
     expect(lines).toEqual(
       expect.arrayContaining([
         'defragmenting n2 (1 of 2)',
         expect.stringMatching(/^skipping n1: /),
       ]),
     );
+
     expect(members[0]?.requests.map(({ path }) => path)).not.toContain(DEFRAGMENT);
   });
 
@@ -65,11 +70,13 @@ describe('defragment', () => {
       if (hangs) vi.advanceTimersByTime(5_000);
       return hangs;
     });
+
     vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
     onTestFinished(() => void vi.useRealTimers());
     const onProgress = (line: string): void => {
       if (line.startsWith('still waiting for n1')) interrupt.abort();
     };
+
     await expect(defragment({ signal: interrupt.signal, onProgress })).rejects.toThrow(
       /only 1 of 2 members: n2 .*n1 received the request, and may still run it/,
     );

@@ -71,6 +71,7 @@ describe('the load of a console on one member', () => {
         ({ at }) => asked.filter((other) => other.at >= at && other.at < at + 10_000).length,
       ),
     );
+
     expect(busiest).toBeLessThanOrEqual(20);
   });
 

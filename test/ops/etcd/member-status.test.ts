@@ -62,6 +62,7 @@ it('reads the raft state of a leader with the progress of each follower', () => 
     raft: parseRaftPage(JSON.stringify(LEADER_VARIABLES)),
     metrics: parseEtcdMetrics(METRICS),
   };
+
   const status = convertEtcdMemberStatus(LEADER, MEMBERS, report, { cluster: 'etcd', wall: 0 });
   expect(status).toMatchObject({
     id: 'n3',
@@ -72,12 +73,14 @@ it('reads the raft state of a leader with the progress of each follower', () => 
     lastIndex: 13,
     keys: 7,
   });
+
   expect(
     status?.peers.map(({ id, matchIndex, nextIndex, state }) => [id, matchIndex, nextIndex, state]),
   ).toEqual([
     ['n2', 8, 14, 'replicate'],
     ['n1', 13, 14, 'probe'],
   ]);
+
   expect(status?.links.map(({ connected, peer, rttMs }) => [peer, connected, rttMs])).toEqual([
     ['n1', true, 2],
     ['n2', false, null],

@@ -26,6 +26,7 @@ async function leaderless(answer: FakeAnswer = () => undefined) {
     };
     return answer(request) ?? answers[request.path];
   });
+
   const env = { XDG_CONFIG_HOME: '/nonexistent' };
   const login = ['--user', 'root:secret'];
   const run = (...args: string[]) => runCommand([...args, ...login, '--endpoints', first.url], env);

@@ -99,10 +99,12 @@ describe('a voter that lags by a few entries', () => {
     const refresh = async () => {
       count += 1;
     };
+
     const result = runShellLine(
       'can-stop n2',
       contextOf({ ...fakeCluster(three, []), status, refresh }),
     );
+
     await vi.waitFor(() => expect(count).toBeGreaterThan(0));
     await vi.runAllTimersAsync();
     return result;

@@ -19,6 +19,7 @@ it('is cached until the state of a node or the faults change', () => {
   expect(
     computeConnectivity({ ...status, nodes: status.nodes.map((node) => ({ ...node, seenAt: 7 })) }),
   ).toBe(first);
+
   expect(maxVotersReachableByLeader(first)).toBe(3);
   const down = withNode(status, 'n2', { state: 'down' });
   expect(maxVotersReachableByLeader(computeConnectivity(down))).toBe(2);
@@ -27,6 +28,7 @@ it('is cached until the state of a node or the faults change', () => {
       computeConnectivity({ ...down, faults: [fakeFault(1, 'isolate n3')] }),
     ),
   ).toBe(1);
+
   expect(maxVotersReachableByLeader(computeConnectivity(status))).toBe(3);
 });
 
@@ -43,6 +45,7 @@ it('leaves out nodes that run and could not replace another yet', () => {
     heardAgoMs: asMillis(5),
     ...changes,
   });
+
   const led = (...peers: readonly PeerReplicationStatus[]) =>
     withNode(
       fakeClusterStatus(3),
@@ -50,6 +53,7 @@ it('leaves out nodes that run and could not replace another yet', () => {
       {},
       { role: 'leader', lastIndex: asLogIndex(100_000), peers },
     );
+
   const ready = (status: ReturnType<typeof fakeClusterStatus>): number =>
     maxVotersReachableByLeader(withoutUnready(computeConnectivity(status), status));
   const whole = led(peer('n2'), peer('n3'));

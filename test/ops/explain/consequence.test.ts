@@ -408,6 +408,7 @@ describe('the predicted effect of an action', () => {
       duplicate: 0.1,
       forMs: 5_000,
     } as ClusterAction;
+
     expect(predictActionConsequence(clusterStatusOf(2), slow)).toEqual({
       level: 0,
       text: 'n1 to n2: 25% of messages are lost, 80 to 120 ms delay, 10% arrive twice, for 5s',

@@ -74,11 +74,13 @@ describe('the preview', () => {
       type: 'defragment',
       nodes: all,
     });
+
     expect(well.text).toMatch(/^n2, then n3, then n1: .*frees at least 18 MiB$/);
     const ill = predictActionConsequence(statusOfFullDatabase(), {
       type: 'defragment',
       nodes: all,
     });
+
     expect(ill).toMatchObject({
       level: 1,
       text: expect.stringMatching(/^n2, then n1: .*writes stop.*n3 is skipped/),

@@ -129,6 +129,7 @@ describe('a node that cannot be asked', () => {
       ...withNode(status, 'n1', {}, { role: 'pre-candidate', leader: null }),
       leader: null,
     });
+
     expect(leaderless).toMatchObject({
       kind: 'no-leader',
       severity: 'error',
@@ -149,6 +150,7 @@ describe('symptoms', () => {
       commitIndex: asLogIndex(7),
       lastIndex: asLogIndex(lastIndex),
     });
+
     const waiting = withNode(fakeClusterStatus(3), 'n1', {}, { ...at(8), commitWaitMs: 2_500 });
     const diagnose = (lastIndex: number) =>
       examine(withNode(withNode(waiting, 'n2', {}, at(lastIndex)), 'n3', {}, at(7)))[0];
@@ -157,6 +159,7 @@ describe('symptoms', () => {
       evidence: expect.arrayContaining(['It has not reached n2 and n3 yet.']),
       fix: expect.stringContaining('bandwidth'),
     });
+
     expect(diagnose(8)?.fix).not.toContain('bandwidth');
   });
 
@@ -168,6 +171,7 @@ describe('symptoms', () => {
       leader: null,
       role: 'follower',
     } as const;
+
     const status = {
       ...withNode(
         withNode(withNode(onMachines(3), 'n1', {}, empty), 'n2', {}, empty),
@@ -177,10 +181,12 @@ describe('symptoms', () => {
       ),
       leader: null,
     };
+
     expect(examine(status).map(({ text }) => text)).toEqual([
       'No leader: n1 waits for n3.',
       'n3 is down.',
     ]);
+
     expect(explainLeadership({ status, events: [], wall: 0, failure: null })).toEqual([
       'There is no leader: too few nodes may vote.',
     ]);
@@ -193,10 +199,12 @@ describe('symptoms', () => {
       lastIndex: asLogIndex(0),
       leader: null,
     };
+
     const status = ['n1', 'n2', 'n3'].reduce(
       (sofar, id) => withNode(sofar, id, {}, { ...empty, role: 'follower' }),
       onMachines(3),
     );
+
     const [finding] = examine({ ...status, leader: null });
     expect(finding?.evidence).toEqual(['No node has any data.']);
     expect(finding?.fix).toMatch(
@@ -212,10 +220,12 @@ describe('symptoms', () => {
       leader: null,
       version: '0.10.0',
     } as const;
+
     const status = ['n2', 'n3'].reduce(
       (sofar, id) => withNode(sofar, id, {}, { ...damaged, waitsFor: 'most disks are empty' }),
       withNode(onMachines(3), 'n1', {}, damaged),
     );
+
     const [finding] = examine({ ...status, leader: null });
     expect(finding?.text).toContain('n1, n2 and n3 lost entries');
     expect(finding?.fix).toMatch(
@@ -230,10 +240,12 @@ describe('symptoms', () => {
       lastIndex: asLogIndex(0),
       leader: null,
     } as const;
+
     const status = ['n1', 'n2'].reduce(
       (sofar, id) => withNode(sofar, id, {}, empty),
       onMachines(3),
     );
+
     const [finding] = examine({ ...withNode(status, 'n3', {}, { leader: null }), leader: null });
     expect(finding?.fix).toMatch(
       /^if the volume of n1 or n2 is missing.*mount its data volume.*skip the next steps.*recover/,
@@ -247,12 +259,14 @@ describe('symptoms', () => {
       lastIndex: asLogIndex(0),
       leader: null,
     };
+
     const halted = withNode(
       withNode(withNode(onMachines(3), 'n1', {}, { ...empty, role: 'follower' }), 'n2', {}, empty),
       'n3',
       {},
       { leader: null },
     );
+
     expect(examine({ ...halted, leader: null })[0]?.fix).toMatch(
       /on host-n3: run raftkv-tui recover .*; raftkv-tui sync n3 --cluster \.\/prod$/,
     );

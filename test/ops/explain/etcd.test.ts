@@ -32,10 +32,12 @@ it('finds alarms of former members and different data, also in a recording', () 
     { nodes: [n1, n2], data: 'hash 1 at revision 9' },
     { nodes: [n3], data: 'hash 2 at revision 9' },
   ];
+
   const databases = {
     formerAlarms: [{ memberId: 'ff', alarm: 'no-space' }],
     comparison: { groups, skipped: [] },
   } as const;
+
   const live: ClusterStatus = { ...statusesOfDatabases(), databases };
   const frame = JSON.stringify(new FrameEncoder().write(live, [], 0, 0, true));
   for (const status of [live, applyRecordingFrame(null, parseRecordingFrame(frame))]) {
@@ -44,6 +46,7 @@ it('finds alarms of former members and different data, also in a recording', () 
       { kind: 'diverged', severity: 'error', nodes: [n3] },
     ]);
   }
+
   expect(findEtcdDatabaseProblems({ ...live, nodes: live.nodes.slice(0, 2) })).toHaveLength(1);
 });
 
@@ -54,6 +57,7 @@ it('refuses a removal after which the quorum depends on an unknown member', () =
     { state: 'down', unknown: 'connections time out' },
     {},
   );
+
   expect(
     predictMemberChange(status, { type: 'remove-member', node: n2, force: false }),
   ).toMatchObject({
@@ -140,6 +144,7 @@ function afterIsolation(pid: number | null, ...commands: readonly string[]): Clu
     }));
     return withNode(cluster, id, { pid }, { links });
   }, statusesOfDatabases());
+
   return {
     ...status,
     dir: pid === null ? null : '/lab',
@@ -155,6 +160,7 @@ it('takes the links between local members from the faults, and those of other me
     'cut',
     'ok',
   ]);
+
   expect(findingsOf(status).map(({ text }) => text)).toContain('n1 gets no messages from n3.');
   expect(observeConnectivity(afterIsolation(4_211)).cuts.size).toBe(0);
   expect(observeConnectivity(afterIsolation(null)).cuts.size).toBe(4);
@@ -171,10 +177,12 @@ it('predicts that a learner can be promoted, and that it prevents link faults on
     staysLearner: true,
     force: false,
   } as const;
+
   const remote = statusesOfDatabases();
   expect(predictMemberChange(remote, add).text).toBe(
     'n4 joins without a vote, until member promote gives it one',
   );
+
   expect(predictMemberChange({ ...remote, dir: '/lab' }, add).text).toContain(
     'link faults are refused',
   );

@@ -187,6 +187,7 @@ describe('the doctor', () => {
       won(200_000, 'n2', 3),
       won(1_000, 'n1', 4),
     ];
+
     expect(examine(fakeClusterStatus(3), events)).toMatchObject([
       {
         kind: 'leader-flaps',
@@ -194,11 +195,13 @@ describe('the doctor', () => {
         evidence: expect.arrayContaining(['n2 won term 3: n1 was silent.']),
       },
     ]);
+
     expect(examine(fakeClusterStatus(3), events.slice(0, -1))).toEqual([]);
     const transfer = {
       ...won(1_100, 'n2', 3),
       raft: { type: 'transfer', to: asNodeId('n1'), state: 'sent' },
     } as const;
+
     expect(examine(fakeClusterStatus(3), [...events, transfer])).toEqual([]);
     const ended = (command: string, ageMs: number) =>
       examine(
@@ -210,6 +213,7 @@ describe('the doctor', () => {
         },
         events,
       );
+
     expect(ended('kill n2', 1_200)).toEqual([]);
     expect(ended('kill n2', 20_000)).toMatchObject([{ kind: 'leader-flaps' }]);
     expect(ended('kill n3', 1_200)).toMatchObject([{ kind: 'leader-flaps' }]);

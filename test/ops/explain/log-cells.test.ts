@@ -39,6 +39,7 @@ it('never shows a follower ahead of its leader', () => {
       expect(frame.rows.map(plainText).join('\n')).not.toContain('903');
     }
   }
+
   expect(formatClusterStatus(later).join('\n')).not.toContain('903');
 });
 
@@ -48,12 +49,14 @@ it('does not show an entry as absent that the leader knows to be on the follower
     ...peer,
     matchIndex: asLogIndex(900),
   }));
+
   const log = fakeLog(Array(903).fill(1), 900);
   const status = withNode(cluster, 'n1', {}, { ...log, peers });
   const [, node] = status.nodes;
   const states = [500, 901].map(
     (index) => node && logMatrixCellAt(node, index, { status, loaded: new Map() }).state,
   );
+
   expect(states).toEqual(['logged', 'absent']);
 });
 
@@ -83,6 +86,7 @@ it('calls an entry lost only once a rival is committed, as in figure 8 of the pa
       (node) => logMatrixCellAt(node, 2, { status, loaded: new Map() }).state,
     )[1];
   };
+
   expect([1, 2].map(stateOfRival)).toEqual(['logged', 'doomed']);
 });
 

@@ -163,17 +163,20 @@ it.each([
       },
       realClock,
     );
+
     const peer = {
       [HEADERS.cluster]: 'own',
       [HEADERS.node]: 'n2',
       [HEADERS.target]: 'n1',
       ...change,
     };
+
     const socket = {
       remoteAddress: '::1',
       authorized: true,
       getPeerCertificate: () => ({ subjectaltname: 'DNS:n2' }),
     };
+
     const verdict = gate.judge(
       {
         method: 'GET',
@@ -185,9 +188,11 @@ it.each([
       { isClosing: false, takePlace: () => null },
     );
     if (verdict.ok) throw new Error('the peer was admitted');
+
     expect(
       hasRefusal({ refusal: 'reworded', refusalKind: verdict.headers[REFUSAL_KIND_HEADER] }, kind),
     ).toBe(true);
+
     expect(hasRefusal({ refusal: verdict.hint }, kind)).toBe(true);
     expect(hasRefusal({ refusal: verdict.hint, refusalKind: 'other' }, kind)).toBe(false);
   },

@@ -150,6 +150,7 @@ it.each(['isolate n2', 'pause n2', 'kill n2'])(
         ({ severity }) => severity,
       );
     };
+
     const silent = withSilence(HEALTHY, 'n2', 'n1');
     expect(severities(silent, 2_400, true)).toEqual(['info']);
     expect(severities(silent, 2_600, true)).toEqual(['warn']);
@@ -172,6 +173,7 @@ it.each(['disk n2 --slow 80ms', 'disk n2 --hang', 'pause n2'])(
         fix: `check again after 1,024 more writes, made one at a time; if the syncs are still slow: ${real?.fix}`,
       },
     ]);
+
     const restarted = reporting({ sync, uptimeMs: asMillis(3_000_000) });
     expect(examine(ended(restarted, command, 3_600_000))).toEqual([real]);
     for (const other of [command.replace('n2', 'n3'), 'isolate n2']) {

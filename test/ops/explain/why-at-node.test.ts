@@ -15,6 +15,7 @@ it('blames a cut that took two seconds to reach the nodes, before they report th
       links: status.links.map((link) => ({ ...link, silentMs: 100 })),
     },
   }));
+
   await driver.act({ type: 'isolate', nodes: [id], forMs: null });
   expect(explainFailureAt({ ...driver.status(), nodes: connected }, id, true)?.cause).toMatch(
     /^n2 reaches 1 of/,

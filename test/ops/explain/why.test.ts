@@ -154,10 +154,12 @@ describe('why leader', () => {
     expect(text).toContain(
       'n2 led term 7 before. This happened 96 ms before the election: n2 killed (pid 28477).',
     );
+
     expect(text).toMatch(/n1 started an election at [\d:.]+: n2 is gone\./);
     expect(text).toMatch(
       /n1 won term 8 at .*, 163 ms after it started the election: n3 and n4 voted for it\./,
     );
+
     expect(text).toContain(
       'It keeps leading because n2, n3, n4 and n5 follow it: 5 of 5 nodes, 3 are needed.',
     );
@@ -206,11 +208,13 @@ describe('why leader', () => {
       leader: null,
       faults: [fakeFault(1, 'kill n2'), fakeFault(2, 'isolate n3')],
     };
+
     status = withNode(status, 'n2', { state: 'down' });
     const text = ask('leader', status, succession);
     expect(text).toContain(
       'There is no leader: 1 of 3 nodes are connected, and an election needs 2.',
     );
+
     expect(text).toContain('n2 cannot take part: it is down: kill n2 (fault 1).');
     expect(text).toContain('n3 reaches no other node: isolate n3 (fault 2).');
   });
@@ -278,6 +282,7 @@ describe('why a node', () => {
       {},
       { peers: [fakePeer('n2', 20), fakePeer('n3', 40)] },
     );
+
     const behind = withNode(led, 'n2', {}, fakeLog(long.slice(0, 20), 20));
     const slow = withNode(
       behind,
@@ -285,6 +290,7 @@ describe('why a node', () => {
       {},
       { sync: { p50Ms: 90, p99Ms: 240, maxMs: 300, count: 9 } },
     );
+
     const peers = [fakePeer('n2', 20, { state: 'probe' }), fakePeer('n3', 40)];
     const cases: readonly (readonly [ClusterStatus, string])[] = [
       [behind, 'It lacks 20 committed entries: n1 waits for its acknowledgement.'],
@@ -302,6 +308,7 @@ describe('why a node', () => {
         'nothing from n2 reaches n1: cut n2 n1 (fault 5)',
       ],
     ];
+
     for (const [status, part] of cases) expect(ask('n2', status)).toContain(part);
   });
 
@@ -322,11 +329,13 @@ it('does not claim replies that the leader has not received', () => {
   const peers = (leader?.status?.peers ?? []).map((peer) =>
     peer.id === 'n2' ? { ...peer, matchIndex: asLogIndex(0) } : peer,
   );
+
   const asked = (shown: ClusterStatus): string =>
     answerWhyQuestion({ status: shown, events: [], wall: FAKE_NOW, failure: null }, 'n2', {
       marked: [],
       cursor: null,
     }).join(' ');
+
   expect(asked(status)).toContain('n1 receives its replies');
   expect(asked(withNode(status, 'n1', {}, { peers }))).toContain('n1 has not received a reply yet');
 });
@@ -337,14 +346,17 @@ it('does not count what a node missed that has never spoken', () => {
       marked: [],
       cursor: null,
     }).join(' ');
+
   expect(asked(sceneStatus())).toMatch(/n1 sends it the \d+ entries it missed/);
   const silent = withNode(sceneStatus(), 'n4', {}, null);
+
   // What the leader knows of it counts.
   expect(asked(silent)).toMatch(/n1 sends it the \d+ entries it missed/);
   const peers = (silent.nodes[0]?.status?.peers ?? []).map((peer) => ({
     ...peer,
     matchIndex: asLogIndex(0),
   }));
+
   expect(asked(withNode(silent, 'n1', {}, { peers }))).toContain('n1 sends it what it missed');
 });
 
@@ -360,10 +372,12 @@ describe('why an entry', () => {
     ] as const) {
       status = withNode(status, id, {}, { durableIndex: asLogIndex(durable) });
     }
+
     const told = ask('10', status);
     expect(told).toContain(
       'Entry 10 of term 1 is not committed: it is on n1 and n2, 2 of the 3 that are needed.',
     );
+
     expect(told).toContain('n3, n4 and n5 are still writing it to disk.');
     expect(ask('n3', status)).toContain(
       'It has 4 committed entries in memory, but not yet on disk',
@@ -431,6 +445,7 @@ describe('why a request was refused', () => {
       'n2',
       { state: 'down' },
     );
+
     const text = ask('refused', withNode(status, 'n1', { state: 'down' }), [], { failure });
     expect(text).toContain('put a 1: No leader. (at');
     expect(text).toContain('nothing was changed');
@@ -481,12 +496,14 @@ describe('why an event', () => {
     expect(explainClusterEventCause(contextOf([fault, end]), end)).toEqual([
       '50 ms before: kill n2.',
     ]);
+
     const cut = told(5, 'n2', {
       type: 'truncated',
       from: asLogIndex(4),
       to: asLogIndex(6),
       leader: asNodeId('n1'),
     });
+
     expect(explainClusterEventCause(contextOf([cut]), cut)).toEqual([
       expect.stringContaining('never reached a majority'),
     ]);

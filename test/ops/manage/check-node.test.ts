@@ -39,6 +39,7 @@ beforeAll(async () => {
   for (const [setting, name] of Object.entries(ETCD_TLS)) {
     fs.copyFileSync(at(config.tls[setting]), at(name));
   }
+
   const port = (await findFreePorts(2)).find((free) => free !== config.listen.port);
   configure(at(), { etcdApi: { port, tls: ETCD_TLS } });
   fs.writeFileSync(
@@ -46,17 +47,20 @@ beforeAll(async () => {
     `${'a'.repeat(64)} ${'b'.repeat(64)} billing write billing/\n`,
     { mode: 0o600 },
   );
+
   await startAndStop();
   fs.writeFileSync(
     at('members.json'),
     JSON.stringify({ members: config.members, configured: config.members }),
   );
+
   fs.writeFileSync(at('data/format.json'), encodeFormatMark(6));
   fs.writeFileSync(at('data/recovery.json'), encodeChecked({ configuredId: config.clusterId }));
   fs.writeFileSync(
     at('data/peer-disks.json'),
     encodeChecked({ clusterId: config.clusterId, peers: {} }),
   );
+
   fs.writeFileSync(at('data/features.json'), JSON.stringify({ n2: ['one feature', 'another'] }));
   fs.renameSync(at(), join(root, 'whole'));
 });
@@ -220,12 +224,14 @@ it('does not pass a node whose disk has not answered', async () => {
   const statfs = vi
     .spyOn(promises, 'statfs')
     .mockImplementation(() => new Promise(() => vi.runOnlyPendingTimers()));
+
   syncBuiltinESMExports();
   onTestFinished(() => {
     vi.useRealTimers();
     statfs.mockRestore();
     syncBuiltinESMExports();
   });
+
   expect(await check()).toMatchObject({
     exit: 1,
     out: expect.stringContaining('n1 could not be checked completely'),

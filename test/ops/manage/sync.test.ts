@@ -64,6 +64,7 @@ it('waits for an emptied node to join the restored cluster, as other commands do
   ]) {
     await succeed(...line, '--cluster', dir);
   }
+
   await succeedBesideEmptiedNode('sync');
   await succeedBesideEmptiedNode('get', 'a');
 });

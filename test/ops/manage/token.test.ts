@@ -33,10 +33,12 @@ it('adds, lists and removes tokens, which reach the nodes with sync', async () =
     { right: 'write', prefix: 'a "b"\n/' },
     { right: 'read', prefix: '' },
   ];
+
   expect(await sync()).toMatchObject([
     { name: 'full' },
     { name: 'billing', token: added, limits: { rules } },
   ]);
+
   expect(readFileSync(join(dir, 'client.token'), 'utf8')).not.toContain(added);
   expect(readFileSync(join(dir, 'kustomization.yaml'), 'utf8')).toContain('- limited.token');
   const fingerprint = expect.stringMatching(/^\w{12}$/);
@@ -46,6 +48,7 @@ it('adds, lists and removes tokens, which reach the nodes with sync', async () =
     fingerprint,
     rules,
   });
+
   for (const name of ['billing', 'full']) await token('remove', name);
   expect(await sync()).toEqual([]);
 });

@@ -81,6 +81,7 @@ describe('complete', () => {
     expect(
       commonCompletionPrefix(await completeCommandLine('get us', 6, cluster), 'get us'),
     ).toBeNull();
+
     expect(
       commonCompletionPrefix(
         {
@@ -119,10 +120,12 @@ describe('hints', () => {
     expect(remainingArgumentsHint('put')).toBe(
       'KEY VALUE [--ttl] [--lease] [--deadline] [--secret]',
     );
+
     expect(remainingArgumentsHint('put k')).toBe('VALUE [--ttl] [--lease] [--deadline] [--secret]');
     expect(remainingArgumentsHint('put k "two wor')).toBe(
       '[--ttl] [--lease] [--deadline] [--secret]',
     );
+
     expect(remainingArgumentsHint('range --limit')).toBe('NUMBER');
     expect(remainingArgumentsHint('fault isolate')).toBe('[NODES] [--for]');
     expect(remainingArgumentsHint('5 put k')).toBe(

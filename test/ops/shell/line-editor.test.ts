@@ -220,6 +220,7 @@ describe('editLine, for any keys', () => {
       ),
       { maxLength: 80 },
     );
+
     fc.assert(
       fc.property(letters, (script) => {
         let state = EMPTY_LINE_EDITOR_STATE;

@@ -19,6 +19,7 @@ async function run(
     parts.push(part);
     onPart(parts.length);
   };
+
   const result = await runShellLine(line, contextOf(cluster, { emit, signal }));
   return {
     cluster,
@@ -37,11 +38,13 @@ describe('a number before a command', () => {
       '2) OK  rev 2  index 2  T3',
       '3) OK  rev 3  index 3  T3',
     ]);
+
     expect([...parts, result].map(({ json }) => json)).toMatchObject([
       { revision: 1 },
       { revision: 2 },
       { revision: 3 },
     ]);
+
     expect(result.trailer).toMatch(/^3 times in /);
     expect(result.exit).toBe(0);
   });
@@ -91,9 +94,11 @@ describe('a number before a command', () => {
     expect((await run('10001 put k v')).result.lines[0]).toContain(
       'cannot be run 10001 times (column 1)',
     );
+
     expect((await run('5')).result.lines[0]).toContain(
       '(error) which command should run 5 times? (column 2)',
     );
+
     expect((await run('2 3 put k v')).result).toMatchObject({ exit: 2 });
     const { cluster, result } = await run('2 kill n1');
     expect(result.lines[0]).toContain('kill is not repeated');

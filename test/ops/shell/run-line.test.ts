@@ -17,30 +17,36 @@ describe('runLine', () => {
       json: { revision: 1, index: 1, term: 3 },
       exit: 0,
     });
+
     expect(await runShellLine('get user:1', context)).toMatchObject({
       lines: ['"ann b"'],
       raw: 'ann b',
       json: { key: 'user:1', value: 'ann b', createRevision: 1, modRevision: 1, version: 1 },
       exit: 0,
     });
+
     await runShellLine('set user:2 {"a": 1}', context);
     expect((await runShellLine('range --prefix user:', context)).lines).toEqual([
       '1) "user:1" "ann b"',
       '2) "user:2" "{\\"a\\": 1}"',
     ]);
+
     expect((await runShellLine('keys user:', context)).lines).toEqual([
       '1) "user:1"',
       '2) "user:2"',
     ]);
+
     expect((await runShellLine('range --count', context)).lines).toEqual(['(integer) 2']);
     expect(await runShellLine('del user:1', context)).toMatchObject({
       lines: ['(integer) 1'],
       exit: 0,
     });
+
     expect(await runShellLine('del user:1', context)).toMatchObject({
       lines: ['(integer) 0'],
       exit: 3,
     });
+
     expect(await runShellLine('get user:1', context)).toMatchObject({
       lines: ['(nil)'],
       exit: 3,
@@ -54,15 +60,18 @@ describe('runLine', () => {
       lines: ['OK'],
       exit: 0,
     });
+
     expect(await runShellLine('cas lock free mine', context)).toMatchObject({
       lines: ['(unchanged) the value is "taken"'],
       json: { swapped: false, current: 'taken' },
       exit: 3,
     });
+
     expect(await runShellLine('cas lock taken free', context)).toMatchObject({
       json: { swapped: true, current: 'free' },
       exit: 0,
     });
+
     expect(await runShellLine('cas lock taken', context)).toMatchObject({ exit: 2 });
   });
 
@@ -71,6 +80,7 @@ describe('runLine', () => {
     for (let i = 0; i < 2_500; i += 1) {
       await context.driver.kv.put(`k${String(i).padStart(5, '0')}`, 'v');
     }
+
     const all = await runShellLine('range --limit 0 --keys-only', context);
     expect(all.lines).toHaveLength(2_500);
     expect(all.json).toMatchObject({ count: 2_500, more: false });
@@ -90,17 +100,20 @@ describe('runLine', () => {
       exit: 4,
       json: { error: { kind: 'UNKNOWN_OUTCOME', outcome: 'unknown' } },
     });
+
     expect(write.lines[0]).toMatch(/^\(unknown\) .*may have been applied/);
     cluster.failWith = new RpcError('UNKNOWN_OUTCOME');
     expect(await runShellLine('get k', context)).toMatchObject({
       exit: 4,
       lines: ['(error) No answer in time; nothing was changed.'],
     });
+
     cluster.failWith = new RpcError('NO_QUORUM');
     expect(await runShellLine('put k v', context)).toMatchObject({
       exit: 4,
       json: { error: { kind: 'NO_QUORUM', outcome: 'definite' } },
     });
+
     expect(await runShellLine('put "" v', context)).toMatchObject({
       exit: 2,
       json: { error: { kind: 'INVALID_PARAMS' } },
@@ -111,6 +124,7 @@ describe('runLine', () => {
     const cluster = fakeCluster(
       clusterStatusOf(5, { leader: 'n2', faults: [faultOf(3, 'kill', 'kill n4', ['n4'])] }),
     );
+
     const context = contextOf(cluster, { marked: [asNodeId('n5')] });
     const lines = [
       'kill leader',
@@ -134,9 +148,11 @@ describe('runLine', () => {
       'elect n4',
       'stop',
     ];
+
     for (const line of lines) {
       expect(await runShellLine(line, context), line).toMatchObject({ exit: 0 });
     }
+
     expect(cluster.actions).toEqual([
       { type: 'kill', nodes: ['n2'], forMs: null },
       { type: 'pause', nodes: ['n3'], forMs: 5_000 },

@@ -43,6 +43,7 @@ beforeEach(() => {
     env: {},
     open: async () => cluster,
   } as unknown as CliIo;
+
   session = new ShellSession(io, GLOBALS, cluster, join(dir, 'history'));
   ended = session.run();
 });
@@ -174,6 +175,7 @@ describe('for a screen reader', () => {
       env: {},
       open: async () => cluster,
     } as unknown as CliIo;
+
     session = new ShellSession(io, GLOBALS, cluster, join(dir, 'history'), { spoken: true });
     ended = session.run();
     await type('put');

@@ -29,6 +29,7 @@ describe('the login for etcd', () => {
       ETCDCTL_KEY: file('key'),
       ETCDCTL_USER: 'root:a:b',
     };
+
     expect(await readEtcdCredentials(NONE, null, env)).toEqual({
       ca: `${PEM}ca`,
       cert: `${PEM}cert`,
@@ -36,6 +37,7 @@ describe('the login for etcd', () => {
       user: 'root',
       password: 'a:b',
     });
+
     const options = { ...NONE, user: 'ann', passwordFile: file('password') };
     expect(await readEtcdCredentials(options, null, env)).toMatchObject({
       user: 'ann',

@@ -12,6 +12,7 @@ it('exits at a second Ctrl-C, but not at a forwarded copy of the first', () => {
     done();
     vi.restoreAllMocks();
   });
+
   process.emit('SIGINT', 'SIGINT');
   now.mockReturnValue(5_010);
   process.emit('SIGINT', 'SIGINT');

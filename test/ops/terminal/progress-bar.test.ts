@@ -26,9 +26,11 @@ it('measures the rate from its first update, and shows none until then', () => {
     false,
     () => now,
   );
+
   for (const count of [2_000, 4_000]) {
     now += 5_000;
     bar.update({ done: count, total: null, count, noun: 'records' });
   }
+
   expect(shown.join('').match(/\d+\/s/g)).toEqual(['400/s']);
 });

@@ -71,12 +71,14 @@ describe('config read-only', () => {
     await cli(['config', 'read-only', 'prod.eu'], { env });
     await cli(['init', '--node', 'n1=127.0.0.1:27341', '--name', 'prod.eu', '--out', dir]);
     copyFileSync(join(dir, 'n1/node.json'), join(dir, 'n1/node.conf'));
+
     // Without its key the node cannot start, even if the check fails.
     rmSync(join(dir, 'n1/node.key'));
     const run = await cli(
       line.split(' ').map((word) => word.replace('DIR', dir)),
       { env },
     );
+
     expect(run).toMatchObject({
       exit: 1,
       err: expect.stringContaining('prod.eu is read-only by configuration'),
@@ -95,6 +97,7 @@ describe('config read-only', () => {
       });
       return findPinnedLocalName(env, home, [`http://localhost:${file.nodes[0]?.port}/`]);
     };
+
     expect([await find('other'), await find('real')]).toEqual([undefined, 'real']);
   });
 

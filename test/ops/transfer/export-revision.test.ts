@@ -36,6 +36,7 @@ describe('export of a store that changes', () => {
       write('k0000', null);
       write('k2400x', 'moved');
     });
+
     const path = join(dir, 'a.ndjson');
     const run = await cli(['export', path, '--json'], { cluster });
     expect(JSON.parse(run.out)).toMatchObject({ exported: 2_500, revision: 2_500 });
@@ -62,6 +63,7 @@ describe('export of a store that changes', () => {
     const always = (write: WriteKey): void => {
       for (let i = 0; i < 20; i += 1) write('k0000', String(i));
     };
+
     const path = join(dir, 'a.ndjson');
     writeFileSync(path, 'old');
     const run = await cli(['export', path], { cluster: changing(10, always) });
@@ -73,6 +75,7 @@ describe('export of a store that changes', () => {
       exit: 1,
       err: expect.stringContaining('the output is incomplete'),
     });
+
     const moving = await cli(['export', path, '--any-revision'], { cluster: changing(10, always) });
     expect(moving).toMatchObject({
       exit: 0,
@@ -87,12 +90,14 @@ it.each(['ndjson', 'tsv'])(
     const cluster = changing(10, (write) => {
       for (let i = 0; i < 20; i += 1) write('k0000', String(i));
     });
+
     const { out } = await cli(['export', '-', '--format', format], { cluster });
     expect(out).toContain('k0001');
     const pruned = await cli(['import', '-', '--prefix', 'app/', '--prune'], {
       cluster,
       input: out,
     });
+
     expect(pruned).toMatchObject({
       exit: 1,
       err: expect.stringContaining('the export that wrote this input failed'),

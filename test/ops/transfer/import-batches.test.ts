@@ -28,9 +28,11 @@ async function importAll(
     start: IMPORT_START_POSITION,
     ...options,
   });
+
   for (const [at, record] of [...records.entries()].slice(importer.position.records)) {
     await importer.put({ type: 'record', ...record, line: at + 1, end: 0 });
   }
+
   await importer.drain();
   return importer;
 }
@@ -137,6 +139,7 @@ it('stops at a full quota with a true count, and resumes once there is room', ()
       const { failedRecord, failure, imported, position } = await importAll(kv, records, {
         deadlineMs: 500,
       });
+
       expect(failure).toMatchObject({ kind: 'STORAGE_FULL' });
       expect((await kv.range({ prefix: 'k' })).kvs).toMatchObject(records.slice(0, imported));
       expect([imported > 0, position.records, failedRecord?.line]).toEqual([
@@ -144,10 +147,12 @@ it('stops at a full quota with a true count, and resumes once there is room', ()
         imported,
         imported + 1,
       ]);
+
       await kv.compact((await kv.delete('ballast')).revision);
       expect((await importAll(kv, records, { start: position })).imported).toBe(
         records.length - imported,
       );
+
       expect((await kv.range({})).kvs).toMatchObject(records);
     },
     { quotaBytes: 60_000 },
@@ -161,6 +166,7 @@ it('counts only acknowledged records when it is interrupted, and resumes to the 
       interrupt.abort();
       return new Promise(() => {});
     });
+
     const importer = await importAll(kv, RECORDS, { signal: interrupt.signal });
     expect(importer).toMatchObject({
       isCancelled: true,
@@ -168,10 +174,12 @@ it('counts only acknowledged records when it is interrupted, and resumes to the 
       imported: 20,
       position: { records: 20 },
     });
+
     expect(await importAll(kv, RECORDS, { start: importer.position })).toMatchObject({
       failure: null,
       imported: 40,
     });
+
     expect((await kv.range({})).kvs).toMatchObject(RECORDS);
   }));
 

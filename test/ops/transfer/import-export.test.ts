@@ -63,6 +63,7 @@ describe('import', () => {
       puts.push(key);
       return original(key, value, options);
     };
+
     const second = await cli(['import', path, '--skip-bad', '--json'], { cluster, env: env() });
     expect(JSON.parse(second.out)).toMatchObject({
       imported: 1,
@@ -70,12 +71,14 @@ describe('import', () => {
       resumedAt: 100,
       complete: true,
     });
+
     expect(puts).toEqual(['last']);
     expect(readdirSync(join(dir, 'raftkv-tui', 'imports'))).toEqual([]);
     const third = await cli(['import', path, '--skip-bad', '--json', '--restart'], {
       cluster,
       env: env(),
     });
+
     expect(JSON.parse(third.out)).toMatchObject({ imported: 101, resumedAt: 0 });
   });
 
@@ -87,10 +90,12 @@ describe('import', () => {
       '--transactions',
       '--json',
     ];
+
     expect(JSON.parse((await cli(argv, options)).out)).toMatchObject({
       imported: 200,
       complete: false,
     });
+
     const second = await cli([...argv, '--skip-bad'], options);
     expect(JSON.parse(second.out)).toMatchObject({
       imported: 3,
@@ -99,6 +104,7 @@ describe('import', () => {
       duplicates: 3,
       complete: true,
     });
+
     expect(await options.cluster.kv.get('k0')).toMatchObject({ revision: 3, kv: { version: 2 } });
   });
 
@@ -108,12 +114,14 @@ describe('import', () => {
     expect(toml.err).toContain(
       "| raftkv-tui import - --format json --prefix='my app/' --cluster=prod --dry-run\n",
     );
+
     const utf32 = join(dir, 'wide.csv');
     writeFileSync(utf32, Buffer.from([0xff, 0xfe, 0, 0, 0x61, 0, 0, 0]));
     const wide = await cli(
       ['import', utf32, '--encoding', 'gbk', '--user', 'ann:secret', ...flags],
       { env: env() },
     );
+
     expect(wide.err).toContain(
       "wide.csv) --user=ann --dry-run --prefix='my app/' --cluster=prod\n",
     );
@@ -229,6 +237,7 @@ describe('import', () => {
       exit: 4,
       err: expect.stringMatching(/\(unknown\) .*the same command continues/),
     });
+
     expect(run.err).not.toContain('read the key');
     expect(run.err).toContain('0 records were written, and perhaps some that were in flight');
     expect(JSON.parse(run.out).error).toMatchObject({

@@ -312,6 +312,7 @@ describe('the export for spreadsheets', () => {
       e: 'x\r\ny',
       'user:1': '北京',
     };
+
     await run('a.json', JSON.stringify(content));
     const { out } = await cli(['export', '-', '--format', 'spreadsheet'], { cluster });
     expect(out.split('\n')).toEqual([

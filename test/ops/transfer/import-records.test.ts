@@ -80,6 +80,7 @@ describe('readLines', () => {
       '{"key":"k"}',
       '{"key":"\\ud800","value":"x"}',
     ];
+
     const items = await lines([...text, '{"key":"good","value":"x"}'].join('\n'));
     expect(short(items)).toEqual([
       'not JSON',
@@ -90,6 +91,7 @@ describe('readLines', () => {
       'the key contains a lone surrogate',
       ['good', 'x'],
     ]);
+
     expect(short(await lines(Buffer.from([0xff, 0x0a, 0x61, 0x09, 0x62]), 'tsv'))).toEqual([
       expect.stringContaining('the line is not UTF-8'),
       ['a', 'b'],
@@ -125,6 +127,7 @@ describe('readJson', () => {
       ['b', '{"x": "},{"}'],
       ['c"', '[1, "]"]'],
     ];
+
     expect(short(await json(object))).toEqual(expected);
     expect(short(await json(object, [1]))).toEqual(expected);
     expect((await json(object, [3])).map(({ line }) => line)).toEqual([1, 1, 2]);
@@ -132,6 +135,7 @@ describe('readJson', () => {
       ['a', '1'],
       ['b', '2'],
     ]);
+
     expect(await json('{}')).toEqual([]);
   });
 
@@ -152,6 +156,7 @@ describe('readJson', () => {
     const members = fc.dictionary(fc.string({ minLength: 1, maxLength: 10 }), fc.string(), {
       noNullPrototype: true,
     });
+
     await fc.assert(
       fc.asyncProperty(
         members,

@@ -152,6 +152,7 @@ describe('CSV', () => {
         {},
         expect.stringContaining(`add --header-rows ${rows} `),
       ]);
+
       const options = ['--header-rows', `${rows}`];
       expect((await imported('q.csv', text, options)).store).toEqual({ a: '1', b: '2,3' });
       const line = text.split('\n').length;
@@ -178,6 +179,7 @@ describe('TSV', () => {
       key: 'value',
       a: '1',
     });
+
     expect((await imported('b.tsv', text, ['--key-column', 'key'])).store).toEqual({ a: '1' });
     const wide = await imported('b.tsv', 'age\tid\tname\n5\ta\tAnn\n', [
       '--key-column',
@@ -185,6 +187,7 @@ describe('TSV', () => {
       '--value-column',
       'name',
     ]);
+
     expect(wide.store).toEqual({ a: 'Ann' });
   });
 
@@ -219,6 +222,7 @@ describe('dumps of other stores', () => {
       },
       { key: base64('empty'), create_revision: 3, mod_revision: 3, version: 1 },
     ];
+
     const dump = JSON.stringify({ header: { cluster_id: 1, revision: 3 }, kvs, count: 2 });
     const run = await imported(name, `${dump}\n`);
     expect(run).toMatchObject({ exit: 0, store: { 'city:1': 'Zürich, old', empty: '' } });
@@ -252,10 +256,12 @@ describe('dumps of other stores', () => {
       exit: 0,
       store: { '\udcff': '' },
     });
+
     const consul = [{ key: 'a', flags: 0, value: 'YQ' }];
     expect(
       lastLine(await imported('consul.json', JSON.stringify(consul), ['--format', 'consul'])),
     ).toContain('line 1: the value is not in base64');
+
     expect(lastLine(await imported('a.ndjson', '{"key":"a","base64":"*"}\n'))).toContain(
       'line 1: "base64" is not base64',
     );

@@ -21,9 +21,11 @@ async function importAll(
     start: IMPORT_START_POSITION,
     transactions: true,
   });
+
   for (const [at, record] of records.entries()) {
     await importer.put({ type: 'record', ...record, line: at + 1, end: 0 });
   }
+
   await importer.drain();
   return importer;
 }
@@ -61,11 +63,13 @@ it('fits the largest values into its transactions, and attaches each key to its 
       value: 'v',
       lease: { id, ttlMs: 60_000 },
     }));
+
     const records = [
       ...leased,
       { key: 'b', value: 'v' },
       ...numbered(2, 'x'.repeat(LIMITS.valueBytes)),
     ];
+
     expect(await importAll(kv, records)).toMatchObject({ failure: null, imported: 6 });
     const { kvs } = await kv.range({ end: 'c' });
     const leases = kvs.map(({ lease }) => lease);

@@ -27,6 +27,7 @@ async function storeWith(
         .split(' '),
       { cluster, input },
     );
+
   return {
     kv,
     run,
@@ -49,6 +50,7 @@ it('writes only what differs, in one revision, and prints the line that takes it
     exit: 0,
     out: expect.stringContaining(list),
   });
+
   expect(await contents()).toBe(UNCHANGED);
   const { exit, out } = await prune('A=1\nB=20\nD=4\n');
   expect([exit, out]).toEqual([0, expect.stringContaining(list)]);
@@ -59,6 +61,7 @@ it('writes only what differs, in one revision, and prints the line that takes it
     revision: null,
     revert: null,
   });
+
   expect((await run(/To take it back: (.*)/.exec(out)?.[1] ?? '')).exit).toBe(0);
   expect(await contents()).toBe(UNCHANGED);
 });
@@ -140,10 +143,12 @@ it('needs --yes if the history cannot hold the change', async () => {
     exit: 2,
     err: expect.stringContaining('--prune --yes'),
   });
+
   expect(await prune('D=4\n', '--dry-run')).toMatchObject({
     exit: 2,
     out: expect.stringContaining('cannot be undone'),
   });
+
   expect(await contents()).toBe(UNCHANGED);
   expect(JSON.parse((await prune('D=4\n', '--yes --json')).out)).toMatchObject({
     complete: true,
@@ -161,23 +166,27 @@ describe('a change of several transactions', () => {
       }
       return serve();
     };
+
     const store: Store = await storeWith(OLD, { network });
     const first = await store.prune(manyRecords(300), '--json');
     expect(first).toMatchObject({
       exit: 3,
       err: expect.stringContaining('"app/K1200" was changed meanwhile'),
     });
+
     expect(JSON.parse(first.out)).toMatchObject({
       complete: false,
       new: 128,
       deleted: 0,
       revert: expect.stringContaining('--to 4 --until 5'),
     });
+
     expect(JSON.parse((await store.prune(manyRecords(300), '--json')).out)).toMatchObject({
       complete: true,
       unchanged: 128,
       deletedKeys: ['app/A', 'app/B', 'app/C'],
     });
+
     expect((await store.kv.range({ prefix: 'app/' })).count).toBe(300);
   });
 });
@@ -228,6 +237,7 @@ it.each([
       }
       return serve();
     };
+
     const store: Store = await storeWith(OLD, { network });
     expect(await store.prune('A=1\nB=9\n')).toMatchObject({
       exit: 0,
@@ -245,6 +255,7 @@ it('exports no key with a lease under --skip-leased, even if they fill a page', 
     out: 'key,value\nz,1\n',
     err,
   });
+
   expect(await run('export - --skip-leased --format json --prefix lock/')).toMatchObject({
     out: '{\n}\n',
     err,

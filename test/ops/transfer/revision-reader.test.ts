@@ -18,12 +18,14 @@ function storeWithViews(historyChanges: number, losesConnection = false) {
     (_, answer) => answer(),
     new OverloadCounter({ now: () => 0 }),
   );
+
   const listeners: (() => void)[] = [];
   const connection = {
     isOpen: true,
     bufferedBytes: 0,
     whenClosed: (listener: () => void) => void listeners.push(listener),
   };
+
   const kv = cluster.kv.wrap((call) =>
     dispatch(
       {
@@ -40,6 +42,7 @@ function storeWithViews(historyChanges: number, losesConnection = false) {
       call,
     ),
   );
+
   return {
     cluster: { ...cluster, kv: Object.assign(kv, { range: cluster.kv.range }) },
     versions: machine.parts().versions,

@@ -73,11 +73,13 @@ describe.each(EXPORT_FORMATS)('%s', (format) => {
           exit: 0,
           err: '',
         });
+
         const copy = fakeCluster();
         const run = await cli(['import', path, '--restart'], {
           cluster: copy,
           env: { XDG_STATE_HOME: dir },
         });
+
         expect(run).toMatchObject({ exit: 0, err: '' });
         expect(contentOf(copy)).toEqual(contentOf(source));
       }),
@@ -93,6 +95,7 @@ describe.each(EXPORT_FORMATS)('%s', (format) => {
         const { out } = await cli(['export', '-', '--format', format, '--quiet'], {
           cluster: source,
         });
+
         const copy = fakeCluster();
         const run = await cli(['import', '-'], { cluster: copy, input: out });
         if (run.exit === 2) {
@@ -104,10 +107,12 @@ describe.each(EXPORT_FORMATS)('%s', (format) => {
         } else {
           expect(run).toMatchObject({ exit: 0, err: '' });
         }
+
         expect(contentOf(copy)).toEqual(contentOf(source));
       }),
       { seed: 22, numRuns: searchSize(60, 15), examples },
     );
+
     expect(refused).toBeLessThan(10);
   });
 });
@@ -173,6 +178,7 @@ describe('CSV for spreadsheets', () => {
       e: '+1-1',
       f: 'plain',
     };
+
     const source = await clusterOf(content);
     const path = join(dir, 'formulas.csv');
     await cli(['export', path], { cluster: source });
@@ -180,6 +186,7 @@ describe('CSV for spreadsheets', () => {
       'key,value,apostrophe\n' +
         "'=key,'=1+1,key value\na,-5,\nb,'@x,value\nc,'=kept,\nd,\"'\t=1\",value\ne,'+1-1,value\nf,plain,\n",
     );
+
     const copy = fakeCluster();
     await cli(['import', path], { cluster: copy, env: { XDG_STATE_HOME: dir } });
     expect(contentOf(copy)).toEqual(contentOf(source));

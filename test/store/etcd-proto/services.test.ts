@@ -80,12 +80,14 @@ describe("etcd's definitions", () => {
       ID: 4611686018427387905n,
       TTL: 5,
     });
+
     expect(
       messageFromJson('RangeRequest', { rangeEnd: 'AA==', sort_target: 2, key: null }),
     ).toMatchObject({
       range_end: Buffer.of(0),
       sort_target: 'CREATE',
     });
+
     expect(messageFromJson('RangeRequest', { key: [null, 1], limit: 'null' })).toMatchObject({
       key: Buffer.of(0, 1),
       limit: 0,
@@ -111,6 +113,7 @@ describe("etcd's definitions", () => {
       '/v3/maintenance/hashkv',
       '/v2/keys',
     ];
+
     expect(paths.map(methodOfGatewayPath)).toEqual([
       'Range',
       'LeaseRevoke',

@@ -46,6 +46,7 @@ describe('the faulty transport', () => {
     const { faulty, sent, filter } = transport([
       createLinkFault(n1, n2, { drop: 1, only: 'vote' }),
     ]);
+
     const last = { index: asLogIndex(0), term: asTerm(0) };
     const vote = (term: number, preVote: boolean): RaftMessage => ({
       type: 'vote-request',
@@ -56,6 +57,7 @@ describe('the faulty transport', () => {
       preVote,
       transfer: false,
     });
+
     for (const each of [vote(1, true), vote(2, false), message(3)]) faulty.send(each);
     expect(sent).toEqual([1, 3]);
     expect([filter.isCut(n2), filter.fate(n1, n2)]).toEqual([false, { delaysMs: [0] }]);
@@ -65,6 +67,7 @@ describe('the faulty transport', () => {
     const { faulty, sent, clock, filter } = transport([
       createLinkFault(n1, n2, { delayMs: [100, 100] }),
     ]);
+
     faulty.send(message(1));
     clock.pass(50);
     filter.setPlan({ links: [createLinkFault(n1, n2, { delayMs: [10, 10] })] });

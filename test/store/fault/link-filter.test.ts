@@ -72,6 +72,7 @@ describe('the link filter', () => {
           7_500,
       ),
     ).toBeLessThan(200);
+
     expect(
       lost([createLinkFault(n1, n2, { drop: 0.3 }), createLinkFault('*', n2, { drop: 1 })]),
     ).toBe(10_000);
@@ -93,9 +94,11 @@ describe('the link filter', () => {
     const { filter: made } = filter([
       createLinkFault(n1, n2, { duplicate: 0.5, delayMs: [0, 50] }),
     ]);
+
     const doubled = fates(made)
       .map(delaysOf)
       .filter(({ length }) => length === 2);
+
     expect(Math.abs(doubled.length - 5_000)).toBeLessThan(250);
     expect(doubled.every(([a, b]) => a !== b)).toBe(true);
     expect(

@@ -62,9 +62,11 @@ it('keeps keys in the order of their bytes, through deletes, snapshots and the h
       expect(machine.rangeAt(ALL_KEYS, asRevision(1)).kvs.map(({ key }) => key)).toEqual(
         inByteOrder(all),
       );
+
       expect(machine.range({ ...ALL_KEYS, prefix }).count).toBe(
         left.filter((it) => hexOf(it).startsWith(hexOf(prefix))).length,
       );
+
       expect(machine.hash()).toBe(machine.recomputedHash());
     }),
     { numRuns: searchSize(500, 100) },
@@ -101,12 +103,14 @@ it('accepts one spelling of each key, and counts its bytes', () => {
     '\udcc3\udca9',
     '\udc7f',
   ];
+
   expect(candidates.map((it) => kvKeySchema.safeParse(it).success)).toEqual([
     true,
     false,
     false,
     false,
   ]);
+
   expect(candidates.map((it) => findKeyProblem(it) === null)).toEqual([true, false, false, false]);
 });
 
@@ -124,6 +128,7 @@ it('restores a backup, which has no record of binary keys', () => {
   const kvs = storeWith(['\udc80', 'é', '\udcff'])
     .machine.range(ALL_KEYS)
     .kvs.map((kv) => ({ ...kv, value: 'v' }));
+
   const encoder = new BackupEncoder(asRevision(1), asWallClockTime(1));
   const restorer = new SnapshotRestorer();
   const verifier = new BackupVerifier((chunk) => restorer.add(chunk));

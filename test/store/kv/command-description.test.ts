@@ -21,18 +21,21 @@ describe('a command for people', () => {
     expect(
       describeKvCommand(encodeKvCommand({ type: 'delete', key: 'k', request: null }), 80),
     ).toBe('delete k');
+
     expect(
       describeKvCommand(
         encodeKvCommand({ type: 'cas', key: 'k', expect: null, value: 'v', request: null }),
         80,
       ),
     ).toBe('cas k absent -> "v"');
+
     expect(
       describeKvCommand(
         encodeKvCommand({ type: 'cas', key: 'k', expect: 'a', value: 'v', request: null }),
         80,
       ),
     ).toBe('cas k "a" -> "v"');
+
     expect(describeKvCommand('o', 80)).toBe('open session');
     expect(describeKvCommand('nonsense', 80)).toBe('unreadable: nonsense');
   });
@@ -47,6 +50,7 @@ describe('a command for people', () => {
       value: bytesToText(Uint8Array.of(0xff, 0x00)),
       lease: 7,
     };
+
     const query = {
       start: '',
       end: null,
@@ -56,6 +60,7 @@ describe('a command for people', () => {
       keysOnly: false,
       countOnly: false,
     };
+
     const none = {
       type: 'transaction' as const,
       compares: [],
@@ -63,23 +68,29 @@ describe('a command for people', () => {
       failure: [],
       request: null,
     };
+
     expect(describe({ ...none, success: [put, leased] })).toBe(
       'put a "1", put b (2 bytes) with lease 7',
     );
+
     const compares: TransactionKeyComparison[] = [
       { key: 'a', target: 'version', result: 'equal', operand: 0 },
       { key: 'b', target: 'value', result: 'not-equal', operand: 'x' },
     ];
+
     const failure: TransactionOperation[] = [
       { type: 'delete', ...singleKeyRange('a') },
       { type: 'range', query },
     ];
+
     expect(describe({ ...none, compares, success: [put], failure })).toBe(
       'if a.version = 0 and b != "x" then put a "1" else delete a, get user:*',
     );
+
     expect(describe({ ...none, success: [{ type: 'delete', start: '', end: 'b' }] })).toBe(
       'delete from the first key to b',
     );
+
     expect(describe({ ...none, failure: [put] })).toBe('do nothing');
   });
 

@@ -23,15 +23,19 @@ describe('the text of a command', () => {
     expect(encodeKvCommand({ type: 'put', key: 'user:42', value: 'ann', request: of })).toBe(
       'p 7 3 2 7 user:42ann',
     );
+
     expect(encodeKvCommand({ type: 'delete', key: 'user:42', request: null })).toBe(
       'd 0 0 0 user:42',
     );
+
     expect(encodeKvCommand({ type: 'cas', key: 'k', expect: null, value: 'v', request: of })).toBe(
       'c 7 3 2 1 - kv',
     );
+
     expect(encodeKvCommand({ type: 'cas', key: 'k', expect: '', value: 'v', request: of })).toBe(
       'c 7 3 2 1 0 kv',
     );
+
     expect(encodeKvCommand({ type: 'open-session' })).toBe('o');
   });
 
@@ -45,6 +49,7 @@ describe('the text of a command', () => {
       keysOnly: false,
       countOnly: true,
     };
+
     const transaction: KvCommand = {
       type: 'transaction',
       compares: [
@@ -61,12 +66,15 @@ describe('the text of a command', () => {
       ],
       request: { session: 7, sequence: 3, acknowledged: 2 },
     };
+
     expect(encodeKvCommand(transaction)).toBe(
       't 7 3 2 2 2 2 v = 1 k1 vm > 2 kk12 p - 1 k4 textp 7 2 k2- 4 /9g=d 1 2 abcr 5 5 1 - 2 aab',
     );
+
     expect(encodeKvCommand({ type: 'grant-lease', ttlMs: 10_000, request: null })).toBe(
       'g 0 0 0 10000 ',
     );
+
     expect(encodeKvCommand({ type: 'revoke-lease', lease: 7, request: null })).toBe('r 0 0 0 7 ');
     expect(encodeKvCommand({ type: 'compact', revision: asRevision(9), request: null })).toBe(
       'k 0 0 0 9 ',
@@ -92,6 +100,7 @@ describe('the text of a command', () => {
         const position = at % (text.length + 1);
         return text.slice(0, position) + insert + text.slice(position + (at % 2));
       });
+
     fc.assert(
       fc.property(fc.oneof(nearly, anyText, fc.string({ unit: anyCodePoint })), (text) => {
         const decoded = decodeKvCommand(text);

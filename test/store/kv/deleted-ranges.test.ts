@@ -10,6 +10,7 @@ it('misses no deletion, however few ranges it may keep', () => {
     minLength: 1,
     maxLength: 3,
   });
+
   fc.assert(
     fc.property(fc.array(key, { minLength: 40 }), fc.constantFrom(2, 8, 32), (keys, maxRanges) => {
       const ranges = new DeletedRanges(0, maxRanges);
@@ -32,6 +33,7 @@ it('keeps quiet prefixes apart from busy ones, also from those with shorter keys
       ranges.add(singleKeyRange(key), at);
     }
   }
+
   const mayHave = (kind: string, from: number) =>
     ranges.mayHaveDeletion({ start: `/registry/${kind}/`, end: `/registry/${kind}0` }, from);
   expect([

@@ -21,6 +21,7 @@ it('proves that a range is unchanged exactly if it is, also after restarts', () 
         else store.apply({ type, key, value: 'v', request: null });
         keyByRevision[store.machine.revision] ??= key;
       }
+
       const { machine } = store;
       for (let from = 1; from <= machine.compactedBelow; from += 1) {
         const changed = keyByRevision.slice(from, machine.compactedBelow + 1);

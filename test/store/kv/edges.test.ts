@@ -42,6 +42,7 @@ describe('a snapshot', () => {
         value: '',
         request: { session: large + 1, sequence: large + 2, acknowledged: large },
       } as const;
+
       store.apply(put);
       store.apply({ type: 'compact', revision: asRevision(large + 2), request: null });
       store.restart();
@@ -62,6 +63,7 @@ describe('a snapshot', () => {
         success: [{ type: 'range', query: ALL_KEYS }],
         request: { session: 1, sequence, acknowledged: 0 },
       });
+
     const replies = [read(1), read(2)];
     expect(replies.map(({ type }) => type)).toEqual(['transaction', 'transaction']);
     store.put(['a', 'b'], '');
@@ -139,6 +141,7 @@ describe.each([
         { type: 'delete', start: '', end: null },
       ],
     });
+
     machine.prefixUsage('', '/');
     expect([machine.size, machine.rangeAt(keys, asRevision(1)).kvs.length]).toEqual([0, 2]);
     expect(decode).not.toHaveBeenCalled();
@@ -159,6 +162,7 @@ describe.each([
         value: '',
         request: { session: 1, sequence, acknowledged: 0 },
       });
+
     using decode = vi.spyOn(ValueBytes.prototype, 'toString');
     expect([1, 2, 3].map(swap).map(estimateReplyUtf16Units)).toEqual([10_001, 10_001, 10_001]);
     expect(decode).toHaveBeenCalledTimes(unit === BINARY ? 0 : 1);
@@ -211,6 +215,7 @@ it.each([false, true])(
         'new',
       );
     }
+
     using get = vi.spyOn(store.machine.parts().versions, 'get');
     expect(store.machine.rangeAt(query, before.revision)).toEqual(before);
     expect(get.mock.calls.length).toBeLessThan(20);

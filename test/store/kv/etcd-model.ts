@@ -41,6 +41,7 @@ export class EtcdModel {
     ): KvCommandReply => {
       return { type: 'refused', reason, revision: revision() };
     };
+
     switch (command.type) {
       case 'etcd-transaction':
         throw new Error('the model of the simulator has these');
@@ -130,11 +131,13 @@ export class EtcdModel {
         isChanged = true;
         return { type: 'put' };
       }
+
       const deleted = [...next.keys()].filter((key) => isInside(key, operation));
       for (const key of deleted) next.delete(key);
       isChanged ||= deleted.length > 0;
       return { type: 'delete', deleted: deleted.length };
     });
+
     if (isChanged) this.states.push(next);
     return results;
   }
@@ -142,16 +145,19 @@ export class EtcdModel {
   #holds({ key, target, result, operand }: TransactionKeyComparison): boolean {
     const kv = this.now.get(key);
     if (target === 'value' && kv === undefined) return false;
+
     const numbers = {
       version: kv?.version ?? 0,
       'create-revision': kv?.createRevision ?? 0,
       'mod-revision': kv?.modRevision ?? 0,
       lease: kv?.lease ?? 0,
     };
+
     const order =
       target === 'value'
         ? Buffer.compare(textToBytes(kv?.value ?? ''), textToBytes(String(operand)))
         : numbers[target] - operand;
+
     return { equal: order === 0, 'not-equal': order !== 0, greater: order > 0, less: order < 0 }[
       result
     ];
@@ -184,6 +190,7 @@ function rangeOf(state: State, query: RangeQuery, at: number): RangeResult {
     .filter(({ key }) => isInside(key, query) && key.startsWith(prefix ?? ''))
     .toSorted((a, b) => (reverse ? byBytes(b.key, a.key) : byBytes(a.key, b.key)))
     .map((kv) => (keysOnly ? { ...kv, value: '' } : kv));
+
   const kvs = countOnly ? [] : found.slice(0, limit === 0 ? found.length : limit);
   return {
     kvs,

@@ -48,6 +48,7 @@ function drawCommand(draw: EtcdRequests, index: number): KvCommand | null {
       request: null,
     };
   }
+
   try {
     const request = decodeMessage('TxnRequest', encodeMessage('TxnRequest', draw.txn(true)));
     return {
@@ -119,10 +120,12 @@ it('shows a lease under another id if a client has chosen its number', () => {
     asLogIndex(1),
     encodeKvCommand({ type: 'grant-lease', ttlMs: 1_000, alias: '2', request: null }),
   );
+
   machine.apply(
     asLogIndex(2),
     encodeKvCommand({ type: 'grant-lease', ttlMs: 1_000, request: null }),
   );
+
   const { leaseIds } = machine;
   expect([leaseIds.find('2'), leaseIds.find('1'), leaseIds.find(leaseIds.publicIdOf(2))]).toEqual([
     1,
@@ -142,14 +145,17 @@ it('refuses to compare or sort more keys than its limit', () => {
     { length: 100 },
     () => ({ key: 'k', end: null, target: 'version', result: 'equal', operand: 1 }) as const,
   );
+
   expect(apply({ compares })).toMatchObject({ succeeded: true });
   const read = { type: 'range', query: rangeQueryOf({ limit: 1 }) } as const;
   expect(apply({ compares, success: [put('x'), read] })).toMatchObject({
     reason: 'reads-too-large',
   });
+
   expect(apply({ compares: [...compares, ...compares], failure: [put('x')] })).toMatchObject({
     reason: 'reads-too-large',
   });
+
   expect(machine.get('x')).toBeNull();
 });
 

@@ -16,17 +16,20 @@ it.each(['written', 'restored'])('a %s history holds and counts each large value
       encodeKvCommand({ type: 'put', key: `k${index % 3}`, value, request: null }),
     );
   }
+
   if (how === 'restored') {
     const encoder = new HistoryEncoder(machine, 65_536);
     const restorer = new HistoryRestorer();
     for (let chunk = encoder.next(); chunk !== null; chunk = encoder.next()) restorer.add(chunk);
     restorer.finish(machine);
   }
+
   const { history } = machine;
   const values = Array.from(
     { length: WRITES },
     (_, at) => history.packedChangeOf(at + 1, 0).values ?? [],
   ).flat();
+
   expect(new Set(values.filter((value) => value !== '')).size).toBe(WRITES);
   expect(history.bytes / (WRITES * VALUE_BYTES)).toBeCloseTo(1, 1);
   machine.limitHistory(undefined, history.bytes / 2 + VALUE_BYTES / 2);
@@ -43,6 +46,7 @@ it('a history is shortened to its limits as it is read', () => {
       encodeKvCommand({ type: 'put', key: 'k', value: String(index), request: null }),
     );
   }
+
   const encoder = new HistoryEncoder(machine, 512);
   const restorer = new HistoryRestorer({ changes: 10, units: 1_000 });
   for (let chunk = encoder.next(); chunk !== null; chunk = encoder.next()) restorer.add(chunk);

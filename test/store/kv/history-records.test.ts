@@ -51,14 +51,17 @@ function visible(machine: KvMachine): unknown {
   const revisions = Array.from({ length: revision - compactedBelow + 1 }, (_, at) =>
     asRevision(compactedBelow + at),
   );
+
   const changes = revisions.map((at) =>
     history.changesOf(at).map((change) => ({ ...change, deletedAt: null })),
   );
+
   const ranges = revisions.toReversed().map((at) => machine.rangeAt(ALL_KEYS, at));
   const versions = KEYS.map((key) => machine.keyHistory({ key, limit: 0, before: null }));
   const dropped = Array.from({ length: history.compactedBelow }, (_, at) =>
     KEYS.map((key) => machine.droppedPuts(singleKeyRange(key), at + 1)),
   );
+
   return JSON.parse(JSON.stringify({ compactedBelow, dropped, changes, ranges, versions }));
 }
 
@@ -89,6 +92,7 @@ describe('a history that is restored', () => {
             apply(machine, log, applied, applied + writesPerChunk);
             applied += writesPerChunk;
           }
+
           if (source.history !== null) history.finish(copy);
           copy.limitHistory(limit);
           apply(machine, log, applied, log.length);
@@ -122,17 +126,20 @@ describe('a history that is restored', () => {
       failure: [],
       request: null,
     });
+
     const leases = ['-7', '8000'].map((alias) => {
       store.apply({ type: 'grant-lease', ttlMs: 1_000, alias, request: null });
       const lease = store.index;
       store.put(['a'], alias, lease);
       return lease;
     });
+
     store.put(['a'], 'without a lease');
     for (const lease of leases) {
       store.apply({ type: 'revoke-lease', lease, request: null });
       store.restart();
     }
+
     const { compactedBelow, history, leaseIds } = store.machine;
     expect([compactedBelow, history.countOf(1), history.countOf(2)]).toEqual([0, 0, 1]);
     expect(leases.map((lease) => leaseIds.publicIdOf(lease))).toEqual(['-7', '8000']);
@@ -149,6 +156,7 @@ describe('a history that is restored', () => {
     expect(chunk.toString('base64')).toMatchInlineSnapshot(
       `"AQAAAAAAAAAAABJrAAAAAAAAAAAAAEAAAAAAAAAAAAAAAAAAAPC/AAAAAAAA8L8AAAAAAADwPwAAAAAAAPA/AAAAAAAA8L8AAAAAAAAAAAAAAAAAAAAAAgAAAAQAAAAEAAAAAAAAAAVheAAAAAAAAPA/AAAAAAAAAAACawAAAAAAAAAAAABAAAAAAAAAAAAAAAAAAADwvwAAAAAAAPC/AAAAAAAA8D8AAAAAAADwPwAAAAAAAPC/AAAAAAAAAAAAAAAAAAAAAAIAAAAEAAAABAAAAAAAAAAFYngAAAAAAADwPwAAAAAAAAAAImoAAAAAAAAAAAAIQAAAAAAAAAAAAAAAAAAA8L8AAAAAAADwvwAAAAAAAPA/AAAAAAAAAEAAAAAAAADwPwAAAAAAAPA/AAAAAAAA8D8EAAAABAAAAAAAAAAAAAAABWEAAAAAAAAAAAAAAAAAAPA/AQAAAP8BAAAAeAJrAAAAAAAAAAAAEEAAAAAAAAAAAAAAAAAAAPC/AAAAAAAA8L8AAAAAAAAAAAAAAAAAAAAAAAAAAAAA8D8AAAAAAADwPwAAAAAAAPA/AgAAAAQAAAAAAAAABAAAAAZieAAAAAAAAAAAAAAAAAAA8D8DAAAAAAAA8D8AAAAAAAAIQAkAAAAAAAAA"`,
     );
+
     const restorer = new HistoryRestorer();
     restorer.add(chunk);
     expect(() => restorer.finish(new KvMachine())).toThrow('does not end at the revision');

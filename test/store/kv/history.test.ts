@@ -115,6 +115,7 @@ function logs() {
       maxLength: 160,
     },
   );
+
   return fc.tuple(steps, limits).map(([todo, limited]) => {
     const pair = new Pair(limited);
     for (const step of todo) {
@@ -140,6 +141,7 @@ function naiveRange(
     )
     .toSorted((a, b) => (reverse ? byBytes(b.key, a.key) : byBytes(a.key, b.key)))
     .map((kv) => (keysOnly ? { ...kv, value: '' } : kv));
+
   const kvs = countOnly ? [] : found.slice(0, limit === 0 ? found.length : limit);
   return { kvs, count: found.length, more: !countOnly && kvs.length < found.length, revision: at };
 }
@@ -196,6 +198,7 @@ function readVersions(
       if (version.origin !== null) expect(version.origin.time).toBe(version.origin.index * 10);
     }
   } while (page.more);
+
   return listed;
 }
 
@@ -271,6 +274,7 @@ describe('the history of the store', () => {
             if (kv !== null && kv !== undefined) kept += kv.key.length + kv.value.length;
           }
         }
+
         expect(units).toBe(kept);
       }),
     );
@@ -325,20 +329,24 @@ describe('a page of versions', () => {
     for (let i = 0; i < 5; i += 1) {
       pair.apply({ type: 'put', key: 'k', value: '\0'.repeat(100), request: null });
     }
+
     const few = pair.machine.keyHistory(
       { key: 'k', limit: 0, before: null },
       { rows: 10, bytes: 1_300 },
     );
+
     expect([few.versions.length, few.more]).toEqual([2, true]);
     const one = pair.machine.keyHistory(
       { key: 'k', limit: 0, before: null },
       { rows: 10, bytes: 10 },
     );
+
     expect([one.versions.length, one.more]).toEqual([1, true]);
     const rows = pair.machine.rangeAt(EVERYTHING, asRevision(3), {
       ...DEFAULT_RANGE_LIMITS,
       bytes: 10,
     });
+
     expect([rows.kvs.length, rows.more]).toEqual([1, false]);
   });
 
@@ -351,6 +359,7 @@ describe('a page of versions', () => {
       value: '1',
       request: { session: 1, sequence: 1, acknowledged: 0 },
     });
+
     pair.apply({ type: 'delete', key: 'k', request: null });
     const { versions } = pair.machine.keyHistory({ key: 'k', limit: 0, before: null });
     expect(versions.map(({ type, origin }) => [type, origin?.session, origin?.index])).toEqual([

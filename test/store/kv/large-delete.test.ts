@@ -70,6 +70,7 @@ it.each([
         'v'.repeat(bytes),
       );
     }
+
     const range = { start: 'a', end: 'c' };
     const success = [{ type: 'delete', ...range }] as const;
     const data = encodeKvCommand({
@@ -80,11 +81,13 @@ it.each([
       failure: [],
       request: null,
     });
+
     const { machine } = store;
     machine.history.hold(3);
     expect(machine.beginEntry(asLogIndex(4), data, asWallClockTime(0), 512)).toMatchObject([
       { revision: 4, results: [{ deleted: 12_000 }] },
     ]);
+
     expect(machine.isBusy).toBe(true);
     machine.continueRevision(2_000);
     expect(machine.isBusy).toBe(false);
@@ -94,6 +97,7 @@ it.each([
       ['x0', 'y'],
       302,
     ]);
+
     machine.limitHistory({ changes: 10, units: 1e9 });
     store.restart();
     expect([range, { start: 'q', end: 'r' }].map((it) => store.machine.droppedPuts(it, 4))).toEqual(

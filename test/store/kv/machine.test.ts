@@ -22,6 +22,7 @@ function machine() {
     index += 1;
     return store.apply(asLogIndex(index), encodeKvCommand(command)).reply;
   };
+
   return {
     store,
     run,
@@ -133,6 +134,7 @@ class Model {
           key.startsWith(prefix ?? ''),
       )
       .toSorted((a, b) => byBytes(a.key, b.key) * (reverse ? -1 : 1));
+
     const kvs = countOnly ? [] : inside.slice(0, limit === 0 ? inside.length : limit);
     return {
       kvs: kvs.map((kv) => (keysOnly ? { ...kv, value: '' } : kv)),
@@ -191,9 +193,11 @@ describe('the machine', () => {
         acknowledged: fc.nat({ max: 5 }),
       }),
     );
+
     const named = fc.tuple(command, request).map(([each, name]): KvCommand => {
       return name === null ? each : { ...each, request: name };
     });
+
     fc.assert(
       fc.property(
         fc.array(
@@ -222,6 +226,7 @@ describe('the machine', () => {
       seen.push(store.hash());
       expect(new Set(seen).size).toBe(seen.length);
     };
+
     put('a', 'bc');
     observe();
     put('a', 'bc');
@@ -247,6 +252,7 @@ describe('the machine', () => {
       modRevision: 2,
       version: 2,
     });
+
     del('other');
     expect(store.revision).toBe(2);
     del('k');
@@ -269,12 +275,15 @@ describe('the machine', () => {
     expect(
       changesOf({ type: 'cas', key: 'k', expect: '1', value: '2', request: null }),
     ).toMatchObject([swap]);
+
     expect(changesOf({ type: 'cas', key: 'k', expect: '1', value: '3', request: null })).toEqual(
       [],
     );
+
     expect(changesOf({ type: 'delete', key: 'k', request: null })).toMatchObject([
       { type: 'delete', revision: 3, key: 'k' },
     ]);
+
     expect(changesOf({ type: 'delete', key: 'k', request: null })).toEqual([]);
   });
 
@@ -295,6 +304,7 @@ describe('the machine', () => {
     expect(put('k', '1', { session: 999, sequence: 1, acknowledged: 0 })).toEqual({
       type: 'session-expired',
     });
+
     expect(store.sessionCount).toBe(1);
   });
 

@@ -15,6 +15,7 @@ describe('a page at an old revision', () => {
       from: fc.nat(1_500),
       count: fc.constantFrom(1, 5, 64, 65, 400),
     });
+
     const query = fc.record({
       start: fc.nat(500).map(keyOf),
       end: fc.option(fc.nat(2_000).map(keyOf)),
@@ -22,6 +23,7 @@ describe('a page at an old revision', () => {
       reverse: fc.boolean(),
       keysOnly: fc.boolean(),
     });
+
     fc.assert(
       fc.property(fc.array(write, { minLength: 25, maxLength: 30 }), query, (writes, fields) => {
         const store = new AppliedStore();
@@ -36,6 +38,7 @@ describe('a page at an old revision', () => {
           }
           return store.machine.range(query);
         });
+
         for (const page of pages) {
           expect(JSON.stringify(store.machine.rangeAt(query, page.revision))).toBe(
             JSON.stringify(page),

@@ -31,6 +31,7 @@ describe('the cache of key positions', () => {
       places.set(place, key);
       cache.add(key, place, places.size);
     };
+
     for (let i = 1; i <= 5_000; i += 1) {
       stand(`k${i}`, i);
       if (i === 2_800) {
@@ -42,6 +43,7 @@ describe('the cache of key positions', () => {
       );
       expect(known.length / i).toBeGreaterThan(0.99);
     }
+
     for (let moved = 2_000; moved < 2_400; moved += 1) {
       expect([0, 10_000 + moved]).toContain(cache.find(`k${moved}`));
     }
@@ -55,12 +57,14 @@ describe('the cache of key positions', () => {
           Array.from({ length: to - from }, (_, i) => from + i + 1).filter(
             (place) => cache.find(`k${place}`) === place,
           ).length;
+
         for (let place = 1; place <= first; place += 1) cache.gather(`k${place}`, place, place);
         cache.settle(first);
         expect(known(0, first)).toBeGreaterThanOrEqual(0.97 * first - 10);
         for (let place = first + 1; place <= first + second; place += 1) {
           cache.add(`k${place}`, place, place);
         }
+
         cache.settle(first + second);
         expect(known(first, first + second)).toBeGreaterThanOrEqual(0.97 * second - 2);
       }),

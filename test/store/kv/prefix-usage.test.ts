@@ -10,10 +10,12 @@ function storeOf(writes: readonly (readonly [key: string, value: string, session
     index += 1;
     machine.apply(asLogIndex(index), encodeKvCommand(command));
   };
+
   const sequences = new Map<number, number>();
   for (const session of new Set(writes.map(([, , each]) => each))) {
     if (session !== undefined) apply({ type: 'open-session' });
   }
+
   for (const [key, value, session] of writes) {
     const sequence = (sequences.get(session ?? 0) ?? 0) + 1;
     sequences.set(session ?? 0, sequence);
@@ -24,6 +26,7 @@ function storeOf(writes: readonly (readonly [key: string, value: string, session
       request: session === undefined ? null : { session, sequence, acknowledged: 0 },
     });
   }
+
   return machine;
 }
 
@@ -35,6 +38,7 @@ describe('the usage of prefixes', () => {
       ['user:2:name', 'bob'],
       ['photo/1', 'y'.repeat(1_000)],
     ]);
+
     expect(
       machine.prefixUsage('', '/:').rows.map(({ bytes, keys, prefix }) => [prefix, keys, bytes]),
     ).toEqual([
@@ -42,6 +46,7 @@ describe('the usage of prefixes', () => {
       ['user:', 2, 23],
       ['config', 1, 7],
     ]);
+
     expect(machine.prefixUsage('user:', '/:').rows.map(({ prefix }) => prefix)).toEqual([
       'user:2:',
       'user:1',

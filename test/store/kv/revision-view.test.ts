@@ -39,6 +39,7 @@ it('shows its revision, whatever is written before it opens and between its page
           seen.push(...page.kvs);
           start = page.next;
         }
+
         expect(seen).toEqual(kvs);
       },
     ),
@@ -55,6 +56,7 @@ it('keeps one version of a key, and ends a page early among many newer keys', ()
     [],
     { kvs: [{ value: 'old' }], next: null },
   ]);
+
   expect(machine.parts().versions.pastVersions).toBe(1);
   view[Symbol.dispose]();
   expect(machine.parts().versions.pastVersions).toBe(0);
@@ -65,6 +67,7 @@ it('loads an old revision in steps between writes, and fails if the history over
   const writeAll = (count: number, value: string | null): void => {
     for (let i = 0; i < count; i += 1) write(`k${i}`, value);
   };
+
   writeAll(900, 'old');
   const { kvs, revision } = machine.range(ALL);
   writeAll(900, 'new');

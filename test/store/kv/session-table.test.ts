@@ -25,6 +25,7 @@ function table(
     sessionReplyUnits: 100,
     ...limits,
   });
+
   const applied: number[] = [];
   let index = 0;
   return {
@@ -77,6 +78,7 @@ describe('exactly-once sessions', () => {
       const results = [{ type: 'range' as const, kvs, count: 1, more: false }];
       return { type: 'transaction', succeeded: true, revision: asRevision(1), results };
     };
+
     const { open, once } = table({ sessionReplyUnits: 200 });
     const id = open();
     const small = answer('v'.repeat(10));
@@ -181,6 +183,7 @@ describe('exactly-once sessions', () => {
       { sessions: 2, sessionReplies: 3, sessionReplyUnits: 12 },
       sum,
     );
+
     const random = createSeededRandom(1);
     let last = 0;
     for (let index = 1; index <= 2_000; index += 1) {

@@ -36,6 +36,7 @@ function build(
     }
     expect(list.size).toBe(model.size);
   }
+
   return { list, model };
 }
 
@@ -80,6 +81,7 @@ describe('the skip list', () => {
           expect(keyOf(list.seek(wanted))).toBe(sorted[rank]);
           expect(keyOf(list.seekBefore(wanted))).toBe(sorted[rank - 1]);
         }
+
         for (const [rank, key] of sorted.entries()) expect(keyOf(list.placeOf(rank))).toBe(key);
         expect([list.placeOf(-1), list.placeOf(sorted.length)]).toEqual([0, 0]);
         if (!model.has(text)) expect(list.find(text)).toBeNull();
@@ -95,6 +97,7 @@ describe('the skip list', () => {
       const key = fc
         .array(parts, { maxLength: 7 })
         .map((tail) => 'k'.repeat(shared) + tail.join(''));
+
       fc.assert(
         fc.property(
           fc.uniqueArray(key, { maxLength: 120, size: 'max' }),
@@ -130,6 +133,7 @@ describe('the skip list', () => {
         model.delete(key);
       }
     }
+
     const sorted = [...model].toSorted();
     expect(forwards(list)).toEqual(sorted);
     expect(backwards(list)).toEqual(sorted.toReversed());
@@ -168,13 +172,16 @@ describe('the skip list', () => {
     const list = new SkipList<Payload>(createSeededRandom(1), () => {
       comparisons += 1;
     });
+
     for (let number = 0; number < 10_000; number += 1) {
       list.set(`k${String(number).padStart(5, '0')}`, { number });
     }
+
     comparisons = 0;
     for (let number = 0; number < 10_000; number += 1) {
       list.find(`k${String(number).padStart(5, '0')}`);
     }
+
     // log4(10,000) levels of about (1 + 4) / 2 comparisons each are 17; a walk along the lowest
     // level would be 5,000.
     expect(comparisons / 10_000).toBeLessThan(25);
@@ -192,6 +199,7 @@ describe('the skip list', () => {
       }
       return counts;
     };
+
     const counts = heights();
     expect(counts).toEqual(heights());
     expect(Math.abs((counts[1] ?? 0) - 3_072)).toBeLessThan(150);
@@ -222,6 +230,7 @@ describe('the skip list', () => {
             if (step === 'delete') model.delete(key);
             else model.set(key, { n });
           }
+
           const sorted = [...model.keys()].sort();
           expect(sorted.map((key) => list.rank(key))).toEqual(sorted.map((_, i) => i));
           expect(sorted.map((_, i) => list.keyAt(list.placeOf(i)))).toEqual(sorted);
@@ -229,6 +238,7 @@ describe('the skip list', () => {
         },
       ),
     );
+
     const list = new SkipList<{ readonly n: number }>(createSeededRandom(3));
     list.append('b', { n: 1 });
     expect(() => list.append('b', { n: 2 })).toThrow('appended keys ascend');

@@ -77,6 +77,7 @@ describe('a snapshot', () => {
       value: 'old',
       request: null,
     }));
+
     const chunksWith = (meanwhile: readonly KvCommand[]): { chunks: Buffer[]; turns: number } => {
       const world = new Applied().apply(few);
       using cut = createSnapshotChunkSource(world.machine, 60);
@@ -89,6 +90,7 @@ describe('a snapshot', () => {
       }
       return { chunks, turns };
     };
+
     const newer = Array.from(
       { length: 5_000 },
       (_, i): KvCommand => ({
@@ -98,6 +100,7 @@ describe('a snapshot', () => {
         request: null,
       }),
     );
+
     const quiet = chunksWith([]);
     const busy = chunksWith(newer);
     expect(busy.chunks).toEqual(quiet.chunks);
@@ -123,6 +126,7 @@ describe('a snapshot', () => {
             world.apply(meanwhile[turn % Math.max(1, meanwhile.length)] ?? []);
             turn += 1;
           }
+
           const copy = restore.finish(cut.counts);
           expect(copy.hash()).toBe(hash);
           expect(copy.recomputedHash()).toBe(hash);
@@ -149,6 +153,7 @@ describe('a snapshot', () => {
           for (let chunk = cut.next(); chunk !== null; chunk = cut.next()) restore.add(chunk);
           const copy = restore.finish(cut.counts);
           const { revision: at } = copy;
+
           // A snapshot holds no history: what was deleted before it is simply not there.
           const asKnownSince = ({ reply, changes }: Answer): Answer => {
             const isForgotten = (change: KeyChange): boolean =>
@@ -160,11 +165,13 @@ describe('a snapshot', () => {
               ),
             };
           };
+
           after.forEach((command, i) => {
             const index = asLogIndex(before.length + 1 + i);
             const text = encodeKvCommand(command);
             expect(copy.apply(index, text)).toEqual(asKnownSince(world.machine.apply(index, text)));
           });
+
           expect(copy.hash()).toBe(world.machine.hash());
         },
       ),
@@ -182,6 +189,7 @@ describe('a snapshot', () => {
       value: `${session}/${sequence}`,
       request: { session, sequence, acknowledged: 0 },
     });
+
     const open: KvCommand = { type: 'open-session' };
     const world = new Applied().apply([open, open, open, put(3, 1), put(1, 1)]);
     const hash = world.machine.hash();
@@ -200,6 +208,7 @@ describe('a snapshot', () => {
         (_, i): KvCommand => ({ type: 'put', key: `k${i}`, value: 'v', request: null }),
       ),
     );
+
     const { versions } = world.machine.parts();
     const cut = createSnapshotChunkSource(world.machine, 100);
     cut.next();
@@ -215,6 +224,7 @@ describe('a snapshot', () => {
       { type: 'open-session' },
       { type: 'put', key: 'k', value: 'v', request: { session: 1, sequence: 1, acknowledged: 0 } },
     ]);
+
     const cut = createSnapshotChunkSource(world.machine, 1_000);
     const chunk = Buffer.from(cut.next() ?? []);
     for (let length = 1; length < chunk.length; length += 1) {
@@ -224,6 +234,7 @@ describe('a snapshot', () => {
         restore.finish(cut.counts);
       }, `${length} bytes`).toThrow();
     }
+
     expect(() => new SnapshotRestorer().add(Buffer.from([11]))).toThrow('kind 11');
     expect(() => new SnapshotRestorer().add(chunk.subarray(7))).toThrow('the state comes first');
     expect(() => new SnapshotRestorer().finish({ keys: 0, sessions: 0, hash: 0 })).toThrow(

@@ -48,12 +48,14 @@ describe('the state hash', () => {
           Buffer.from(text),
           Buffer.alloc(3, 1),
         ]);
+
         const hash = new StateHasher();
         hash.bytes(
           new DataView(bytes.buffer, bytes.byteOffset, bytes.length),
           shift,
           Buffer.byteLength(text),
         );
+
         expect(hash.value()).toBe(hashOf(text));
       }),
     );

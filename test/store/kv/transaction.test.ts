@@ -165,12 +165,14 @@ class Pair {
       encodeKvCommand(each),
       asWallClockTime(this.#index),
     );
+
     expect(applied.reply).toEqual(this.model.apply(this.#index, each));
     expect(this.machine.revision).toBe(this.model.revision);
     expect(applied.changes.length > 0).toBe(this.model.revision > before);
     if (each.type === 'transaction' && each.request === null && isReadOnlyTransaction(each)) {
       expect(this.machine.readTransaction(each)).toEqual(applied.reply);
     }
+
     return applied;
   }
 
@@ -221,11 +223,13 @@ describe('a store with transactions, leases and values of any bytes', () => {
           ttlMs,
           [...keys].sort(),
         ]);
+
         const keysOf = (id: number) =>
           [...model.now.values()].filter((kv) => kv.lease === id).map(({ key }) => key);
         expect(leases).toEqual(
           [...model.leases].map(([id, ttlMs]) => [id, ttlMs, keysOf(id).sort()]),
         );
+
         for (let at: number = machine.compactedBelow; at <= machine.revision; at += 1) {
           for (const key of KEYS) {
             expect(machine.getAt(key, asRevision(at))).toEqual(model.states[at]?.get(key) ?? null);
@@ -234,9 +238,11 @@ describe('a store with transactions, leases and values of any bytes', () => {
             expect(machine.rangeAt(each, asRevision(at))).toEqual(model.range(each, at));
           }
         }
+
         for (const each of queries) {
           expect(machine.range(each)).toEqual(model.range(each, model.revision));
         }
+
         expect(machine.hash()).toBe(machine.recomputedHash());
       }),
       { numRuns: searchSize(500) },
@@ -253,6 +259,7 @@ describe('a store with transactions, leases and values of any bytes', () => {
           const { changes } = pair.apply(each);
           if (changes.length > 0) made.set(pair.machine.revision, changes);
         }
+
         const { history } = pair.machine;
         let changes = 0;
         let units = 0;
@@ -262,6 +269,7 @@ describe('a store with transactions, leases and values of any bytes', () => {
           changes += history.countOf(at);
           for (const change of history.changesOf(at)) units += unitsOfChange(change);
         }
+
         expect(history.changesOf(history.compactedBelow)).toEqual([]);
         const isOneRevision = history.newest - history.compactedBelow === 1;
         expect(changes <= historyLimits.changes || isOneRevision).toBe(true);
@@ -270,9 +278,11 @@ describe('a store with transactions, leases and values of any bytes', () => {
           getChangedKey(change),
           change.origin,
         ]);
+
         const all = [...made]
           .filter(([at]) => at > history.compactedBelow)
           .flatMap(([, each]) => each);
+
         expect(listed).toEqual(
           all.map((change) => [getChangedKey(change), change.origin]).reverse(),
         );
@@ -316,6 +326,7 @@ describe('a store with transactions, leases and values of any bytes', () => {
             pair.machine.hash(),
             pair.machine.usesTransactions,
           ]);
+
           const at = copy.revision;
           after.forEach((each, i) => {
             const own = pair.apply(each);
@@ -324,15 +335,18 @@ describe('a store with transactions, leases and values of any bytes', () => {
               encodeKvCommand(each),
               asWallClockTime(first + i),
             );
+
             expect(other.reply).toEqual(own.reply);
             // A snapshot holds no history: what was deleted before it is simply not there.
             const asKnown = (change: KeyChange) =>
               change.type === 'put' && (change.deletedAt ?? 0) <= at
                 ? { ...change, deletedAt: null }
                 : change;
+
             expect(other.changes).toEqual(own.changes.map(asKnown));
             expect(copy.hash()).toBe(pair.machine.hash());
           });
+
           const bytes = (machine: KvMachine): readonly string[] => {
             using cut = createSnapshotChunkSource(machine, 80);
             const chunks: string[] = [];
@@ -341,6 +355,7 @@ describe('a store with transactions, leases and values of any bytes', () => {
             }
             return chunks;
           };
+
           expect(bytes(copy)).toEqual(bytes(pair.machine));
         },
       ),
@@ -372,6 +387,7 @@ function store() {
     index += 1;
     return machine.apply(asLogIndex(index), encodeKvCommand(each));
   };
+
   const transact = (...success: TransactionOperation[]) =>
     run({ type: 'transaction', compares: [], success, failure: [], request: null }).reply;
   const fill = (count: number, id: number | null = null): void => {
@@ -383,6 +399,7 @@ function store() {
       );
     }
   };
+
   return { machine, run, transact, fill };
 }
 
@@ -397,12 +414,14 @@ describe('a transaction', () => {
       failure: [],
       request: { session: 1, sequence: 1, acknowledged: 0 },
     };
+
     const first = run(each);
     run({ type: 'delete', key: 'a', request: null });
     expect(run(each)).toEqual({ reply: first.reply, changes: [] });
     expect(copyOf(machine, 50).apply(asLogIndex(9), encodeKvCommand(each)).reply).toEqual(
       first.reply,
     );
+
     expect([machine.revision, machine.size]).toEqual([2, 0]);
   });
 
@@ -414,12 +433,14 @@ describe('a transaction', () => {
       type: 'refused',
       reason: 'too-many-changes',
     });
+
     expect(machine.hash()).toBe(before);
     expect(
       transact({ type: 'delete', ...everything }, { type: 'delete', ...everything }),
     ).toMatchObject({
       results: [{ deleted: LIMITS.changesPerRevision }, { deleted: 0 }],
     });
+
     expect(machine.size).toBe(0);
   });
 
@@ -430,20 +451,24 @@ describe('a transaction', () => {
     expect(transact({ type: 'range', query: whole }, { type: 'delete', ...everything })).toEqual(
       refused,
     );
+
     expect(
       transact({ type: 'range', query: { ...whole, limit: LIMITS.transactionRows } }),
     ).toMatchObject({
       results: [{ more: true }],
     });
+
     expect(transact({ type: 'range', query: { ...whole, countOnly: true } })).toMatchObject({
       results: [{ count: LIMITS.transactionRows + 1 }],
     });
+
     const large = 'v'.repeat(LIMITS.valueBytes);
     for (const key of ['a', 'b', 'c', 'd', 'e']) transact(put(key, large));
     const read = (key: string): TransactionOperation => ({
       type: 'range',
       query: { ...whole, ...singleKeyRange(key) },
     });
+
     expect(transact(read('a'), read('b'), read('c'))).toMatchObject({ type: 'transaction' });
     expect(transact(read('a'), read('b'), read('c'), read('d'), read('e'))).toMatchObject({
       reason: 'reads-too-large',
@@ -459,6 +484,7 @@ describe('the hash of the state', () => {
       expect(seen).not.toContain(machine.hash());
       seen.add(machine.hash());
     };
+
     run({ type: 'grant-lease', ttlMs: 1_000, request: null });
     observe();
     run({ type: 'grant-lease', ttlMs: 1_000, request: null });
@@ -487,6 +513,7 @@ describe('a lease', () => {
       type: 'refused',
       reason: 'too-many-changes',
     });
+
     expect(transact(put('k000000', 'again', 1))).toMatchObject({ type: 'transaction' });
     const { changes, reply } = run({ type: 'revoke-lease', lease: 1, request: null });
     expect(reply).toMatchObject({ revoked: true, deleted: LIMITS.changesPerRevision });
@@ -510,13 +537,16 @@ describe('a lease', () => {
     for (let i = 0; i < LIMITS.leases; i += 1) {
       run({ type: 'grant-lease', ttlMs: 1_000, request: null });
     }
+
     expect(run({ type: 'grant-lease', ttlMs: 1_000, request: null }).reply).toMatchObject({
       reason: 'too-many-leases',
     });
+
     run({ type: 'revoke-lease', lease: 7, request: null });
     expect(run({ type: 'grant-lease', ttlMs: 1_000, request: null }).reply).toMatchObject({
       type: 'lease',
     });
+
     expect(machine.leases.size).toBe(LIMITS.leases);
   });
 });
@@ -530,6 +560,7 @@ describe('a compaction', () => {
       compactedBelow: 5,
       revision: 9,
     });
+
     expect(machine.getAt('k', asRevision(5))?.value).toBe('5');
     expect(() => machine.getAt('k', asRevision(4))).toThrow(
       expect.objectContaining({
@@ -537,6 +568,7 @@ describe('a compaction', () => {
         data: expect.objectContaining({ compactedBelow: 5 }),
       }),
     );
+
     expect(machine.history.changesOf(5)).toHaveLength(1);
     expect(machine.history.changesOf(4)).toEqual([]);
   });

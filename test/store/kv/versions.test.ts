@@ -84,6 +84,7 @@ describe('versions', () => {
           pair.apply(step);
           if (pins.length === 0) expect(versions.pastVersions).toBe(0);
         }
+
         for (const { pin, state: pinned } of pins) {
           expect(scan(versions, pin)).toEqual(sorted(pinned));
           for (const key of ['a', 'b', '😀', ...state.keys()]) {
@@ -100,6 +101,7 @@ describe('versions', () => {
     for (const [i, key] of ['a', 'b', 'c', 'd'].entries()) {
       versions.put(key, 'old', asRevision(i + 1));
     }
+
     const pin = versions.pin(asRevision(4));
     const next = versions.walkAt(pin);
     expect(next('', null)).toMatchObject({ key: 'a' });
@@ -134,6 +136,7 @@ describe('versions', () => {
     for (const [i, key] of ['a', 'b', 'c', 'd'].entries()) {
       versions.put(key, 'old', asRevision(i + 1));
     }
+
     const view = versions.pin(asRevision(2));
     const pin = versions.pin(asRevision(4), true);
     const next = versions.packedWalkAt(pin);
@@ -143,10 +146,12 @@ describe('versions', () => {
         ? found.bytes.toString('utf8', found.valueAt, found.valueAt + found.valueBytes)
         : null;
     };
+
     expect(valueFrom('')).toBe('old');
     expect(valueFrom('a\0')).toBe('old');
     versions.put('c', 'new', asRevision(5));
     expect(versions.pastVersions).toBe(1);
+
     // Gone by, but seen by the view.
     versions.put('a', 'new', asRevision(6));
     expect([versions.pastVersions, versions.getAt('a', view)?.value]).toEqual([2, 'old']);
@@ -167,6 +172,7 @@ describe('versions', () => {
         versions.put(`k${i}`, String(now), asRevision(now));
       }
     };
+
     writeAll();
     const first = versions.pin(asRevision(now));
     writeAll();
@@ -178,6 +184,7 @@ describe('versions', () => {
       now += 1;
       versions.put('other', '', asRevision(now));
     }
+
     expect(versions.pastVersions).toBe(100);
     expect(scan(versions, second).map(({ value }) => Number(value))).toEqual(
       Array.from({ length: 100 }, (_, i) => 101 + i).toSorted((a, b) =>
@@ -193,6 +200,7 @@ describe('versions', () => {
       now += 1;
       versions.put(key, '', asRevision(now));
     };
+
     for (let i = 0; i < 60; i += 1) put(`a${i}`);
     for (let i = 0; i < 10; i += 1) put(`z${i}`);
     versions.pin(asRevision(now));
@@ -200,6 +208,7 @@ describe('versions', () => {
     const young = versions.pin(asRevision(now));
     for (let i = 0; i < 41; i += 1) put(`a${i}`);
     expect(versions.pins).toBe(1);
+
     // The sweep comes to what only the old reader saw after all that the young one sees.
     put('a41');
     expect([young.lapsed, versions.pastVersions]).toEqual([false, 52]);
@@ -214,6 +223,7 @@ describe('versions', () => {
       now += 1;
       versions.put(key, '', asRevision(now));
     };
+
     for (let i = 0; i < 60; i += 1) put(`k${i}`);
     const old = versions.pin(asRevision(now));
     for (let i = 0; i < 50; i += 1) put(`k${i}`);

@@ -48,6 +48,7 @@ async function serve(tls: TlsCredentials | null): Promise<number> {
     onConnection: (socket, { role }) =>
       void new RpcSocket(socket, { role, handlers: new Map(), log: () => {}, clock: realClock }),
   });
+
   servers.push(server);
   return server.port;
 }
@@ -66,6 +67,7 @@ async function problemOf(
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
   }
+
   return 'connected';
 }
 
@@ -115,12 +117,14 @@ describe('a connection that fails says why', () => {
       const drip = setInterval(() => socket.write(bytes.shift() ?? 'x'), 20);
       socket.on('close', () => clearInterval(drip)).on('error', () => {});
     });
+
     await new Promise<void>((resolve) => mute.listen(0, '127.0.0.1', resolve));
     const address = mute.address();
     const port = typeof address === 'object' ? address?.port : 0;
     expect(await problemOf({ url: `ws://127.0.0.1:${port}/`, timeoutMs: 200 })).toMatch(
       /no answer within 200 ms/,
     );
+
     await new Promise((resolve) => mute.close(resolve));
   });
 });

@@ -21,6 +21,7 @@ function judge(token: string, more: Readonly<Record<string, string>> = {}) {
     },
     { now: () => asMillis(0) },
   );
+
   const headers = { host: 'localhost', authorization: `Bearer ${token}`, ...more };
   const request = { method: 'GET', url: '/', headers, rawHeaders: [], socket: new Socket() };
   return {

@@ -19,12 +19,14 @@ function createTable(limit: number, pendingPlaces: number) {
     pendingPlaces,
     log,
   );
+
   const accept = (): PassThrough => {
     const socket = new PassThrough();
     sockets.push(socket);
     table.add(socket, 60_000);
     return socket;
   };
+
   return { table, accept, lines };
 }
 
@@ -35,6 +37,7 @@ describe('the table of connections', () => {
       Array.from({ length: 40 }, () => table.admit(accept(), role)).filter(
         (refusal) => refusal === null,
       ).length;
+
     expect([admitted('client'), admitted('admin'), admitted('peer')]).toEqual([2, 32, 40]);
     expect(table.limit.status()).toEqual({
       used: 34,
@@ -43,6 +46,7 @@ describe('the table of connections', () => {
       refused: 46,
       hasRefusedLately: true,
     });
+
     expect(lines[0]).toBe(
       'the node has reached its limit of 2 connections (maxConnections in node.json): new connections are refused',
     );

@@ -106,6 +106,7 @@ it('a page that this node served itself may connect, one of another port may not
       'Sec-Fetch-Site': 'same-origin',
     }),
   );
+
   await expect.poll(() => socket.status).toBe(101);
   expect((await upgrade({ Host: own, Origin: `http://${other}` })).status).toBe(403);
   expect((await upgrade({ Host: 'evil.test', Origin: 'http://evil.test' })).status).toBe(403);
@@ -118,6 +119,7 @@ describe('a peer is refused', () => {
     'X-RaftKV-Node': 'n2',
     'X-RaftKV-Target': 'n1',
   };
+
   it.each([
     ['that withholds its vote where this node does not', { ...good, 'X-RaftKV-Leases': 'on' }],
     ['of another cluster', { ...good, 'X-RaftKV-Cluster': CLUSTER.replace('0', '1') }],
@@ -156,6 +158,7 @@ describe('what is no handshake', () => {
     const client = await dialRaw();
     const request = upgradeRequest(node.server.port);
     let sent = 0;
+
     // Each byte is sent when the one before has left, but never the last one.
     const drip = (): void => {
       if (sent < request.length - 1 && !client.socket.destroyed) {
@@ -163,6 +166,7 @@ describe('what is no handshake', () => {
       }
       sent += 1;
     };
+
     drip();
     await client.closed;
     expect(client.status).not.toBe(101);
@@ -204,15 +208,18 @@ describe('room', () => {
       value: 'v',
       forward: true,
     });
+
     expect(await put).toMatchObject({ term: 1 });
     const pretender = {
       url: leader.url,
       token: TOKENS.client,
       headers: { 'x-raftkv-forwarder': TOKENS.client },
     };
+
     await expect(
       connectRpcSocket(pretender, { handlers: new Map(), log: () => {} }, REAL_DIAL_HOST),
     ).rejects.toThrow('maxConnections');
+
     await Promise.all([leader.stop(), follower.stop()]);
   });
 });
@@ -259,6 +266,7 @@ describe('listening', () => {
       log: () => {},
       onConnection: () => {},
     };
+
     await expect(startWebSocketServer(options)).rejects.toBeInstanceOf(InsecureListenError);
   });
 });

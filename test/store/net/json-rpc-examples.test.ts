@@ -16,12 +16,14 @@ beforeEach(async () => {
     const { minuend, subtrahend } = params as { minuend: number; subtrahend: number };
     return minuend - subtrahend;
   };
+
   node = await FakeNode.start({
     handlers: new Map([
       ['subtract', subtract],
       ['last', () => 'last'],
     ] as readonly (readonly [string, RpcHandler])[]),
   });
+
   socket = new WebSocket(node.url, { headers: { Authorization: `Bearer ${TOKENS.client}` } });
   socket.on('message', (data) => answers.push(JSON.parse(String(data))));
   await new Promise((resolve) => socket.once('open', resolve));
@@ -103,6 +105,7 @@ describe('the examples of JSON-RPC 2.0', () => {
       {"foo":"boo"},
       {"jsonrpc":"2.0","method":"foo.get","params":{"name":"myself"},"id":"5"},
       {"jsonrpc":"2.0","method":"last","id":"9"}]`;
+
     const got = (await answered(batch)) as unknown[];
     expect(got).toHaveLength(4);
     for (const one of [

@@ -36,10 +36,12 @@ async function etcdClient(nodes: EtcdNodes): Promise<Client> {
     ':path': '/grpc.health.v1.Health/Check',
     'content-type': 'application/grpc',
   };
+
   const call = (): void => {
     const stream = session.request(headers).on('error', () => {});
     stream.resume().end(Buffer.alloc(5));
   };
+
   return { call, leave: () => session.destroy() };
 }
 
@@ -69,6 +71,7 @@ it.each([
     await using nodes = await new EtcdNodes().start(2, {}, { electionMs: ELECTION_MS });
     const status = () => nodes.own(0, 'node.status', {}) as Promise<MemberStatus>;
     const clients = await Promise.all(Array.from({ length: CLIENTS }, () => open(nodes)));
+
     // A follower can repeat only a reply that it has sent, and its first one waits for its disk.
     await nodes.own(0, 'kv.put', { key: 'before', value: '' });
     const { leader, term } = await status();

@@ -132,6 +132,7 @@ describe('under TLS', () => {
         { handlers: new Map(), log: () => {} },
         REAL_DIAL_HOST,
       );
+
     // On a busy machine, a handshake may miss so short a limit.
     const socket = await vi.waitFor(connect, 20_000);
     // The limit has passed when the server closes a connection that sent nothing.

@@ -25,12 +25,14 @@ async function firstFrameSentTo(host: string): Promise<string> {
       if (chunk.length > 20) resolve(chunk.toString('latin1'));
     });
   });
+
   const url = `ws://${host}:${(server.address() as AddressInfo).port}/`;
   const client = await connectRpcSocket(
     { url, token: 'token' },
     { handlers: new Map(), log: () => {} },
     REAL_DIAL_HOST,
   );
+
   client.notify('hello', { to: host });
   const sent = await promise;
   client.terminate();

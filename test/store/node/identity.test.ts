@@ -53,6 +53,7 @@ it('guards a restored folder that is copied again like an empty disk', async () 
   await expect(
     call('n2', 'kv.get', { key: 'precious', consistency: 'stale' }),
   ).rejects.toMatchObject({ kind: 'NO_QUORUM' });
+
   await start('n1');
   await settled();
   await has('n2', 'precious');
@@ -74,9 +75,11 @@ it('stops the outdated folder of a first node permanently, and fills the current
   await expect(call('n1', 'kv.get', { key: 'kept', consistency: 'stale' })).rejects.toThrow(
     /outdated folder/,
   );
+
   await expect(
     call('n1', 'kv.put', { key: 'alone', value: '', forward: false }),
   ).rejects.toMatchObject({ outcome: 'definite' });
+
   await stop('n1');
   await restore('n1', ['n1'], THREE);
   await start(...THREE);
@@ -124,11 +127,13 @@ it('moves a stopped cluster to the addresses in node.json, for every later start
     await start(id);
     await stop(id);
   }
+
   await start('n1', 'n2');
   const members = ['n1', 'n2'].map((id) => ({ id, url: urlOf(id) }));
   await eventually(async () =>
     expect(await call('n1', 'cluster.members')).toMatchObject({ members }),
   );
+
   await put('n2', 'moved');
 });
 

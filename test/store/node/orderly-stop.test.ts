@@ -89,6 +89,7 @@ describe('SIGTERM', () => {
         node.start();
         await cluster.pass(700);
       }
+
       const kinds = new Set(outcomes.values());
       expect([...kinds]).toEqual(expect.arrayContaining(['ok', 'SHUTTING_DOWN']));
       expect(kinds).not.toContain('UNKNOWN_OUTCOME');
@@ -122,6 +123,7 @@ describe('SIGTERM', () => {
       world.cluster.queue.now + 100,
       () => leader.replica?.coreStatus().transferTo !== null,
     );
+
     world.nodes.find(({ id }) => id === leader.replica?.coreStatus().transferTo)?.crash();
     await world.cluster.pass(LIMITS.stopMs);
     await stopped;

@@ -58,12 +58,14 @@ async function connect(id: string): Promise<NodeConnection> {
   const node = group.running.get(id) ?? expect.fail(`${id} is not running`);
   const known = connections.get(node);
   if (known?.open) return known;
+
   const to = {
     url: `ws://127.0.0.1:${node.port}/`,
     token: tokenOf('admin'),
     ca: null,
     timeoutMs: 5_000,
   };
+
   const connection = await dialNode({ ...to, onNotification: () => {}, onClose: () => {} });
   connections.set(node, connection);
   return connection;

@@ -47,6 +47,7 @@ async function configFile(
     faults: { enabled: faults, planFile: faults ? 'plan.json' : null },
     ...more,
   };
+
   writeFileSync(file, JSON.stringify(config));
   return file;
 }
@@ -105,6 +106,7 @@ describe('a node at a limit of node.json', () => {
     expect(await first.request('node.status', {})).toMatchObject({
       connections: { used: 2, limit: 1, hasRefusedLately: true },
     });
+
     expect(await first.request('cluster.members', {})).toMatchObject({ pollMs: 20 });
     const metrics = await (await fetch(`http://127.0.0.1:${node.port}/metrics`)).text();
     expect(metrics).toMatch(/^raftkv_connections_refused_total [1-9]/m);
@@ -167,14 +169,17 @@ describe('one node alone', () => {
       keys: 1,
       appliedIndex: 2,
     });
+
     const log = await socket.request('node.log', { from: 1, limit: 10 });
     expect(JSON.stringify(log)).not.toContain('"commands"');
     expect(
       JSON.stringify(await socket.request('node.log', { from: 1, limit: 10, commands: true })),
     ).toContain('"commands"');
+
     expect(log).toMatchObject({
       rows: [{ kind: 'noop' }, { kind: 'command', text: 'put user:42 "ann"' }],
     });
+
     expect(await socket.request('rpc.discover', {})).toHaveProperty('openrpc');
   });
 
@@ -188,15 +193,18 @@ describe('one node alone', () => {
       quotaBytes: 2_000,
       shortage: { refusesWrites: false },
     });
+
     await socket.request('kv.put', { key: 'd', value });
     const refused = {
       kind: 'STORAGE_FULL',
       data: { reason: 'over-limit', detail: expect.stringContaining('a quota of 2.0 KiB') },
     };
+
     await expect(socket.request('kv.put', { key: 'e', value: '' })).rejects.toMatchObject(refused);
     await expect(
       socket.request('kv.cas', { key: 'a', expect: value, value: '' }),
     ).rejects.toMatchObject(refused);
+
     expect(await socket.request('kv.get', { key: 'd' })).toMatchObject({ kv: { value } });
     await socket.request('kv.delete', { key: 'a' });
     await socket.request('kv.put', { key: 'e', value: '' });
@@ -235,6 +243,7 @@ describe('one node alone', () => {
     const plan = {
       links: [{ from: 'n1', to: '*', drop: 1, delayMs: [0, 0], duplicate: 0, until: null }],
     };
+
     writeFileSync(join(folder, 'plan.json'), JSON.stringify(plan));
     const events: unknown[] = [];
     const node = await start(file);
@@ -244,6 +253,7 @@ describe('one node alone', () => {
       { handlers, log: () => {} },
       REAL_DIAL_HOST,
     );
+
     open.push({ close: () => socket.terminate() });
     await socket.request('node.subscribe', { topics: ['fault'] });
     expect(events).toMatchObject([
@@ -266,6 +276,7 @@ describe('tokens that are replaced', () => {
     expect(await (await dial(node, fresh)).request('kv.get', { key: 'a' })).toMatchObject({
       revision: 1,
     });
+
     await expect(dial(node)).rejects.toMatchObject({ kind: 'UNAUTHENTICATED' });
   });
 
@@ -300,6 +311,7 @@ describe('what a node reports for comparison with others', () => {
     await expect((await dial(node)).request('node.credentials', {})).rejects.toMatchObject({
       kind: 'FORBIDDEN',
     });
+
     const fingerprint = expect.stringMatching(/^[0-9a-f]{12}$/);
     expect(await (await dial(node, tokenOf('admin'))).request('node.credentials', {})).toEqual({
       hostNames: [],
@@ -319,10 +331,12 @@ describe('the pages on the port of a node', () => {
   it('are answered without a token, apart from metrics', async () => {
     const node = await start(await configFile(false));
     const socket = await dial(node);
+
     // Calls are counted once the metrics are loaded.
     await page(node, '/metrics', { authorization: `Bearer ${tokenOf('client')}` }).then((first) =>
       first.text(),
     );
+
     await socket.request('kv.put', { key: 'a', value: '1' });
     expect(await (await page(node, '/readyz')).text()).toBe('ok\n');
     expect((await page(node, '/metrics')).status).toBe(401);
@@ -345,15 +359,18 @@ describe('the pages on the port of a node', () => {
       socket.write(`GET ${request}\r\n\r\n`);
       return (await text(socket)).split(' ')[1];
     };
+
     for (const probe of ['/livez HTTP/1.0', '/readyz?x HTTP/1.1', '/health HTTP/1.0']) {
       expect(await statusOf(probe)).toBe('200');
     }
+
     const others = [
       '/metrics HTTP/1.0',
       '/version HTTP/1.1',
       '/livez HTTP/1.1\r\nHost: other.example',
       '/livez HTTP/1.0\r\nOrigin: http://a.example',
     ];
+
     for (const request of others) expect(await statusOf(request), request).toBe('403');
   });
 
@@ -386,6 +403,7 @@ describe('three nodes of a cluster that is confirmed as new', () => {
       id: `n${place + 1}`,
       url: `ws://127.0.0.1:${port}/`,
     }));
+
     const shared = {
       clusterId: 'a'.repeat(32),
       clusterName: 'test',
@@ -394,6 +412,7 @@ describe('three nodes of a cluster that is confirmed as new', () => {
       faults: { enabled: false, planFile: null },
       electionMs,
     };
+
     return members.map(({ id }, place) => {
       const file = join(folder, `${id}.json`);
       const listen = { host: '127.0.0.1', port: ports[place] };
@@ -411,10 +430,12 @@ describe('three nodes of a cluster that is confirmed as new', () => {
         start(file, (term) => said.push(`n${place + 1} in term ${term}`), true),
       ),
     );
+
     const [first, second] = await Promise.all([
       dial(nodes[0] as RunningNode),
       dial(nodes[1] as RunningNode),
     ]);
+
     expect(await second.request('kv.put', { key: 'a', value: '1' })).toMatchObject({ term: 1 });
     expect(await first.request('node.status', {})).toMatchObject({ role: 'leader', term: 1 });
     expect(said).toEqual(['n1 in term 1']);
@@ -433,6 +454,7 @@ describe('three nodes of a cluster that is confirmed as new', () => {
     expect(await first.request('kv.put', { key: 'a', value: '1' })).toMatchObject({
       term: expect.any(Number),
     });
+
     open = open.slice(0, 2);
     await again.stop();
     rmSync(join(folder, 'n2'), { recursive: true });

@@ -82,6 +82,7 @@ it.each(SEEDS)(
       await changeAndRestartMembers(cluster, pause);
       hasEnded = true;
     };
+
     const write = async (): Promise<void> => {
       while (!hasEnded) {
         const writtenAt = cluster.queue.now;
@@ -90,10 +91,12 @@ it.each(SEEDS)(
         expect(cluster.queue.now - writtenAt).toBeLessThan(LONGEST_GAP_MS);
       }
     };
+
     await runTest(cluster, async () => {
       await kv.put('key', 'value');
       await Promise.all([change(), write()]);
     });
+
     expect(cluster.voters).toHaveLength(4);
   },
 );

@@ -21,9 +21,11 @@ function emptyNode(ids = ['n1', 'n2', 'n3']) {
     cluster.wire.filter(
       (message): message is Extract<RaftMessage, { type: T }> => message.type === type,
     );
+
   const persist = (): void => {
     while (cluster.node(N1).unsynced.length > 0) cluster.persist(N1);
   };
+
   const hear = (from: string, message: object): void =>
     cluster.step(N1, { type: 'message', message: { from, to: N1, ...message } as RaftMessage });
   const answer = (from: string, fields: Partial<Record<keyof MemberHello, unknown>> = {}): void => {
@@ -38,8 +40,10 @@ function emptyNode(ids = ['n1', 'n2', 'n3']) {
       features: [],
       isFirstStart: false,
     };
+
     hear(from, { type: 'hello', answers, ...log, ...rest, ...fields });
   };
+
   /** The answer to a pre-vote of n2, whose log ends at this index of term 2. */
   const supports = (index: number): boolean | undefined => {
     persist();
@@ -53,6 +57,7 @@ function emptyNode(ids = ['n1', 'n2', 'n3']) {
     });
     return sent('vote-reply').at(-1)?.granted;
   };
+
   return {
     answer,
     cluster,
@@ -120,10 +125,12 @@ describe('a node with an empty disk', () => {
       since: 3,
       configuration: { ...voters('n1', 'n2', 'n3'), learners: [id] },
     });
+
     const answers = [
       ['n2', { members: members('n4') }] as const,
       ['n3', { ...older, members: members('n5') }] as const,
     ];
+
     for (const order of [answers, answers.toReversed()]) {
       const { answer, status } = emptyNode();
       for (const [id, fields] of order) answer(id, fields);
@@ -162,10 +169,12 @@ describe('a node with an empty disk', () => {
     ] as const) {
       cluster.step(N1, { type: 'peer-members', peer: asNodeId(peer), list: list(since) });
     }
+
     const members = {
       since: 5,
       configuration: { ...voters('n1', 'n2', 'n4'), addresses: { n1: 'ws://moved' } },
     };
+
     for (const id of ['n2', 'n3']) answer(id, { members });
     expect([cluster.core(N1).memberList, cluster.core(N1).recordedUrl(N1)]).toEqual([
       list(4),

@@ -21,6 +21,7 @@ it('does not send a former leader the log that it has already, although its conn
       network.sever(leader.id, id),
       network.sever(id, leader.id),
     ]);
+
     await kv.put('k', 'appended by both leaders');
     const heir = followers.find((node) => node === cluster.leader()) ?? expect.fail();
     network.reset(heir.id, leader.id);
@@ -101,6 +102,7 @@ it('does not hold writes back for a target that lags alone, and names the transf
         message: expect.stringContaining('leadership'),
         data: { retryAfterMs: 50 },
       });
+
       await kv.put('k', '', { deadlineMs: 2 * LIMITS.electionMs });
       expect(cluster.leader()?.id).toBe(leader.id);
     },

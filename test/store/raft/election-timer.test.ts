@@ -21,12 +21,14 @@ function timeUntilElection(seed: number): number {
     seed,
     electionMsOf: (id) => (id === N2 ? LONG_MS : 500),
   }).startAll(true);
+
   const deliverAll = (): void => {
     for (let message = cluster.wire[0]; message !== undefined; message = cluster.wire[0]) {
       cluster.deliver(message);
       for (const { id } of cluster.up()) cluster.persist(id);
     }
   };
+
   cluster.step(N1, { type: 'campaign' });
   deliverAll();
   cluster.accepts = ({ from, to }) => from !== N1 || to !== N3;
@@ -39,6 +41,7 @@ function timeUntilElection(seed: number): number {
     for (const { id } of cluster.up()) cluster.tick(id);
     deliverAll();
   }
+
   expect(cluster.leader()).toBe(N2);
   return cluster.now - diedAt;
 }
@@ -63,12 +66,14 @@ function termsUntilElection(seed: number, latencyMs: number, writeMs: number): n
     quickDisks: false,
     sharesMessages: true,
   });
+
   const dueTimes = new Map<object, number>();
   const hasWaited = (item: object, ms: number): boolean => {
     const dueAt = dueTimes.get(item) ?? cluster.now + ms;
     dueTimes.set(item, dueAt);
     return cluster.now >= dueAt;
   };
+
   for (const id of [N1, N2, N3]) cluster.start(id);
   while (cluster.now < 60_000) {
     cluster.advance(STEP_MS);
@@ -86,6 +91,7 @@ function termsUntilElection(seed: number, latencyMs: number, writeMs: number): n
       cluster.tick(id);
     }
   }
+
   return Number.POSITIVE_INFINITY;
 }
 
@@ -111,6 +117,7 @@ it('waits long after many failed terms only if a vote has come too late', () => 
     timer.allowForDisks(now, 1);
     return timer.timeoutMs;
   };
+
   timer.onLateVote();
   expect(timeoutAfterFailedTerms()).toBeGreaterThan(8_000);
   timer.onLeaderKnown();

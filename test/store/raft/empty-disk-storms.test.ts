@@ -28,6 +28,7 @@ function storms(
       );
     }
   }
+
   return total;
 }
 

@@ -47,6 +47,7 @@ describe('a node with an empty disk', () => {
       if (message.from === N3) sent.push(message);
       return true;
     };
+
     cluster.start(N3);
     run(cluster, 3_000);
     expect(new Set(sent.map(({ type }) => type))).toEqual(new Set(['hello']));
@@ -57,6 +58,7 @@ describe('a node with an empty disk', () => {
       awaitedPeers: [N2],
       election: null,
     });
+
     expect(cluster.node(N3).disk.isEmpty).toBe(true);
     cluster.start(N2);
     runUntil(cluster, () => cluster.leader() !== null && !cluster.status(N3).repairing);
@@ -72,12 +74,14 @@ describe('a node with an empty disk', () => {
       }
       return true;
     };
+
     cluster.start(N3);
     runUntil(cluster, () => first !== null);
     expect(first).toEqual({
       type: 'append-reply',
       hardState: { term: 1, votedFor: N3, repairFrom: 2 },
     });
+
     runUntil(cluster, () => !cluster.status(N3).repairing);
     expect(cluster.status(N3)).toMatchObject({ term: 1, commitIndex: 5 });
     expect(cluster.status(N1)).toMatchObject({ role: 'leader', term: 1 });
@@ -103,6 +107,7 @@ describe('a node with an empty disk', () => {
     cluster.onEvent = (id, { type }) => {
       if (type === 'repair') repairs.push(id);
     };
+
     cluster.start(N1);
     run(cluster, 700);
     cluster.start(N2);
@@ -127,6 +132,7 @@ describe('a node with an empty disk', () => {
     const cutOff = (lonely: NodeId): void => {
       cluster.accepts = ({ from, to }) => from !== lonely && to !== lonely;
     };
+
     cutOff(N1);
     for (const id of [N2, N3]) cluster.step(id, { type: 'peer-closed', peer: N1 });
     cluster.step(N3, { type: 'campaign' });
@@ -142,6 +148,7 @@ describe('a node with an empty disk', () => {
       lastIndex: 6,
       commitIndex: 5,
     });
+
     cluster.accepts = () => true;
     runUntil(cluster, () => cluster.up().every(({ appliedIndex }) => appliedIndex >= 6));
   });
@@ -154,6 +161,7 @@ describe('a node with an empty disk', () => {
     cluster.step(N3, { type: 'campaign' });
     runUntil(cluster, () => cluster.leader() === N3 && cluster.status(N1).commitIndex === 1);
     lose(cluster, N1);
+
     // n2 answers n1 before it has the entry that n3 will send it.
     cluster.accepts = ({ from, to }) => from !== N3 && to !== N3;
     cluster.start(N1);
@@ -161,6 +169,7 @@ describe('a node with an empty disk', () => {
       cluster,
       () => cluster.status(N1).waitsFor === 'n1 has an empty disk and waits for n3 to answer',
     );
+
     cluster.accepts = ({ from, to }) => from !== N1 && to !== N1;
     runUntil(cluster, () => cluster.status(N2).commitIndex > 0);
     lose(cluster, N3);
@@ -171,6 +180,7 @@ describe('a node with an empty disk', () => {
       () =>
         cluster.status(N1).waitsFor === 'n1 has an empty disk and is asking the other nodes again',
     );
+
     cluster.accepts = () => true;
     run(cluster, 3_000);
     for (const id of [N1, N3]) {
@@ -203,6 +213,7 @@ describe('a cluster in which damage has left no entry', () => {
         cluster.crash(id);
         cluster.node(id).disk.damage(asLogIndex(1));
       }
+
       // The second start finds no damage any more.
       for (let start = 1; start <= 2; start += 1) {
         cluster.startAll();

@@ -27,6 +27,7 @@ class Greeters {
       electionMs: 500,
       incarnation,
     });
+
     this.cores.set(id, core);
   }
 
@@ -71,6 +72,7 @@ describe('hellos between members', () => {
       [N2, 22],
       [N3, 33],
     ]);
+
     for (const [from, incarnation] of incarnations) {
       for (const [to, answers] of incarnations) {
         if (to === from) continue;
@@ -83,6 +85,7 @@ describe('hellos between members', () => {
         });
       }
     }
+
     three.run(10_000);
     expect(three.take()).toEqual([]);
   });
@@ -99,6 +102,7 @@ describe('hellos between members', () => {
     const told = three
       .take()
       .filter(({ from, to, answers }) => from === N2 && to === N1 && answers?.incarnation === 11);
+
     expect(told.at(-1)).toMatchObject({ incarnation: 23, term: 9, disk: 'whole' });
     three.run(10_000);
     expect(three.take()).toEqual([]);

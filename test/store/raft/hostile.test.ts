@@ -148,6 +148,7 @@ describe('whatever a peer sends', () => {
         arbitrary: fc.constantFrom('tick' as const, 'campaign' as const, 'propose' as const),
       },
     );
+
     fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
         const one = core();
@@ -183,6 +184,7 @@ describe('whatever a peer sends', () => {
         kind: 'noop',
         data: '',
       }) as const;
+
     const append = (entries: readonly LogEntry[]): RaftMessage => ({
       type: 'append-request',
       from: asNodeId('n2'),
@@ -193,6 +195,7 @@ describe('whatever a peer sends', () => {
       commit: asLogIndex(0),
       readRound: 0,
     });
+
     for (const entries of [[at(lastIndex + 2)], [at(lastIndex + 1), at(lastIndex + 3)]]) {
       one.step(asMillis(0), { type: 'message', message: append(entries) });
       expect(settle(one, 0)).toEqual([]);
@@ -209,14 +212,17 @@ describe('whatever a peer sends', () => {
       preVote: false,
       transfer: false,
     } as const;
+
     one.step(asMillis(0), {
       type: 'message',
       message: { ...request, from: asNodeId('n2'), to: asNodeId('n3') },
     });
+
     one.step(asMillis(0), {
       type: 'message',
       message: { ...request, from: asNodeId('n1'), to: asNodeId('n1') },
     });
+
     expect([settle(one, 0), one.status(asMillis(0)).term]).toEqual([[], 1]);
   });
 

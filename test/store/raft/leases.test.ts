@@ -139,6 +139,7 @@ describe('a lease among members with different election timeouts', () => {
       term: asTerm(0),
       electionMs: asMillis(ELECTION_MS),
     } as const;
+
     members.cluster.hand({
       ...greeting,
       incarnation: 77,
@@ -154,6 +155,7 @@ describe('a lease among members with different election timeouts', () => {
       members: null,
       isFirstStart: false,
     });
+
     expect(members.readsAlone(N1)).toBe(false);
   });
 });

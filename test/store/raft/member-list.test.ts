@@ -43,9 +43,11 @@ describe('member lists', () => {
       'n4',
       'n5',
     ]);
+
     // One wrong node does not stop the others, and stops itself.
     const odd = { n1: all, n2: all, n3: all, n4: all, n5: 'n3 n4 n5' };
     expect(Object.keys(odd).filter((id) => hasRival(id, odd))).toEqual(['n5']);
+
     // n4 may share the wrong list of n5 as long as it has told none.
     expect(hasRival('n1', odd, 'n4')).toBe(true);
     expect(hasRival('n1', { n1: 'n1 n2 n3', n2: 'n1 n2 n3', n3: 'n1 n2 n3 n4' })).toBe(false);

@@ -477,6 +477,7 @@ describe('log replication (Raft §5.3)', () => {
       { to: 'n2', previous: { index: 1, term: 1 }, entries: [{ data: 'a' }], commit: 1 },
       { to: 'n3', previous: { index: 1, term: 1 }, entries: [{ data: 'a' }], commit: 1 },
     ]);
+
     one.acknowledge('n2', 2);
     expect(one.status).toMatchObject({ commitIndex: 1, durableIndex: 1 });
     while (one.unsynced.length > 0) one.persist();
@@ -598,6 +599,7 @@ describe('log replication (Raft §5.3)', () => {
     expect(
       one.takeSent<AppendRequest>('append-request').filter(({ entries }) => entries.length > 0),
     ).toEqual([]);
+
     expect(one.status.peers.find(({ id }) => id === 'n3')).toMatchObject({
       state: 'replicate',
       matchIndex: 1,
@@ -636,6 +638,7 @@ describe('log replication (Raft §5.3)', () => {
       catchUpBytes: 7,
       inflightCatchUpBytes: 9,
     };
+
     const one = new One(3, { log: logOf(...Array.from({ length: 20 }, () => 1)), limits }).elect();
     one.acknowledge('n2', 21);
     one.takeSent('append-request');
@@ -645,6 +648,7 @@ describe('log replication (Raft §5.3)', () => {
         .takeSent<AppendRequest>('append-request')
         .filter(({ to, entries }) => to === 'n3' && entries.length > 0)
         .map(({ entries }) => entries.map(({ index }) => index));
+
     // Entries of three bytes each, of four from the tenth on.
     expect(sentAfter(0)).toEqual([[1]]);
     expect(sentAfter(1)).toEqual([[2]]);
@@ -654,8 +658,10 @@ describe('log replication (Raft §5.3)', () => {
       [5, 6],
       [7, 8],
     ]);
+
     expect(sentAfter(8)).toEqual([[9, 10], [11]]);
     expect(sentAfter(11)).toEqual([[12], [13], [14]]);
+
     // A node that was down may be another process when it is back.
     one.step({ type: 'peer-closed', peer: asNodeId('n3') });
     expect([sentAfter(11), sentAfter(12), sentAfter(13)]).toEqual([[[12]], [[13]], [[14], [15]]]);
@@ -764,6 +770,7 @@ describe('the configuration is the newest in the log (Raft §6)', () => {
       outgoing: [],
       learners: [asNodeId('n1')],
     });
+
     one.append('n2', 1, [0, 0], [{ ...entry(1, 1, alone), kind: 'config' }]);
     // Until its removal is committed it may be needed as a leader (dissertation §4.2.2).
     expect(one.status.role).toBe('learner');
@@ -846,6 +853,7 @@ describe('a leader steps down', () => {
       granted: false,
       refusal: 'storage-stalled',
     });
+
     one.wait(5_000).step({ type: 'campaign' });
     expect(one.status.role).toBe('follower');
     while (one.unsynced.length > 0) one.persist();
@@ -891,6 +899,7 @@ describe('leadership transfer (dissertation §3.10)', () => {
       to: asNodeId('n1'),
       term: asTerm(at),
     });
+
     const one = new One(3).append('n2', 1, [0, 0]);
     one.hear(tell('n3', 1));
     expect(one.status.role).toBe('follower');

@@ -78,6 +78,7 @@ describe('durability', () => {
       durability.holdsBack,
       durability.lacksRoom,
     ]).toEqual([0, 0, true, true]);
+
     durability.tryAgain();
     durability.handOut(3, now, batchTo(3), at(3));
     durability.confirm(3, now);
@@ -139,6 +140,7 @@ describe('durability', () => {
         at(seq),
       );
     }
+
     for (let seq = 1; seq <= 20; seq += 1) durability.confirm(seq, asMillis(seq * 400));
     expect(durability.stalledFrom).toBe(10_000);
   });
@@ -153,6 +155,7 @@ describe('durability', () => {
         entries: batch.entries.map((entry) => ({ ...entry, data: 'x'.repeat(length) })),
       };
     };
+
     durability.handOut(1, asMillis(0), large(1, 1_000_000), at(1));
     durability.handOut(2, asMillis(0), large(2, 1_000_000), at(2));
     durability.handOut(3, asMillis(0), large(3, 9_000_000), at(3));
@@ -161,6 +164,7 @@ describe('durability', () => {
       durability.confirm(seq, now);
       return stalledFrom;
     });
+
     expect(deadlines).toEqual([2_000, 4_000, 10_000]);
     durability.handOut(4, asMillis(500), large(4, 10), at(4));
     expect(durability.stalledFrom).toBe(1_500);
@@ -257,15 +261,18 @@ describe('progress', () => {
     each.sent(0, 0, at(0), 1);
     each.sent(3, 0, at(0), 1);
     each.onAccepted(at(7), at(7));
+
     // Below what it had acknowledged before the round, and below what came since.
     expect([each.onRejected(at(5), 1), each.onRejected(at(2), 0)]).toEqual([true, true]);
     each.sent(0, 0, at(0), 2);
+
     // The round that decides is on its way, and still decides when later ones have begun.
     expect([each.onRejected(at(5), 1), each.matchIndex, each.state]).toEqual([
       false,
       7,
       'replicate',
     ]);
+
     each.sent(0, 0, at(0), 3);
     expect([each.onRejected(at(5), 2), each.matchIndex, each.nextIndex, each.state]).toEqual([
       false,
@@ -273,6 +280,7 @@ describe('progress', () => {
       6,
       'probe',
     ]);
+
     // Answers from before the loss that come late: another round tells.
     each.onAccepted(at(7), at(7));
     expect([each.onRejected(at(0), 2), each.matchIndex]).toEqual([true, 7]);
@@ -313,6 +321,7 @@ describe('read rounds', () => {
       reads.startRound(at(7), asMillis(2)),
       reads.round,
     ]).toEqual([true, false, 1]);
+
     reads.add(3, asMillis(3));
     reads.startRound(at(8), asMillis(3));
     reads.confirm(0, grant);
@@ -336,6 +345,7 @@ describe('read rounds', () => {
       [],
       [1],
     ]);
+
     expect(reads.deadline(100)).toBe(Number.POSITIVE_INFINITY);
   });
 });

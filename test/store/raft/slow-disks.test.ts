@@ -25,8 +25,10 @@ function failOver(seed: number, voteMs: readonly number[], limitMs: number): num
       }
       cluster.tick(id);
     }
+
     cluster.advance(STEP_MS);
   };
+
   const n1 = asNodeId('n1');
   cluster.step(n1, { type: 'campaign' });
   for (let step = 0; step < 40; step += 1) run(() => 0);
@@ -38,6 +40,7 @@ function failOver(seed: number, voteMs: readonly number[], limitMs: number): num
   while (cluster.checker.commitIndex === commitIndex && cluster.now - killedAt < limitMs) {
     run((id) => voteMs[ids.indexOf(id) - 1] ?? 0);
   }
+
   return cluster.now - killedAt;
 }
 

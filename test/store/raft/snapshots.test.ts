@@ -82,6 +82,7 @@ class Member {
       electionMs: 500,
       limits: { sendDelayMs: 0, snapshotPieceBytes: 300, inflightPieces: 2, ...parts.limits },
     });
+
     this.collect();
   }
 
@@ -133,6 +134,7 @@ class Member {
         this.core.step(asMillis(this.now), { type: 'persisted', seq: ready.seq });
       }
     }
+
     return this;
   }
 
@@ -152,6 +154,7 @@ function leader(limits: Partial<RaftCoreLimits> = {}): Member {
     entries: run(91, 120, 4),
     limits,
   });
+
   member.step({ type: 'campaign' });
   member.hears({
     type: 'vote-reply',
@@ -161,6 +164,7 @@ function leader(limits: Partial<RaftCoreLimits> = {}): Member {
     granted: true,
     refusal: null,
   });
+
   member.hears({
     type: 'vote-reply',
     from: N2,
@@ -169,6 +173,7 @@ function leader(limits: Partial<RaftCoreLimits> = {}): Member {
     granted: true,
     refusal: null,
   });
+
   expect(member.status.role).toBe('leader');
   return member;
 }
@@ -189,6 +194,7 @@ describe('a follower that is sent a snapshot', () => {
       compactedIndex: 50,
       durableIndex: 50,
     });
+
     const installed = member.readies.find(({ restore }) => restore !== null);
     expect(installed?.restore).toEqual(snapshot);
     expect(installed?.persist).toMatchObject({ reset: snapshot, entries: [] });
@@ -255,6 +261,7 @@ describe('a log that begins after a snapshot', () => {
       configuration: FOUR,
       last: at(50, 3),
     });
+
     member.append(at(50, 3), run(51, 51, 5), 51);
     expect(member.core.snapshotHead(asLogIndex(51))).toMatchObject({
       configuration: FOUR,
@@ -285,6 +292,7 @@ describe('a log that begins after a snapshot', () => {
       entries: run(51, 55, 3),
       commit: 52,
     });
+
     member.append(at(40, 3), run(41, 58, 3), 58);
     expect(member.status).toMatchObject({ lastIndex: 58, commitIndex: 58, compactedIndex: 50 });
     expect(member.last('append-reply')).toMatchObject({ matched: 58 });
@@ -329,6 +337,7 @@ describe('a leader whose log begins after a snapshot', () => {
       [N3, 0, 300],
       [N3, 300, 300],
     ]);
+
     answer(member, 300);
     answer(member, 600);
     expect(pieces(member).map(({ offset, count }) => [offset, count])).toEqual([
@@ -337,6 +346,7 @@ describe('a leader whose log begins after a snapshot', () => {
       [600, 300],
       [900, 100],
     ]);
+
     member.hears({
       type: 'append-reply',
       from: N3,
@@ -344,10 +354,12 @@ describe('a leader whose log begins after a snapshot', () => {
       matched: asLogIndex(100),
       hint: at(100, 4),
     });
+
     expect(member.status.peers.find(({ id }) => id === N3)).toMatchObject({
       state: 'replicate',
       matchIndex: 100,
     });
+
     expect(member.sent.findLast(({ to }) => to === N3)).toMatchObject({
       type: 'append-request',
       previous: at(100, 4),
@@ -362,6 +374,7 @@ describe('a leader whose log begins after a snapshot', () => {
     answer(member, 300);
     const before = pieces(member).length;
     member.now += 600;
+
     // A silent follower is sent nothing; its answer to a heartbeat shows that it is reachable.
     member.hears({
       type: 'append-reply',
@@ -370,6 +383,7 @@ describe('a leader whose log begins after a snapshot', () => {
       matched: asLogIndex(121),
       hint: at(121, 6),
     });
+
     expect(pieces(member)).toHaveLength(before);
     // On a slow link, the pieces may still be on their way. Only the answer to a later round shows
     // that they are lost.
@@ -385,6 +399,7 @@ describe('a leader whose log begins after a snapshot', () => {
       hint: at(20, 2),
       readRound: 1,
     });
+
     expect(
       pieces(member)
         .slice(before)
@@ -401,6 +416,7 @@ describe('a leader whose log begins after a snapshot', () => {
       matched: asLogIndex(121),
       hint: at(121, 6),
     });
+
     member.now += 1_100;
     member.hears({
       type: 'append-reply',
@@ -409,6 +425,7 @@ describe('a leader whose log begins after a snapshot', () => {
       matched: asLogIndex(121),
       hint: at(121, 6),
     });
+
     member.step({ type: 'snapshot-taken', snapshot: snapshotAt(120, 4), upTo: asLogIndex(115) });
     expect(member.status.compactedIndex).toBe(115);
     member.hears({
@@ -418,6 +435,7 @@ describe('a leader whose log begins after a snapshot', () => {
       matched: asLogIndex(100),
       hint: at(100, 4),
     });
+
     expect(pieces(member).at(-1)).toMatchObject({ to: N3, snapshot: { last: at(120, 4) } });
   });
 
@@ -462,11 +480,13 @@ describe('a leader whose log begins after a snapshot', () => {
     const silent = has(leader(), N3, 95);
     silent.now += 1_100;
     expect(taken(has(silent, N2, 121))).toBe(115);
+
     // Nothing is known of the other one: our log may not even begin where it ends.
     expect(taken(has(leader(), N2, 121))).toBe(115);
     const behindBy = (limits: Partial<RaftCoreLimits>): number =>
       taken(has(has(leader(limits), N2, 121), N3, 95));
     expect([26, 25].map((heldEntries) => behindBy({ heldEntries }))).toEqual([95, 115]);
+
     // Twenty entries: c96 to c99, c100 to c115.
     expect(
       [4 * 3 + 16 * 4, 4 * 3 + 16 * 4 - 1].map((heldBytes) => behindBy({ heldBytes })),
@@ -496,10 +516,12 @@ describe('a leader whose log begins after a snapshot', () => {
         hint: at(index, 0),
         readRound: round,
       });
+
     const asked = (): number =>
       member.sent
         .flatMap((each) => (each.type === 'append-request' ? each.readRound : []))
         .at(-1) ?? 0;
+
     const known = () => member.status.peers.find(({ id }) => id === N2);
     member.hears({
       type: 'append-reply',
@@ -508,6 +530,7 @@ describe('a leader whose log begins after a snapshot', () => {
       matched: asLogIndex(121),
       hint: at(121, 6),
     });
+
     member.step({ type: 'peer-closed', peer: N2 });
     // It may be late, so it is asked anew, with the next heartbeat.
     hears(0, 0);
@@ -523,6 +546,7 @@ describe('a leader whose log begins after a snapshot', () => {
       [N2, 0],
       [N2, 300],
     ]);
+
     // No follower refuses any more: heartbeats ask nothing.
     member.now += 50;
     member.step({ type: 'tick' });
@@ -565,6 +589,7 @@ describe('a leader whose log begins after a snapshot', () => {
       matched: asLogIndex(121),
       hint: at(121, 6),
     });
+
     const before = member.sent.length;
     member.step({ type: 'snapshot-unreadable', to: N3, last: at(100, 4) });
     expect(member.sent.slice(before).filter(({ to }) => to === N3)).toEqual([]);
@@ -581,12 +606,14 @@ it('keeps an installed snapshot when an older one of its own is finished later, 
     entries: run(21, 25, 1),
     commit: 22,
   });
+
   const taken = (index: number, upTo: number): void =>
     core.step(asMillis(1_000), {
       type: 'snapshot-taken',
       snapshot: snapshotAt(index, 1),
       upTo: asLogIndex(upTo),
     });
+
   taken(10, 10);
   expect(core.status(asMillis(1_000)).snapshotIndex).toBe(20);
   expect(() => taken(21, 22)).toThrow('only what is in a snapshot');

@@ -30,6 +30,7 @@ function storms(
       );
     }
   }
+
   return total;
 }
 

@@ -22,6 +22,7 @@ function deleteUnbounded({ replica }: SimNode): Promise<unknown> {
     failure: [],
     request: null,
   });
+
   return new Promise((resolve) =>
     replica?.propose(proposal.data, asMillis(1e9), resolve, proposal),
   );

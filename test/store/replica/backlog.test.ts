@@ -8,6 +8,7 @@ describe('a backlog', () => {
     const steps = fc.array(
       fc.oneof(fc.record({ push: fc.nat(4) }), fc.record({ shift: fc.nat(4) })),
     );
+
     fc.assert(
       fc.property(steps, (all) => {
         const backlog = new Backlog();
@@ -33,6 +34,7 @@ describe('a backlog', () => {
           }
           expect(backlog.length).toBe(model.length);
         }
+
         backlog.clear();
         expect([backlog.length, backlog.shift()]).toEqual([0, null]);
       }),
@@ -52,6 +54,7 @@ describe('a backlog', () => {
       now += 1;
       return true;
     });
+
     expect(now).toBeGreaterThan(10);
     expect(500 - backlog.length).toBe(11);
   });

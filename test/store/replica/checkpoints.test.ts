@@ -12,6 +12,7 @@ describe('checkpoints', () => {
     for (let index = 1; index <= 2 * STATE_HASH_INTERVAL_ENTRIES; index += 1) {
       checkpoints.applied(asLogIndex(index), () => index * 10);
     }
+
     expect(checkpoints.upTo(asLogIndex(512), 5_120).map(({ index }) => index)).toEqual([256, 512]);
     checkpoints.applied(asLogIndex(513), () => 1);
     expect(checkpoints.upTo(asLogIndex(513), 7)).toEqual([

@@ -69,10 +69,12 @@ async function measure(
     result = await run(world);
     if (nodes > 1) await failOver(world, costs);
   };
+
   await onLinks(megabits === undefined ? null : megabits * BYTES_PER_MS, test, {
     nodes,
     roundTripMs,
   });
+
   return result;
 }
 

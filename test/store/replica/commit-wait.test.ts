@@ -11,6 +11,7 @@ it('counts from the last commit or the first uncommitted entry, and not while th
     );
     return wait.since;
   };
+
   expect([
     since(1, 1, 10),
     since(1, 2, 20),

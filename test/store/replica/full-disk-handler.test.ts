@@ -9,6 +9,7 @@ function leader(size: number, full: readonly string[], down: readonly string[] =
   const peers = voters
     .slice(1)
     .map((id) => ({ id, matchIndex: 5, heardAgoMs: asMillis(down.includes(id) ? 9_000 : 10) }));
+
   const configuration = { voters, outgoing: [], learners: [] };
   const status = {
     id: voters[0],
@@ -18,6 +19,7 @@ function leader(size: number, full: readonly string[], down: readonly string[] =
     commitIndex: 5,
     lastIndex: 6,
   };
+
   const inputs: string[] = [];
   const logStore = { isFull: false, takesDeletes: true };
   let poll = (): void => {};
@@ -34,6 +36,7 @@ function leader(size: number, full: readonly string[], down: readonly string[] =
     accept: (input) =>
       inputs.push(input.type === 'transfer-leadership' ? `to ${input.to}` : input.type),
   });
+
   for (const id of full) handler.setPeer(asNodeId(id), 'deletes-only');
   handler.watchLeadership();
   return { handler, inputs, logStore, status, poll: () => poll() };

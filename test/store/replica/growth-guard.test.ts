@@ -23,6 +23,7 @@ function guardWith(
     isFreeingMemory: () => isFreeing,
     onChange: (shortage) => heard.push(shortage?.refusesWrites ?? null),
   });
+
   const use = (share: number): void => {
     now += 1_000;
     memory = [
@@ -30,6 +31,7 @@ function guardWith(
       { limit: 'the memory of this machine', usedBytes: share * 100 * MIB, limitBytes: 100 * MIB },
     ];
   };
+
   return { guard, use, heard };
 }
 

@@ -48,6 +48,7 @@ function withCommitted(command: KvCommand) {
     clock: { now: () => asMillis(0) },
     recovered: { commitHint: 0, snapshot: null },
   };
+
   const state = new ReplicaAppliedState(options as never);
   const entries = [
     ...FILL,
@@ -60,11 +61,13 @@ function withCommitted(command: KvCommand) {
     kind: 'command' as const,
     data: encodeKvCommand(each),
   }));
+
   const replies: unknown[] = [];
   const turn = () => state.applySome((_, reply) => replies.push(reply));
   const drain = () => {
     for (let turns = 0; state.hasBacklog && turns < KEYS; turns += 1) turn();
   };
+
   state.addCommitted(entries.slice(0, FILL.length));
   drain();
   state.addCommitted(entries.slice(FILL.length));
@@ -113,6 +116,7 @@ describe.each<[string, KvCommand]>([
       hash,
       { revision: 1, keys: KEYS, leases: 1 },
     ]);
+
     drain();
     expect([replies, state.hash()]).toEqual([expected, reference.hash()]);
     expect(state.machine.history.changesOf(2)).toEqual(reference.history.changesOf(2));
@@ -134,12 +138,14 @@ it('begins a snapshot only after the unfinished revision, at its index', async (
   for (let at = 0; at < 2_000; at += 1) {
     world.propose(id, encodeKvCommand({ type: 'put', key: `${at}`, value: '', request: null }));
   }
+
   await world.until('all keys', () => replica.machine.size === 2_000);
   const index = replica.appliedIndex + 1;
   world.propose(
     id,
     encodeKvCommand({ ...TRANSACTION, success: [{ type: 'delete', start: '', end: null }] }),
   );
+
   await world.until('the delete to begin', () => replica.machine.hasUnfinishedRevision);
   replica.requestSnapshot();
   await world.until('a snapshot', () => replica.coreStatus().snapshotIndex > 0);

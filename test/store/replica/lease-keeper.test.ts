@@ -123,6 +123,7 @@ describe('the leases of a leader', () => {
     const ask = (): void =>
       leader.keeper.keepAlive([7], asMillis(9_000), (outcome) => answers.push(outcome));
     ask();
+
     // The time counts from the call.
     leader.run(900);
     expect([answers, leader.revoked]).toEqual([[], []]);
@@ -171,6 +172,7 @@ describe('the leases of a leader', () => {
       null,
       [],
     ]);
+
     leader.run(1_000);
     expect(leader.revoked).toEqual([7]);
   });
@@ -224,6 +226,7 @@ describe('the leases of a leader', () => {
       leader.answerAll();
       leader.run(1);
     }
+
     expect([most, leader.turns < 1_000]).toEqual([256, true]);
   });
 
@@ -266,12 +269,14 @@ describe('whatever happens, a lease', () => {
         const leader = leaderWith({});
         const leaseOf = new Map<number, number>();
         let newest = 0;
+
         /** Until when a client may rely on its lease. */
         const promised = new Map<number, number>();
         const promise = (id: number): void => {
           const { ttlMs = 0 } = leader.leases.get(id) ?? {};
           if (leader.keeper.remainingMs(id) !== null) promised.set(id, leader.now + ttlMs);
         };
+
         const leaseHeldBy = (holder: number): number => leaseOf.get(holder) ?? 0;
         leader.onRevoke = (id) => expect(leader.now).toBeGreaterThanOrEqual(promised.get(id) ?? 0);
         for (const each of steps) {
@@ -301,10 +306,12 @@ describe('whatever happens, a lease', () => {
               promise(newest);
           }
         }
+
         for (let i = 0; i < 4; i += 1) {
           leader.run(4_000 + RETRY_MS);
           leader.answerAll();
         }
+
         expect([...leader.leases.keys()]).toEqual([]);
       }),
       { numRuns: 500 },

@@ -80,6 +80,7 @@ describe('a lease of a cluster', () => {
     world.replica(old).leases.keepAlive([lease], world.deadline(old, 5_000), (outcome) => {
       answer = outcome;
     });
+
     await world.until('an answer', () => answer !== null);
     expect(answer).toEqual({ ok: false, error: 'NO_QUORUM' });
   });
@@ -104,6 +105,7 @@ describe('a lease of a cluster', () => {
     early.heal();
     await early.until('an answer', () => waiting.outcome !== null);
     expect(waiting.outcome).toMatchObject({ ok: true, reply: { type: 'lease' } });
+
     // From then on all are known to understand them, whether they have told this process or not.
     for (const { id } of early.members) early.member(id).crash();
     for (const { id } of early.members) if (id !== away) await early.start(id);
@@ -133,6 +135,7 @@ class LeaseHolder {
     const calledAt = this.#world.now;
     const member = this.#world.members[this.#next++ % this.#world.members.length];
     if (member?.replica == null) return;
+
     this.#world.cluster.referee.leases.keepAliveArrived(member, this.lease);
     member.replica.leases.keepAlive(
       [this.lease],
@@ -187,6 +190,7 @@ describe('whatever happens to the members', () => {
       const holders = [await leaseWithKey(world), await leaseWithKey(world)].map(
         (lease) => new LeaseHolder(world, lease),
       );
+
       let relied = 0;
       for (let step = 0; step < 300; step += 1) {
         const id = world.members[random.integer(0, 3)]?.id ?? (await world.elect());
@@ -197,6 +201,7 @@ describe('whatever happens to the members', () => {
           relied += checkReliedLeases(world, holders);
         }
       }
+
       expect(relied).toBeGreaterThan(100);
       world.heal();
       for (const member of world.members) member.start();

@@ -14,9 +14,11 @@ it('keeps a full page of batches of short writes within the frame that a client 
       value: '',
       request: { session: 1, sequence, acknowledged: 0 },
     });
+
   const data = encodeBatch(
     Array.from({ length: LIMITS.logPageWrites / 256 }, (_, at) => put(at + 1)),
   );
+
   const row = formatRaftLogRow({
     index: asLogIndex(1),
     term: asTerm(1),
@@ -24,6 +26,7 @@ it('keeps a full page of batches of short writes within the frame that a client 
     time: asWallClockTime(1),
     data,
   });
+
   const bounds = { depth: LIMITS.replyFrameDepth, tokens: LIMITS.replyFrameTokens };
   expect(findJsonComplexityProblem(JSON.stringify(Array(256).fill(row)), bounds)).toBeNull();
 });

@@ -28,6 +28,7 @@ function asked(
     areMembersCommitted: false,
     addresses: new Map(),
   };
+
   const told: unknown[] = [];
   const changer: ReplicaMembership = new ReplicaMembership(core as never, {
     refusal: () => refusal,
@@ -35,6 +36,7 @@ function asked(
     isOnlyLifeHolder: (member) => member === life.onlyHolder,
     onMembers: (_, isCommitted) => told.push(isCommitted),
   });
+
   const answers: unknown[] = [];
   changer.change({
     change: { type: 'remove', id: asNodeId('b') },
@@ -42,6 +44,7 @@ function asked(
     deadline: asMillis(100),
     done: (outcome) => answers.push(outcome.ok ? outcome.configuration : outcome.error),
   });
+
   const apply = (index: number, term: number, configuration: object): void =>
     changer.applied({
       ...at(index, term),
@@ -49,6 +52,7 @@ function asked(
       time: asWallClockTime(0),
       data: JSON.stringify(configuration),
     });
+
   return { changer, answers, apply, told, core };
 }
 

@@ -63,6 +63,7 @@ describe('while a large entry crosses a narrow link', () => {
       const error = await kv
         .put('large', valueFor(240), { deadlineMs: 50 })
         .catch((thrown) => thrown);
+
       while (lastIndexOf(heir) < index) await pause(1);
       cluster.network.sever(heir.id, leader.id);
       cluster.network.sever(leader.id, heir.id);
@@ -100,10 +101,12 @@ it('keeps narrow links busy under three times their load, and refuses most of th
       );
       await pause(50);
     }
+
     const outcomes = await Promise.all(puts);
     const countOf = (kind: string): number => outcomes.filter((outcome) => outcome === kind).length;
     await pause(2_000);
     expect(countOf('ok')).toBeGreaterThan(150 / 3);
+
     // At the end, the idle leader admits retries whose time is nearly over.
     expect(countOf('UNKNOWN_OUTCOME')).toBeLessThan(countOf('OVERLOADED') / 4);
     expect(leader.replica?.machine.revision).toBeLessThanOrEqual(150 - countOf('OVERLOADED'));
@@ -193,6 +196,7 @@ it('does not send a large write many times a second while the leader refuses it'
     const puts = Array.from({ length: 20 }, () =>
       connect().put('large', valueFor(8_000), { deadlineMs: 20_000 }),
     );
+
     void Promise.allSettled(puts);
     await pause(8_000);
     const before = errors.length;
@@ -221,6 +225,7 @@ it.each([
       start: IMPORT_START_POSITION,
       transactions,
     });
+
     const feed = async (): Promise<void> => {
       for (let line = 1; line <= 5_000; line += 1) {
         await importer.put({
@@ -232,6 +237,7 @@ it.each([
         });
       }
     };
+
     void feed();
     const countOther = keepWriting(connect(), 'other', 1);
     const startedAt = cluster.queue.now;
@@ -247,6 +253,7 @@ it.each([
           ),
       );
     }
+
     expect(new Set(await Promise.all(puts))).toEqual(new Set(['ok']));
     const writtenBytes = importer.imported * valueBytes + countOther() * valueFor(100).length;
     expect(writtenBytes / (cluster.queue.now - startedAt), 'the links stay busy').toBeGreaterThan(

@@ -26,6 +26,7 @@ function replicate({ data }: Proposal): string {
       data,
     } as const,
   ];
+
   const message: AppendRequest = {
     type: 'append-request',
     from,
@@ -36,6 +37,7 @@ function replicate({ data }: Proposal): string {
     commit: index,
     readRound: 0,
   };
+
   const frame = encodeRaftFrame(message);
   expect(Buffer.byteLength(frame)).toBeLessThanOrEqual(LIMITS.peerFrameBytes);
   expect(decodeRaftFrame(frame, from, to)).toEqual({ ok: true, messages: [message] });
@@ -73,11 +75,13 @@ describe('a proposal', () => {
       await world.until('an answer', () => answer.outcome !== null);
       return answer.outcome;
     };
+
     expect(await outcomeOf(put('', 2 ** 48 - 1))).toMatchObject({ ok: true });
     expect(await outcomeOf(put('', 2 ** 48))).toMatchObject({
       error: 'UPGRADE_NEEDED',
       detail: expect.stringContaining('2^48'),
     });
+
     world.heal();
     expect(await outcomeOf(put('', 2 ** 48))).toMatchObject({ ok: true });
   });
@@ -94,12 +98,14 @@ it('distinguishes writes that grow the store from those that a full store accept
     success: [],
     failure,
   });
+
   const growing = [
     { type: 'cas', key: 'k', expect: null, value: 'v' },
     { type: 'put', key: 'k', value: 'v' },
     { type: 'grant-lease', ttlMs: 1_000 },
     transaction(remove, write),
   ];
+
   expect(growing.map(grows)).toEqual([true, true, true, true]);
   expect([remove, { type: 'revoke-lease', lease: 1 }, transaction(remove)].map(grows)).toEqual([
     false,

@@ -23,6 +23,7 @@ async function start(snapshotPolicy: SimClusterOptions['snapshotPolicy'] = {}, n
     snapshotPolicy: { ...POLICY, ...snapshotPolicy },
     valuesRepeat: true,
   });
+
   cluster.start();
   await cluster.pass(1_500);
   const leader = cluster.leader() ?? expect.fail('there is no leader');
@@ -43,8 +44,10 @@ async function start(snapshotPolicy: SimClusterOptions['snapshotPolicy'] = {}, n
         if (ok) left -= 1;
       });
     }
+
     expect(await cluster.until(() => left === 0, 5_000)).toBe(true);
   };
+
   const untilAllHaveOne = async (ms = 10_000) =>
     expect(await cluster.until(() => members.every(hasSnapshot), ms)).toBe(true);
   const expectNone = async (ms: number) =>
@@ -156,11 +159,13 @@ describe('no snapshot is taken', () => {
         carry(message, socket);
       }
     };
+
     await write(BURST);
     for (let step = 0; step < 10; step += 1) {
       follower.replica?.stateExchange.askAll();
       await expectNone(1_000);
     }
+
     expect(follower.replica?.coreStatus().leader).toBe(leader.id);
   });
 
@@ -187,6 +192,7 @@ describe('no snapshot is taken', () => {
         onChange: () => {},
       });
     };
+
     expect([49, 50].map((used) => guardAt(used).hasSpareMemory(0))).toEqual([true, false]);
     using _short = vi.spyOn(GrowthGuard.prototype, 'hasSpareMemory').mockReturnValue(false);
     const { expectNone, write } = await start();

@@ -39,6 +39,7 @@ describe('a replica among others', () => {
           acknowledged: 0,
           after: sequence === 1 ? [] : [sequence - 1],
         };
+
         return world.propose(
           leader,
           encodeKvCommand({ type: 'put', key: 'k', value: '', request }),
@@ -46,9 +47,11 @@ describe('a replica among others', () => {
           { request },
         );
       });
+
       await world.until('the answers', () => answers.every(({ outcome }) => outcome !== null));
       return answers.map(({ outcome }) => (outcome?.ok ? 'ok' : outcome?.error));
     };
+
     expect(await write(2, 1, 3)).toEqual(['OVERLOADED', 'ok', 'OVERLOADED']);
     expect(await write(2, 3, 4)).toEqual(['ok', 'ok', 'ok']);
   });
@@ -59,10 +62,12 @@ describe('a replica among others', () => {
     const answers = Array.from({ length: 100 }, (_, i) =>
       world.propose(leader, put(`k${i}`, `${i}`)),
     );
+
     await world.until(
       'some answers',
       () => answers.filter((each) => each.outcome?.ok).length >= 10,
     );
+
     const acknowledged = answers.flatMap((each, i) => (each.outcome?.ok ? [i] : []));
     for (const { id } of world.members) world.member(id).losePower();
     for (const { id } of world.members) await world.start(id);
@@ -136,6 +141,7 @@ describe('a replica among others', () => {
     const answers = Array.from({ length: 3_000 }, (_, i) =>
       world.propose(first, put(`k${i}`, `${i}`)),
     );
+
     await world.until('all answers', () => answers.every((each) => each.outcome !== null));
     world.member(first).losePower();
     await world.start(first);
@@ -144,6 +150,7 @@ describe('a replica among others', () => {
     replica.read(world.deadline(first, 5_000), () => {
       seen = replica.machine.size;
     });
+
     await world.until('a read', () => seen !== null);
     expect(seen).toBe(3_000);
   });
@@ -163,6 +170,7 @@ describe('a replica among others', () => {
       await world.until('an answer', () => answer.outcome !== null);
       outcomes.push(answer.outcome?.ok === false ? answer.outcome.error : 'applied');
     }
+
     // Callers that the deposed leader can still answer get a definite outcome; the others have got
     // an unknown one.
     expect(outcomes).toEqual(['NOT_LEADER', 'UNKNOWN_OUTCOME']);
@@ -210,6 +218,7 @@ describe('a replica among others', () => {
       await world.until('it to apply them', () => world.replica(behind).appliedIndex >= entries);
       return world.now - startedAt;
     };
+
     await msToApply(1);
     const turns = Math.floor((12_000 - 4_096) / 512);
     expect(await msToApply(12_000 - 4_096)).toBeGreaterThanOrEqual(2 * turns);
@@ -224,6 +233,7 @@ describe('a replica among others', () => {
         if (path.includes('/snap/')) snapshotWriters.add(id);
       },
     });
+
     const { leader, behind } = await withOneBehind(8_000, world);
     world.linkMs = 100;
     const heardAgo = (): number =>
@@ -231,14 +241,17 @@ describe('a replica among others', () => {
         .replica(leader)
         .coreStatus()
         .peers.find(({ id }) => id === behind)?.heardAgoMs ?? Number.POSITIVE_INFINITY;
+
     await world.until('its first answer', () => heardAgo() < 50);
     const more = Array.from({ length: 3_000 }, (_, i) =>
       world.propose(leader, put(`m${i}`, 'v'), 60_000),
     );
+
     await world.until('all answers', () => more.every(({ outcome }) => outcome?.ok));
     expect(world.replica(leader).appliedIndex - world.replica(behind).appliedIndex).toBeGreaterThan(
       4_096,
     );
+
     expect(snapshotWriters.has(leader)).toBe(false);
     await world.until('it to catch up', () => snapshotWriters.has(leader));
     expect(world.replica(leader).appliedIndex - world.replica(behind).appliedIndex).toBeLessThan(
@@ -255,6 +268,7 @@ describe('a replica among others', () => {
       opened.outcome?.ok && opened.outcome.reply.type === 'session'
         ? opened.outcome.reply.session
         : 0;
+
     const request = { session, sequence: 1, acknowledged: 0 };
     const data = encodeKvCommand({ type: 'put', key: 'a', value: '1', request });
     const first = world.propose(leader, data, 5_000, { request });
@@ -263,6 +277,7 @@ describe('a replica among others', () => {
     expect(second.outcome?.ok && second.outcome.reply).toEqual(
       first.outcome?.ok && first.outcome.reply,
     );
+
     expect(world.replica(leader).machine.get('a')?.version).toBe(1);
   });
 
@@ -320,10 +335,12 @@ describe('a replica among others', () => {
     const answers = Array.from({ length: 10_000 }, (_, i) =>
       world.propose(leader, put(`k${i}`, 'v')),
     );
+
     await world.until('all answers', () => answers.every((each) => each.outcome !== null));
     const refused = answers.filter(
       ({ outcome }) => outcome?.ok === false && outcome.error === 'OVERLOADED',
     ).length;
+
     const accepted = answers.filter(({ outcome }) => outcome?.ok).length;
     expect(refused).toBeGreaterThan(0);
     expect(refused + accepted).toBe(answers.length);

@@ -129,12 +129,14 @@ describe('the room for replies', () => {
       countOnly: false,
       reverse: false,
     };
+
     const compares = [{ key: 'large', target: 'version', result: 'equal', operand: 0 }] as const;
     if (type === 'cas') {
       leader.swap(request, 1, 'large');
     } else {
       leader.append({ type, compares, success: [], failure: [{ type: 'range', query }], request });
     }
+
     leader.commit();
     expect(leader.keeps(request)).toBe(true);
   });

@@ -16,6 +16,7 @@ it.each([1, 3])(
           await pause(100);
           longestWaitMs = Math.max(longestWaitMs, leader.replica?.gauges.waits().diskMs ?? 0);
         }
+
         await Promise.all(puts);
         expect([cluster.elections, errors]).toEqual([elections, []]);
         expect(longestWaitMs, 'the status reports the wait for one write').toBeLessThan(1_000);

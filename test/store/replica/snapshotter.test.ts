@@ -41,6 +41,7 @@ function takenAt(
     time: 0 as SnapshotMetadata['time'],
     configuration,
   });
+
   const store = {
     get newest() {
       return newest;
@@ -63,6 +64,7 @@ function takenAt(
     },
     retire: () => {},
   } as unknown as SnapshotStore;
+
   const log = {
     get commitIndex() {
       return applied;
@@ -73,6 +75,7 @@ function takenAt(
     unitsAt: () => null,
     snapshotHead: head,
   };
+
   const nothing = (): void => {};
   const parts = { id: asNodeId('n1'), store, logStore: { compact: nothing }, policy, log };
   const snapshotter = new Snapshotter({
@@ -86,6 +89,7 @@ function takenAt(
     onSnapshotError: nothing,
     onHistoryLost: nothing,
   });
+
   const machine = new KvMachine();
   vi.spyOn(machine, 'size', 'get').mockReturnValue(keys);
   for (let index = 1; index <= entries; index += 1) {
@@ -96,6 +100,7 @@ function takenAt(
     );
     snapshotter.takeIfDue(machine, applied);
   }
+
   return taken;
 }
 
@@ -180,6 +185,7 @@ describe('snapshots and the log', () => {
         pending.push({ name, args });
         return () => {};
       };
+
     const out: unknown[] = [];
     const tell = (what: unknown): number => out.push(what);
     const log = {
@@ -188,6 +194,7 @@ describe('snapshots and the log', () => {
       unitsAt: () => 10,
       snapshotHead: (index: number): object | null => ({ last: { index } }),
     };
+
     const store = {
       newest: null,
       write: later('write'),
@@ -198,6 +205,7 @@ describe('snapshots and the log', () => {
       receive: later('receive'),
       retire: later('retire'),
     };
+
     const manager = new Snapshotter({
       store,
       log,
@@ -211,6 +219,7 @@ describe('snapshots and the log', () => {
       onSnapshotError: tell,
       onHistoryLost: tell,
     } as never);
+
     const finish = (name: string, ...result: unknown[]): unknown => {
       const { args = [], name: oldest } = pending.shift() ?? {};
       expect(oldest).toBe(name);
@@ -219,6 +228,7 @@ describe('snapshots and the log', () => {
       );
       return args[0];
     };
+
     return {
       manager,
       store,
@@ -268,6 +278,7 @@ describe('snapshots and the log', () => {
       manager.receivePiece({ snapshot, data: '' } as never);
       finish('receive', ...result);
     }
+
     consider(0);
     expect(manager.restored(snapshot)).toBe(machine);
     finish('retire', error, null);
@@ -275,6 +286,7 @@ describe('snapshots and the log', () => {
       [error, { next: 3 }, { type: 'snapshot-received' }, error],
       [],
     ]);
+
     log.commitIndex = 20;
     consider(20);
     expect(manager.restored(snapshot)).toBeNull();
@@ -332,11 +344,13 @@ describe('snapshots and the log', () => {
       consider(20);
       finish('write', ...result);
     }
+
     expect(out).toMatchObject([
       error,
       { type: 'snapshot-taken' },
       { type: 'snapshot-unreadable', to: 'n2' },
     ]);
+
     send();
     expect(pending.map(({ name }) => name)).toEqual(['retire', 'read']);
   });

@@ -63,6 +63,7 @@ describe('a replica whose state differs from the majority', () => {
     expect(world.replica(odd).stateExchange.divergence?.from.toSorted()).toEqual(
       [leader, even].toSorted(),
     );
+
     expect(await readHere(world, odd)).toEqual({ ok: false, error: 'NOT_LEADER' });
     expect(await readHere(world, even)).toEqual({ ok: true });
     await write(world, leader, 'third');
@@ -93,6 +94,7 @@ describe('a replica whose state differs from the majority', () => {
     const next = await world.elect();
     const other = followers.find((id) => id !== next) as NodeId;
     await write(world, next, 'by the next');
+
     // The log of the one that is left is as long, and still it must not win with this vote.
     world.member(next).crash();
     world.replica(leader).campaign();
@@ -158,6 +160,7 @@ describe('replicas that differ without a majority on either side', () => {
       const { stopped: isStopped, from } = world.replica(id).stateExchange.divergence ?? {};
       expect([isStopped, from]).toEqual([false, odd.includes(id) ? even : odd.toSorted()]);
     }
+
     expect(world.leader()).toBe(leader);
   });
 
@@ -170,6 +173,7 @@ describe('replicas that differ without a majority on either side', () => {
     await world.until('both say so', () =>
       [leader, odd].every((id) => world.replica(id).stateExchange.divergence !== null),
     );
+
     world.member(odd).crash();
     await world.start(odd);
     await world.until('both are fine', () =>
@@ -186,6 +190,7 @@ describe('replicas that differ without a majority on either side', () => {
     await world.until('both say so', () =>
       [leader, odd].every((id) => world.replica(id).stateExchange.divergence?.stopped === false),
     );
+
     await world.start(away);
     await world.until('it stops', () => stopped(world, odd), 12_000);
     await world.until(
@@ -233,6 +238,7 @@ describe('the places of the log that are compared', () => {
         data: '',
       };
     });
+
     const placesFrom = (start: number): readonly number[] => {
       const comparison = new StateComparison();
       const last = log[start - 1];
@@ -242,6 +248,7 @@ describe('the places of the log that are compared', () => {
         return comparison.takeDue()?.index ?? [];
       });
     };
+
     const whole = placesFrom(0);
     expect(whole.length).toBeGreaterThan(30);
     for (const start of [1, 100, 777, 1_999]) {
@@ -264,6 +271,7 @@ describe('a vote request to a replica that has stopped', () => {
           ? [event.refusal]
           : [],
       );
+
     await world.until('a refusal', () => refusals().length > 0);
     expect(refusals()).toContain('repairing');
   });

@@ -88,6 +88,7 @@ describe('the turns of a member', () => {
       1,
       [],
     ]);
+
     clock.turnsOf.arm(asMillis(120));
     expect(clock.timers).toEqual([140]);
   });

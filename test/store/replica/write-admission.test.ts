@@ -14,11 +14,13 @@ function after(
     admission.appended(now, UNITS);
     admission.update(now, UNITS);
   };
+
   for (const ms of transfersMs) {
     append();
     now += ms;
     admission.update(now, 0);
   }
+
   now += idleMs;
   append();
   return { admission, now };

@@ -15,11 +15,13 @@ function work(disk: CrashableMemoryDisk, seed: number, batches: number, closing 
   const world = new LogWorld();
   const { store } = openOn(disk);
   if (store === null) return world;
+
   for (let i = 0; i < batches; i += 1) {
     world.append(store, world.randomBatch(random));
     if (random.next() < 0.6) disk.run();
     if (disk.crashed) return world;
   }
+
   disk.run();
   if (closing) store.close(() => {});
   disk.run();
@@ -30,13 +32,16 @@ function work(disk: CrashableMemoryDisk, seed: number, batches: number, closing 
 function checkNextLife(disk: CrashableMemoryDisk, world: LogWorld, seed: number): string | null {
   const first = openOn(disk);
   if (first.recovered === null || first.store === null) return `refused: ${first.error?.message}`;
+
   const wrong = world.objection(first.recovered);
   if (wrong !== null) return wrong;
+
   const next = new LogWorld(stateOf(first.recovered));
   const random = createSeededRandom(seed + 1);
   for (let i = 0; i < 4; i += 1) next.append(first.store, next.randomBatch(random));
   disk.run();
   if (next.acknowledged !== 4) return `not writable: ${next.errors[0]?.message}`;
+
   // The hardest loss: nothing is there but what was synced, in this life or the one before.
   const second = openOn(disk.afterPowerLoss(random, 0));
   return second.recovered === null
@@ -76,6 +81,7 @@ describe('a crash', () => {
         }
       }
     }
+
     expect(failures).toEqual([]);
     expect(cases).toBeGreaterThan(seeds * 250);
   }, 30_000);
@@ -109,6 +115,7 @@ describe('a crash', () => {
         }
       }
     }
+
     expect(failures).toEqual([]);
     expect(torn).toBeGreaterThan(seeds / 10);
   }, 30_000);
@@ -132,6 +139,7 @@ describe('a crash', () => {
       expect(next.peek(`/data/wal/${segment}`)).toHaveLength(Number(from));
       return;
     }
+
     expect.unreachable('no seed tore a batch');
   });
 });

@@ -41,6 +41,7 @@ function image(seed: number, batches = 20): Image {
       earlier = disk.copy();
     }
   }
+
   disk.run();
   return { disk: disk.copy(), earlier, world };
 }
@@ -143,12 +144,14 @@ const DAMAGES: Readonly<Record<string, Damage>> = {
       random,
       segments(disk).filter((each) => records(disk.peek(each)).length > 1),
     );
+
     const bytes = disk.peek(path);
     const all = records(bytes);
     const place = random.integer(0, all.length - 1);
     const a = all[place];
     const b = all[place + 1];
     if (a === undefined || b === undefined) return 'none';
+
     const swapped = Buffer.concat([bytes.subarray(b.at, b.end), bytes.subarray(a.at, a.end)]);
     swapped.copy(bytes, a.at);
     return `${path} ${a.at} and ${b.at}`;
@@ -187,6 +190,7 @@ function verdict(
   if (!(error instanceof StorageError)) {
     return { wrong: `not a StorageError: ${error?.stack}`, refused: true };
   }
+
   return {
     wrong:
       error.kind === 'corrupt' || error.kind === 'suspect' || error.kind === 'foreign'
@@ -222,6 +226,7 @@ describe('damage', () => {
           }
         }
       }
+
       expect(failures).toEqual([]);
       expect(refusals).toBeGreaterThan((seeds * 50) / 24);
     }, 30_000);
@@ -254,6 +259,7 @@ describe('damage', () => {
         if (error instanceof StorageError && error.kind === 'suspect') suspects += 1;
       }
     }
+
     expect(failures).toEqual([]);
     expect(suspects).toBeGreaterThan(seeds / 2);
   }, 30_000);

@@ -44,6 +44,7 @@ function launch(
       console.log('held', coversContainers);
       setInterval(() => {}, 1000);
     } catch (error) { console.log(error.name, error.pid, error.message); }`;
+
   const [command = '', ...words] = [
     ...before,
     process.execPath,
@@ -51,10 +52,12 @@ function launch(
     '--eval',
     program,
   ];
+
   const child = spawn(command, words, {
     env: { ...process.env, NODE_COMPILE_CACHE: COMPILE_CACHE },
     stdio: ['ignore', 'pipe', 'inherit'],
   });
+
   children.push(child);
   return { child, said: once(child.stdout ?? child, 'data').then(String) };
 }
@@ -85,10 +88,12 @@ describe('the lock of a directory', () => {
     await expect(acquireDirectoryLock(join(dir, 'data'), 'node')).rejects.toBeInstanceOf(
       DirectoryLockHeldError,
     );
+
     await expect(acquireDirectoryLock(join(dir, 'alias'), 'node')).rejects.toMatchObject({
       pid: process.pid,
       directory: join(dir, 'alias'),
     });
+
     await Promise.all([lock.release(), lock.release()]);
     await (await acquireDirectoryLock(join(dir, 'data'), 'node')).release();
   });
@@ -124,6 +129,7 @@ describe('the lock of a directory', () => {
         timeout: 10_000,
       })
       .toMatch(/T/);
+
     // A paused process does not answer on its socket.
     const pid = LOCK_KIND === 'file' ? child.pid : null;
     await expect(acquireDirectoryLock(dir, 'node')).rejects.toMatchObject({
@@ -166,6 +172,7 @@ describe('the lock of a directory', () => {
   it('leaves nothing special behind, and nothing that a copy of the folder would inherit', async () => {
     const lock = await acquireDirectoryLock(dir, 'node');
     const copy = `${dir}-copy`;
+
     // A live socket comes out as a dead one.
     spawnSync('cp', ['-a', dir, copy]);
     await (await acquireDirectoryLock(copy, 'node')).release();
@@ -173,6 +180,7 @@ describe('the lock of a directory', () => {
     for (const name of await readdir(dir)) {
       expect((await lstat(join(dir, name))).isFile()).toBe(true);
     }
+
     await rm(copy, { recursive: true });
     await cp(dir, copy, { recursive: true });
     await (await acquireDirectoryLock(copy, 'node')).release();
@@ -213,6 +221,7 @@ describe.runIf(process.platform === 'linux')('the lock of a directory on Linux',
       name: 'DirectoryLockHeldError',
       pid: 4_711,
     });
+
     older.close();
     await once(older, 'close');
     await (await acquireDirectoryLock(dir, 'node')).release();
@@ -224,12 +233,14 @@ describe.runIf(process.platform === 'linux')('the lock of a directory on Linux',
   }, async () => {
     const inside = await holder(dir, CONTAINER);
     const refusal = await acquireDirectoryLock(dir, 'node').catch((error: unknown) => error);
+
     // Its process id belongs to another process here.
     expect(refusal).toMatchObject({ name: 'DirectoryLockHeldError', pid: null });
     expect(String(refusal)).toContain('of another container');
     expect(await launch(dir, CONTAINER).said).toMatch(
       /^DirectoryLockHeldError null .* of another container/,
     );
+
     await end(inside);
     const outside = await holder(dir);
     outside.kill('SIGSTOP');

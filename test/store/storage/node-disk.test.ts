@@ -99,11 +99,13 @@ describe('the log on a real disk', () => {
         error === null ? resolve(created) : reject(error),
       ),
     );
+
     await rename(before, after);
     const step = (run: (done: ErrorFirstCallback) => void): Promise<void> =>
       new Promise((resolve, reject) =>
         run((error) => (error === null ? resolve() : reject(error))),
       );
+
     await step((done) => file.writeDurably(Buffer.from('one'), 0, done));
     await step((done) => file.write(Buffer.from('three'), 3, done));
     await step((done) => file.writeDurably(Buffer.from('two'), 3, done));
@@ -118,6 +120,7 @@ describe('the log on a real disk', () => {
       (await new Promise<DiskFile | null>((resolve) =>
         nodeFsDisk.create(join(dir, 'file'), (_, created) => resolve(created)),
       )) ?? expect.unreachable();
+
     const refuse = (_path: string, _flags: number, done: ErrorFirstCallback): void =>
       done(new Error('EMFILE'));
     const reopen = vi.spyOn(fs, 'open').mockImplementation(refuse as never);
@@ -127,10 +130,12 @@ describe('the log on a real disk', () => {
       syncBuiltinESMExports();
       await new Promise((resolve) => file.close(resolve));
     });
+
     const sync = vi.spyOn(file, 'sync');
     expect(
       await new Promise((resolve) => file.writeDurably(Buffer.from('one'), 0, resolve)),
     ).toBeNull();
+
     expect(sync).toHaveBeenCalledOnce();
     expect(await readFile(file.path, 'utf8')).toBe('one');
   });

@@ -41,6 +41,7 @@ function append(
     kind: 'command' as const,
     data,
   }));
+
   store.append(
     {
       hardState: { term: asTerm(t), votedFor: null, repairFrom: null },
@@ -49,6 +50,7 @@ function append(
     },
     () => {},
   );
+
   disk.run();
 }
 
@@ -253,6 +255,7 @@ describe('after a failed sync', () => {
     const disk = new CrashableMemoryDisk();
     const { store } = openOn(disk);
     if (store === null) throw new Error('not opened');
+
     disk.fault = (operation, path) =>
       operation === 'sync' && path === '/data/meta-a' ? createSimFileSystemError('EIO') : null;
     const vote = { term: asTerm(3), votedFor: asNodeId('n2'), repairFrom: null };

@@ -60,6 +60,7 @@ function harm(disk: CrashableMemoryDisk, random: RandomSource): string {
     }
     done.push(`${path} ${at} to ${end} (${how})`);
   }
+
   return done.join(', ');
 }
 
@@ -87,13 +88,16 @@ function judge(
     return { wrong: outcome === 'vote' ? null : outcome, outcome };
   }
   if (recovered.damage === null) return { wrong: world.objection(recovered), outcome: 'whole' };
+
   const missing = recovered.damage.quarantined.filter((path) => !disk.paths().includes(path));
   if (missing.length > 0) {
     return { wrong: `not in quarantine: ${missing.join()}`, outcome: 'repair' };
   }
+
   const stands =
     !reopens ||
     isSame(recovered, openAmongOthers(disk.afterPowerLoss(createSeededRandom(1), 0)).recovered);
+
   return {
     wrong: stands
       ? world.objectionToRepair(recovered)
@@ -129,6 +133,7 @@ describe('random bytes in any file', () => {
         outcomes.set(outcome, (outcomes.get(outcome) ?? 0) + 1);
       }
     }
+
     expect(failures).toEqual([]);
     expect(outcomes.get('repair')).toBeGreaterThan((IMAGES * ROUNDS) / 4);
     expect(outcomes.get('whole')).toBeGreaterThan((IMAGES * ROUNDS) / 20);
@@ -187,6 +192,7 @@ describe('a crash while a log is mended', () => {
         }
       }
     }
+
     expect(failures).toEqual([]);
     expect(cases).toBeGreaterThan((seeds * 500) / 12);
   }, 120_000);
@@ -237,6 +243,7 @@ it.each([
     }
     return null;
   };
+
   const { error, recovered } = openAmongOthers(disk);
   expect(error).toBeNull();
   expect(recovered?.damage?.quarantined).toHaveLength(1);

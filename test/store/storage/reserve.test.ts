@@ -18,6 +18,7 @@ function copyOnWrite() {
   reserve.open();
   disk.run();
   const held = (): number => disk.peek(`/data/${DISK_RESERVE_FILE_NAME}`).length;
+
   /** What others take as soon as it is free. */
   let taken = 0;
   disk.fault = (operation) =>
@@ -35,6 +36,7 @@ function copyOnWrite() {
     disk.run();
     return outcome;
   };
+
   return { held, write };
 }
 

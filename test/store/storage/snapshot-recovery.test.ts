@@ -106,6 +106,7 @@ describe('a start', () => {
       ...entry(i + 1, 2),
       data: `c${i + 1}`,
     }));
+
     for (let i = 0; i < count; i += 500) {
       log.store.append(
         { hardState: null, entries: entries.slice(i, i + 500), commit: asLogIndex(i) },
@@ -113,6 +114,7 @@ describe('a start', () => {
       );
       disk.run();
     }
+
     take(disk, log, count - 100);
     const { recovered } = opened(disk.afterProcessCrash());
     expect(recovered.offset).toEqual({ index: 299, term: 2 });
@@ -133,6 +135,7 @@ describe('a start', () => {
         ...entry(i + 1, 2),
         data: `c${i + 1}`,
       }));
+
       for (let i = 0; i < count; i += 50) {
         log.store.append(
           { hardState: null, entries: entries.slice(i, i + 50), commit: asLogIndex(i) },
@@ -140,6 +143,7 @@ describe('a start', () => {
         );
         disk.run();
       }
+
       take(disk, log, count - 100);
       return { disk: disk.afterProcessCrash(), count };
     }
@@ -149,6 +153,7 @@ describe('a start', () => {
       const all = segments(disk);
       const log = opened(disk);
       expect(log.recovered.offset.index).toBe(count - 100 - LIMITS.logTailKept - 1);
+
       // The header of each, and all of those that are needed.
       const reads = all.map((path) => disk.trace.filter((step) => step === `read ${path}`).length);
       expect(new Set(reads)).toEqual(new Set([1, 2]));
@@ -188,6 +193,7 @@ describe('a start', () => {
         last: count,
         damaged: false,
       });
+
       const after = disk.copy();
       after.flip(all.at(-2) ?? '', 300, 1);
       const repairing = opened(after);
@@ -195,11 +201,13 @@ describe('a start', () => {
         0,
         after.trace.findIndex((step) => step.startsWith('create')),
       );
+
       for (const path of all) {
         expect(untilChanged.filter((step) => step === `read ${path}`).length, path).toBeGreaterThan(
           1,
         );
       }
+
       expect(repairing.recovered.damage).not.toBeNull();
       expect(repairing.recovered.hardState.repairFrom).toBe(6);
     });
@@ -231,6 +239,7 @@ describe('a start', () => {
       kind: 'corrupt',
       message: expect.stringContaining('no snapshot covers the earlier entries'),
     });
+
     const repairing = opened(next);
     expect(summary(repairing)).toEqual({ snapshot: 0, offset: 0, last: 0, damaged: true });
     expect(repairing.recovered.hardState.repairFrom).toBe(6);
@@ -244,6 +253,7 @@ describe('a start', () => {
       sizeBytes: 0,
       hash: '',
     };
+
     let cases = 0;
     for (let steps = 0; ; steps += 1) {
       const disk = new CrashableMemoryDisk();
@@ -270,6 +280,7 @@ describe('a start', () => {
       }
       if (!disk.crashed) break;
     }
+
     expect(cases).toBeGreaterThan(5);
   });
 
@@ -287,6 +298,7 @@ describe('a start', () => {
       disk.run();
       return disk;
     };
+
     let steps = 1;
     while (whole(ended(steps)).length === 0) steps += 1;
     const next = ended(steps).afterProcessCrash();
@@ -318,6 +330,7 @@ it('keeps the entries after a received snapshot, although older entries still wa
   take(disk, log, 50, 4);
   const reset = log.snapshots.newest ?? expect.unreachable();
   const errors: unknown[] = [];
+
   // The first batch occupies the disk, so the other two wait together.
   for (const batch of [
     { entries: [entry(4, 2)] },
@@ -328,6 +341,7 @@ it('keeps the entries after a received snapshot, although older entries still wa
       errors.push(error),
     );
   }
+
   disk.run();
   expect(errors).toEqual([null, null, null]);
   expect(summary(opened(disk.afterProcessCrash()))).toEqual({

@@ -29,9 +29,11 @@ function open(
       opened.push(log);
     },
   );
+
   disk.run();
   const [log] = opened;
   if (log === undefined) throw new Error('the log was not opened');
+
   return log;
 }
 
@@ -112,6 +114,7 @@ describe('a start with a snapshot', () => {
       snapshot: 4,
       isDamaged: false,
     };
+
     expect(startOf(disk)).toEqual(anew);
     open(disk);
     expect(startOf(disk), 'once more').toEqual(anew);

@@ -102,6 +102,7 @@ describe('a frame', () => {
       '\0',
       '\ud800',
     );
+
     fc.assert(
       fc.property(
         fc.oneof(

@@ -134,14 +134,17 @@ describe('values of any bytes', () => {
     for (const fields of [{ value: '' }, { base64: '' }, { base64: bytes(LIMITS.valueBytes) }]) {
       expect(refusalOf(method, params(fields))).not.toBeInstanceOf(Error);
     }
+
     const at = where === '' ? 'params' : where;
     expect(refusalOf(method, params({}))).toMatchObject({
       kind: 'INVALID_PARAMS',
       message: `${at}: \`value\` is missing`,
     });
+
     expect(refusalOf(method, params({ value: '', base64: '' }))).toMatchObject({
       kind: 'INVALID_PARAMS',
     });
+
     expect(refusalOf(method, params({ base64: '/w=' }))).toMatchObject({ kind: 'INVALID_PARAMS' });
     for (const more of [1, 2, 3]) {
       expect(refusalOf(method, params({ base64: bytes(LIMITS.valueBytes + more) }))).toMatchObject({

@@ -77,6 +77,7 @@ describe('a message between peers', () => {
       ),
       fc.constant('__proto__'),
     );
+
     fc.assert(
       fc.property(messages, fc.nat(), junk, (message, pick, value) => {
         const { method, params } = encodeRaftMessage(message);
@@ -85,8 +86,10 @@ describe('a message between peers', () => {
         const without = Object.fromEntries(
           Object.entries(params).filter(([other]) => other !== name),
         );
+
         expect(decodeRaftMessage(method, { ...params, [name]: value }, FROM, TO).ok).toBe(false);
         expect(decodeRaftMessage(method, without, FROM, TO).ok).toBe(false);
+
         // A hello may grow; all others are fixed for good.
         expect(decodeRaftMessage(method, { ...params, added: value }, FROM, TO).ok).toBe(
           method === 'raft.hello',
@@ -120,6 +123,7 @@ describe('a message between peers', () => {
       leaderCommit: 0,
       readRound: 0,
     };
+
     const text = JSON.stringify({ jsonrpc: '2.0', method: 'raft.appendEntries', params });
     expect(parseRpcFrame(text, PEER_FRAME_LIMITS).type).toBe('calls');
     expect(decodeRaftMessage('raft.appendEntries', params, FROM, TO)).toMatchObject({ ok: true });

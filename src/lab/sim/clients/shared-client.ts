@@ -64,6 +64,7 @@ export class SharedClient {
         ? this.#sendWrite(send, method, params as SessionRequestId, timeoutMs)
         : send(method, params, timeoutMs);
     };
+
     this.kv = this.machine.connect((node, send) => answerFillers(node, tap(node, send)), {
       sessionWindow: options.sessionWindow,
       maxRunningCalls: options.maxRunningCalls,

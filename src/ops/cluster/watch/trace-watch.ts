@@ -90,6 +90,7 @@ export class TraceWatch implements MessageFeed {
       tap.onFailure(node.refusal);
       return () => {};
     }
+
     node.tap = tap;
     const answered = this.#subscribe(id, node);
     if (!node.wasTapped) tap.onFirstRequest?.(answered);

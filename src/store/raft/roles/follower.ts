@@ -293,6 +293,7 @@ export class RaftFollower extends RaftRoleHandler {
       hint: { index: hint.index, term: hint.term },
       readRound,
     } as const;
+
     if (waitsForDisk) outbox.sendAfterPersist(reply);
     else outbox.send(reply);
     this.#sendLeasePromise(request);

@@ -32,6 +32,7 @@ it('lists the clients, and the menu injects a fault into the one under the curso
     { capabilities: new Set<DriverCapability>(['link-faults', 'client-faults']) },
     driver,
   );
+
   const text = await session.press('C');
   expect(text).toMatch(/billing +n2 .* 42 .* 3 +7 +1/);
   expect(text).toContain('The clients of n3 are not listed: it is paused.');
@@ -61,6 +62,7 @@ it.each([
       cursor: null,
       signal: new AbortController().signal,
     });
+
     expect(lines.join('\n')).toContain(note);
     expect(
       await new ConsoleSession({}, { ...new FakeDriver(), clients: list }).press('C'),

@@ -34,12 +34,14 @@ describe.each([
       'defragmentation',
       'alarms',
     ]);
+
     const bench = new ConsoleBench(driver, columns, rows, { writable: false });
     driver.emit({
       node: asNodeId('n2'),
       severity: 'error',
       text: 'alarm NOSPACE: the cluster refuses writes',
     });
+
     const overview = await bench.output.until(
       has(
         'LEADER',
@@ -51,6 +53,7 @@ describe.each([
         'jobs/',
       ),
     );
+
     expectScreen(overview, `databases-${columns}x${rows}`);
     const replication = await bench.type('2', has('REPLICATION from n1', 'IN FLIGHT'));
     expectScreen(replication, `replication-${columns}x${rows}`);
@@ -64,6 +67,7 @@ it('tells members with long names apart, and records no value that is written', 
     /\bn(\d)\b/g,
     'control-plane-frankfurt-$1',
   );
+
   const driver = new FakeDriver(JSON.parse(text));
   driver.isOwner = false;
   driver.dialect = { hidesValues: true };

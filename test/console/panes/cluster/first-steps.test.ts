@@ -65,6 +65,7 @@ it('offers only what the console may do', async () => {
     screenText({ ...state, ...changes })
       .match(/(?<=│ \d\. )\w+/g)
       ?.join(' ') ?? '';
+
   expect(stepsWith({})).toBe('Write Choose Kill Bring');
   expect(stepsWith({ capabilities: new Set() })).toBe('Choose Explain Write');
   expect(stepsWith({ writable: false })).toBe('Choose Explain Allow');

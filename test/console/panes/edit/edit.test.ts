@@ -97,6 +97,7 @@ describe('an edit', () => {
         ? []
         : [{ type: 'put' as const, revision: asRevision(kv.modRevision), kv, origin: null }],
     );
+
     session.store.versions.set('setting', versions);
     expect(await session.press('enter', 'j', 'r')).toContain('+ original');
     expect(session.text).toContain('RESTORE setting');
@@ -161,9 +162,11 @@ describe('a value of several lines', () => {
       'e\u0301',
       ' ',
     );
+
     const text = fc.string({
       unit: fc.oneof(pieces, fc.string({ unit: anyCodePoint, maxLength: 2 })),
     });
+
     await fc.assert(
       fc.asyncProperty(text, text, async (rest, pasted) => {
         const session = await onKey(`first\n${rest}`);

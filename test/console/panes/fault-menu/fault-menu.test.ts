@@ -114,19 +114,23 @@ describe('the fault menu', () => {
       ...usual,
       capabilities: new Set<DriverCapability>([...usual.capabilities, 'client-faults']),
     };
+
     const items = buildFaultMenu(state, selectedNodes(state));
     const flags = Object.values(NODE_FAULTS).flatMap(({ options }) =>
       Object.values(options).map(({ flag }) => `--${flag}`),
     );
+
     const words = items.flatMap(({ line }) => line.split(' '));
     const kinds = Object.keys(PROCESS_AND_LINK_FAULTS).map((kind) =>
       kind === 'client-link' ? 'clients' : kind,
     );
+
     expect(words).toEqual(expect.arrayContaining([...kinds, ...flags]));
     const screen = renderFrame(state, UTF8_GLYPHS).rows.map(plainText).join('\n');
     for (const { key, label } of items.filter(({ isHidden }) => !isHidden)) {
       expect(screen).toContain(`${key}  ${label}`);
     }
+
     expect(screen).not.toContain('add node');
   });
 
@@ -179,6 +183,7 @@ describe('moving in the fault menu', () => {
         'page-up',
       ]),
     ).toBe(false);
+
     expect(acts(['k'])).toBe(true);
   });
 
@@ -264,6 +269,7 @@ it('says what each item does, also for one client', () => {
     'client-faults',
     'defragmentation',
   ]);
+
   const items = [fakeClusterStatus(5), ...Object.values(UNUSUAL_CLUSTERS)].flatMap((status) =>
     status.nodes.flatMap(({ id }) =>
       [undefined, 'web'].flatMap((client) =>
@@ -271,6 +277,7 @@ it('says what each item does, also for one client', () => {
       ),
     ),
   );
+
   expect(items.filter(({ isHidden, about, label }) => !isHidden && about === label)).toEqual([]);
   const aboutOf = (wanted: string): string | undefined =>
     items.find(({ key }) => key === wanted)?.about;

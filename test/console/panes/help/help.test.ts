@@ -37,6 +37,7 @@ it.each(VIEWS.filter(({ onKey }) => onKey === undefined))(
     ]) {
       expect(text).toContain(part);
     }
+
     if (id !== 'overview') return;
     expect(text).toContain('l Right next node');
     expect(cellsOf(state).filter((cell) => text.includes(cell)).length).toBeGreaterThanOrEqual(25);

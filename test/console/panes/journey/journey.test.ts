@@ -79,15 +79,18 @@ it("leaves J to typed text, the fault menu and the user's own binding", async ()
   for (const start of [state, consoleState()]) {
     expect(promptOf(press(start, ['JSON x'], 100).state)).toBe('JSON x');
   }
+
   expect(
     press({ ...state, capabilities: capabilitiesOf(cluster.driver) }, [
       'f',
       'J',
     ]).state.transcript.at(-1)?.line,
   ).toMatch(/^clock/);
+
   const own = await typeWrite(cluster, ':put x 2', {
     keymap: buildKeymap(new Map([['view-log', 'J']])).keymap,
   });
+
   expect(own.text).not.toContain('its journey');
   expect(press(own.state, ['J']).state.view).toBe('log');
 });

@@ -58,11 +58,13 @@ it('undoes a deletion of marked keys, a command and an edit, one after another',
     'x',
     'enter',
   );
+
   expect(await stored()).toEqual({ 'a/2': 'two' });
   for (const value of ['typed', 'one!', 'one']) {
     await session.press('U', 'enter');
     expect(await stored()).toEqual({ ...START, 'a/1': value });
   }
+
   expect(await session.press('U')).toContain('no change');
 });
 
@@ -215,6 +217,7 @@ it('shows and confirms :revert exactly like U', async () => {
     await session.press('enter');
     expect(await stored()).toEqual(START);
   }
+
   expect(screens[0]).toContain('2 keys come back');
   expect(screens[1]).toBe(screens[0]);
 });
@@ -239,6 +242,7 @@ it('warns of a delete that the history cannot hold, and exports its keys first',
   expect(await session.press('4', 'x', 'enter')).toContain(
     'cannot be undone: it makes 130 changes',
   );
+
   await session.press('X', 'ctrl-u', join(dir, 'a.json'), 'enter');
   await expect.poll(() => session.text, { timeout: 20_000 }).toContain('Exported 130 keys');
   expect(await session.press('O')).not.toContain('undoes it');
@@ -256,6 +260,7 @@ it('only exports in a read-only console, and replaces no file', async () => {
   for (const key of ['x', 'c', 'R', 'U']) {
     expect(await session.press(key, 'escape', key)).toContain('Read-only');
   }
+
   await session.press('k');
   vi.stubEnv('HOME', dir);
   onTestFinished(() => void vi.unstubAllEnvs());
@@ -266,6 +271,7 @@ it('only exports in a read-only console, and replaces no file', async () => {
     await session.press('X', 'ctrl-u', '~/a.json', 'enter');
     await expect.poll(() => session.text, { timeout: 20_000 }).toContain(outcome);
   }
+
   expect(JSON.parse(readFileSync(join(dir, 'a.json'), 'utf8'))).toEqual({
     'a/1': 'one',
     'a/2': 'two',

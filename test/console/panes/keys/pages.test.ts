@@ -29,6 +29,7 @@ class Bench {
     for (let i = 0; i < count; i += 1) {
       this.driver.kv.set(`key-${String(i).padStart(6, '0')}`, `v${i}`);
     }
+
     this.state = consoleState({ columns: 80, rows: 24 }, this.driver.status());
     const env = {
       driver: this.driver,
@@ -48,6 +49,7 @@ class Bench {
       record: () => {},
       saveRecording: () => Promise.resolve('recording.ndjson'),
     };
+
     this.#effects = new EffectRunner({ ...env, dispatch: (message) => this.#answer(message) });
   }
 
@@ -163,6 +165,7 @@ describe('the list of keys', () => {
         ? node
         : { ...node, status: { ...node.status, revision: asRevision(51) } },
     );
+
     const data = {
       type: 'data',
       status: { ...status, nodes },
@@ -171,6 +174,7 @@ describe('the list of keys', () => {
       dropped: 0,
       wall: FAKE_NOW,
     } as const;
+
     bench.send({ ...data, now: bench.state.now + 10 });
     await bench.settle();
     expect(bench.asked).toBe(before);
@@ -195,9 +199,11 @@ describe('the list of keys', () => {
         wall: FAKE_NOW,
         now: bench.state.now + 1_500,
       });
+
       await bench.settle();
       return bench.cursorKey;
     };
+
     const remove = () => bench.driver.kv.delete('key-000002');
     const create = () => bench.driver.kv.set('key-000002', 'again');
     await bench.press('4', 'j', 'j');
@@ -226,6 +232,7 @@ describe('the list of keys', () => {
       wall: FAKE_NOW,
       now: bench.state.now + 1_500,
     });
+
     await bench.settle();
     expect(keyList.get(bench.state)).toMatchObject({ total: 300, keyCount: 300, cursor: 299 });
     expect(bench.cursorKey).toBe(last);

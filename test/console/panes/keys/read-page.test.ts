@@ -21,12 +21,15 @@ it('counts closed folders, and opens and closes them in place', async () => {
     ...numbered('users/', 700),
     'zone',
   ]);
+
   expect(session.text).toMatch(
     /KEYS 703 (.|\n)*\+ config\/ \(2\)(.|\n)*\+ users\/ \(700\)(.|\n)*zone/,
   );
+
   expect(await session.press('enter')).toMatch(
     /▸ - config\/(.|\n)* {3}mail(.|\n)* {3}tls\/key +2 .* v (.|\n)*\+ users/,
   );
+
   await session.press('j', 'j', 'j', 'l', 'G');
   expect(cursorOf(session)).toBe('zone');
   expect(await session.press('k', 'h')).toMatch(/mail(.|\n)*▸ \+ users\/ \(700\)(.|\n)*zone/);

@@ -47,6 +47,7 @@ it.each([[['o']], [['/', 'u']]])('stops %j at Esc, and keeps what it has found',
       );
     }
   };
+
   expect(await session.press(...keys)).toContain('Stopped after 1,000 of 2,101 keys');
   expect(keyList.get(session.state).rows).toHaveLength(1_000);
 });

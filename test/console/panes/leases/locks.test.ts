@@ -30,11 +30,13 @@ describe('leases in the console', () => {
     ] as const) {
       await kv.put(key, value, { lease: await kv.grantLease(90_000) });
     }
+
     await bench.type('4', has('1m 29s'));
     const screen = await bench.type('L', has('LOCKS AND ELECTIONS 1'));
     expect(screen).toMatch(
       /jobs +host-a +1m 2\ds +1 +1: host-b|jobs +host-a +1 +1m 2\ds +1: host-b/,
     );
+
     expect(screen).toMatch(/ 1 +1m 2\ds +90s +1 +jobs\/1/);
     await bench.type('\x1b', has('KEYS 1 of 2'));
     await bench.detach();

@@ -29,6 +29,7 @@ async function read(name: string, readingMs = 700) {
         .join('\n');
     },
   });
+
   return { screens, printed };
 }
 

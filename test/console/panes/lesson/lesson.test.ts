@@ -92,6 +92,7 @@ describe.each(['en', 'zh'] as const)('a lesson in %s', (language) => {
       expect(screen).not.toMatch(/nobody|session|lesson:/);
       expectScreen(screen, `lesson-${kind}-${language}-${columns}x${rows}`);
     }
+
     for (const shown of pages) {
       for (const glyphs of [UTF8_GLYPHS, ASCII_GLYPHS]) {
         const { rows: drawn } = renderFrame(
@@ -108,18 +109,22 @@ describe.each(['en', 'zh'] as const)('a lesson in %s', (language) => {
 it('draws the skip list in the middle of its search', async () => {
   const lesson = LESSONS.find(({ name }) => name === 'skip-list');
   if (lesson === undefined) throw new Error('the lesson is missing');
+
   const frames: LessonPage[] = [];
   const env = await VirtualEnvironment.open({ nodes: 1, snapshotEntries: null });
   const [search] = lesson.parts;
   if (search === undefined) throw new Error('the part is missing');
+
   await learn({ ...lesson, parts: [search] }, env, {
     react: (shown) => {
       if (shown.figure !== null) frames.push(shown);
       return choosing(0)(shown);
     },
   });
+
   const middle = frames.find(({ caption }) => caption.startsWith('Comparison 2'));
   if (middle === undefined) throw new Error('the search is not drawn step by step');
+
   expectScreen(
     text(
       send(consoleState(undefined, loadScene('idle').status), { type: 'lesson', shown: middle })
@@ -178,6 +183,7 @@ describe('the keys of a lesson', () => {
     expect(own.map(({ left }) => left)).toEqual(
       lessonKeys(state.lesson?.shown.kind ?? 'ask', false).map(({ key }) => key),
     );
+
     const at = own.findIndex(({ left }) => left === 'Q');
     const help = {
       type: 'help',
@@ -187,6 +193,7 @@ describe('the keys of a lesson', () => {
       cursor: at,
       entryId: null,
     } as const;
+
     const { state: closed, effects } = press({ ...state, overlay: help }, ['enter']);
     expect(closed.overlay).toBeNull();
     expect(effects).toEqual([{ type: 'lesson', input: null }]);

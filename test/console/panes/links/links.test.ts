@@ -78,6 +78,7 @@ describe('the link under the cursor', () => {
       'link n1 n2 --delay 10ms --instead',
       'link n1 n3 --delay 10ms --instead',
     ]);
+
     for (const key of ['escape', 'u']) {
       const dropped = press(links(), ['+', key]);
       expect(dropped.state.flash?.text).toBe('The link is unchanged.');
@@ -99,10 +100,12 @@ describe('the link under the cursor', () => {
       now: 2_000,
       wall: FAKE_NOW,
     } as const;
+
     const seen = send(first.state, {
       ...data,
       status: { ...fakeClusterStatus(5), faults: [fault] },
     }).state;
+
     expect(sent(settled(press(seen, ['+'])))).toEqual(['link n1 n2 --delay 60ms --instead']);
   });
 

@@ -56,10 +56,12 @@ describe('a cell of the log matrix', () => {
       count: 2,
       terms: [1, 3],
     });
+
     const log = (columns: number, rows: number): string =>
       renderFrame({ ...consoleState({ columns, rows }, status), view: 'log' }, UTF8_GLYPHS)
         .rows.map(plainText)
         .join('\n');
+
     expect(log(120, 40)).toContain('conflicts with committed entries');
     expect(log(80, 24)).toMatch(/n3 .*\[✗ ?T1 ?\] \[✗ ?T3 ?\]/);
     expect(log(120, 40)).toMatch(/ 2 +1 +· +· +n3 .*\n.* 2 +2 +n1 n2 · /);
@@ -148,13 +150,16 @@ describe('an entry in words', () => {
     for (const id of ['n3', 'n4', 'n5']) {
       status = withNode(status, id, {}, { durableIndex: asLogIndex(id === 'n3' ? 5 : 9) });
     }
+
     const state = consoleState(undefined, status);
     expect(describeStatus(state, 10)).toEqual([
       'Not committed yet: on n1 and n2, 1 short of a majority; n3, n4 and n5 are writing it. Waiting for n3, n4 or n5.',
     ]);
+
     expect(describeStatus(state, 9)).toEqual([
       'Committed: on n1, n2, n4 and n5; n3 is writing it.',
     ]);
+
     const text = renderFrame(state, UTF8_GLYPHS).rows.map(plainText).join('\n');
     expect(text).toMatch(/n3 .*\[ *T1 *\] 4 behind/);
   });

@@ -15,10 +15,12 @@ function askWhy(second: Readonly<Record<string, number>>): string {
       message: { kind: 'append-reply', from: asNodeId('n2'), to: asNodeId('n1'), fields },
     });
   }
+
   const { state } = send(
     { ...consoleState(), view: 'messages' },
     { type: 'trace', trace: log.trace },
   );
+
   return screenText(press(state, ['up', 'w']).state);
 }
 

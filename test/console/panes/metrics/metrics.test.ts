@@ -70,6 +70,7 @@ it("plots the calls of etcd's API at all nodes, also over a restart", () => {
       {},
       { etcdApi: { url: '', connections: 1, watches: 0, calls: { Put, Range: 5 } } },
     );
+
   let metrics = NO_METRICS;
   for (const [at, [n1 = 0, n2 = 0]] of [
     [100, 500],
@@ -82,11 +83,13 @@ it("plots the calls of etcd's API at all nodes, also over a restart", () => {
       FAKE_NOW + (at - 2) * 1_000,
     );
   }
+
   expect(metrics.samples.map(({ etcdCallsPerSecond }) => etcdCallsPerSecond)).toEqual([40, 17]);
   const rows = renderMetricsView(
     { ...consoleState(), metrics },
     { width: 80, height: 20 },
     UTF8_GLYPHS,
   );
+
   expect(rows.map(plainText).join('')).toContain('ETCD CALLS PER SECOND 17');
 });

@@ -89,12 +89,14 @@ it('draws no value for a node that is down, paused, late or without syncs', () =
     (all, change, i) => withNode(all, `n${i + 2}`, change),
     withNode(healthy(), 'n5', {}, timings(null)),
   );
+
   expect(plotRows(watch(status), 'DISK SYNC').slice(2)).toEqual([
     'n2      down',
     'n3    paused',
     'n4 no answer',
     'n5  no syncs',
   ]);
+
   const stopped = withNode(healthy(1), 'n1', { state: 'down' });
   expect(dashboard({ ...watch(healthy(1)), status: stopped })).toMatch(/DISK SYNC TIME ─/);
 });
@@ -107,6 +109,7 @@ it('names the percentile of an older node, and says what a node does not report'
     {},
     { sync: { p50Ms: 1, p99Ms: 9, maxMs: 20, count: 90 }, ...unmeasured },
   );
+
   expect(plotRows(watch(older), 'DISK SYNC')[2]).toMatch(/^n2 {3}p99 9ms ▂+$/);
   expect(plotRows(watch(older), 'MEMORY')[2]).toBe('n2   unknown not reported');
   const etcd = watch(withNode(healthy(1), 'n1', {}, unmeasured));
@@ -156,6 +159,7 @@ it.each([1, 5, 9])('fills each size exactly with %i nodes that have long names',
     ...rest,
     nodes: nodes.map((node) => ({ ...node, id: asNodeId(`store-${node.id}-eu-central-example`) })),
   });
+
   for (const [width, height] of [
     [38, 7],
     [58, 14],
@@ -169,6 +173,7 @@ it.each([1, 5, 9])('fills each size exactly with %i nodes that have long names',
     expect(Math.max(...rows.map(rowWidth))).toBe(width);
     if (height > 7) expect(textOf(rows)).toMatch(/\S+ +80ms #+/);
   }
+
   expect(dashboard(state)).toMatch(/DISK SYNC TIME \S+ 80ms/);
 });
 
@@ -185,11 +190,13 @@ it('keeps the plots out of the first view below the large size, and out of Fault
     screenText(press({ ...watch(healthy()), size: { columns, rows } }, [view]).state).includes(
       'DISK SYNC TIME',
     );
+
   expect([hasPlots('1', 120, 40), hasPlots('1', 169, 60), hasPlots('1', 200, 60)]).toEqual([
     false,
     false,
     true,
   ]);
+
   for (const view of '79C') {
     expect([hasPlots(view, 120, 40), hasPlots(view, 200, 60)]).toEqual([false, false]);
   }
@@ -217,9 +224,11 @@ it('calls no disk slow for one spike, a busy process or a healed fault', () => {
       watch(withNode(slow, 'n2', {}, { loopDelay: { p99Ms: 200, maxMs: 200, recentMaxMs: 200 } })),
     ),
   ).toBe(false);
+
   const healed = {
     ...fakeFault(1, 'disk n2 --slow 100ms', { kind: 'disk' }),
     until: FAKE_NOW - 1_000,
   };
+
   expect(isCalledSlow(watch({ ...slow, endedFaults: [healed] }))).toBe(false);
 });

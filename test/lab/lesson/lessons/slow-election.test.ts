@@ -14,15 +14,18 @@ it.each([
   facts.addEvent(
     fakeEvent(1, '', { time: 1_000, raft: { type: 'election', term, preVote: true, reason } }),
   );
+
   facts.addEvent(
     fakeEvent(2, '', {
       time: 1_388,
       raft: { type: 'role', role: 'leader', term, leader: asNodeId('n1'), reason: '' },
     }),
   );
+
   const comparisons = FIRST_ELECTION_LESSON.parts
     .flatMap(({ steps }) => steps)
     .filter((step) => step.type === 'compare');
+
   expect(comparisons.find(({ of }) => of === 'death')?.outcome(facts)).toMatchObject({
     choice,
     text: { en: expect.stringContaining(text) },

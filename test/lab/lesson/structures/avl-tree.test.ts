@@ -20,21 +20,25 @@ it('matches a sorted map, and stays balanced', () => {
           model.set(at, i);
         }
       }
+
       const seen: (readonly [string, number])[] = [];
       tree.visit(start, (at, value) => {
         seen.push([at, value]);
         return seen.length < 10;
       });
+
       expect(seen).toEqual(
         [...model]
           .filter(([at]) => at >= start)
           .sort(([a], [b]) => (a < b ? -1 : 1))
           .slice(0, 10),
       );
+
       for (let n = 0; n <= 60; n += 1) {
         const at = String(n).padStart(2, '0');
         expect(tree.find(at)).toBe(model.get(at) ?? null);
       }
+
       // A tree of height h has at least fib(h + 2) - 1 keys: 1.44 log2(n + 2) bounds h.
       expect(tree.height).toBeLessThanOrEqual(1.4405 * Math.log2(model.size + 2));
     }),

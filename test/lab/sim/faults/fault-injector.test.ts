@@ -14,10 +14,12 @@ it('holds an aimed fault back until its window, hits the node in it once, and co
     ],
     onTrace: (line) => lines.push(line),
   });
+
   expect(failure).toBeNull();
   const { atMs, who } =
     lines.find(({ what }) => what === 'enters the window joint-configuration') ??
     expect.unreachable();
+
   expect(atMs).toBeGreaterThan(2_000);
   expect(lines.filter(({ what }) => what === 'down: killed')).toMatchObject([{ atMs, who }]);
   expect(figures.faults).toEqual({ crash: 1, 'remove-member': 1 });

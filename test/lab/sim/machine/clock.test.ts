@@ -22,6 +22,7 @@ it.each([
       clock.heal();
       cancel();
     });
+
     while (queue.step(20_000));
     expect(firedAt).toEqual([4_000]);
   },

@@ -21,6 +21,7 @@ it('relays a connection that a firewall rejects, and ends it when its second hal
       ...listeners,
     }),
   );
+
   expect(connection.relayedBy).toBe('n1');
   expect(await settle(connection.request('node.status', {}, 500))).toMatchObject({ id: 'n2' });
   cluster.network.reset('n1', 'n2');

@@ -144,6 +144,7 @@ it('asks for a restart only if the values in node.json differ', async () => {
     .match(/^step\(\).*?\n|^is_changed=false\n.*?(?=^printf)/gms)
     ?.join('')
     ?.replaceAll('/etc/raftkv', root);
+
   const isChangedFrom = (installed: string): string => {
     writeFileSync(join(root, 'node.json'), installed);
     const script = `runner=$1 has_node=true\n${comparison}echo $is_changed`;
@@ -152,6 +153,7 @@ it('asks for a restart only if the values in node.json differ', async () => {
       encoding: 'utf8',
     }).stdout.trim();
   };
+
   expect(isChangedFrom(JSON.stringify({ hostNames: [], ...config }))).toBe('false');
   expect(isChangedFrom(JSON.stringify({ ...config, hostNames: [] }))).toBe('true');
   expect(isChangedFrom('{')).toBe('true');
@@ -179,9 +181,11 @@ it('keeps the pod template through changes of the members and tokens, while the 
     expect(await changeMembers(...members)).toEqual([]);
     budgets.push(budget());
   }
+
   await (
     await planFolderUpdate(at(''), await readConnectionConfig(at('')), { learners: ['kv-4'] })
   ).write();
+
   await cli('sync --offline --cluster', at(''));
   expect([...budgets, budget()]).toEqual([0, 1, 2, 1]);
   expect(template).toContain('optional: true');
@@ -197,10 +201,12 @@ it('gives a later member of a pod the files of that pod, and a data folder of it
     joins: true,
     dataDir: '/var/lib/raftkv/data-kv-2b',
   });
+
   expect(recognizePods((await readConnectionConfig(at(''))).members)).toEqual({
     platform: 'kubernetes',
     namespace: 'shop',
   });
+
   const used: string[] = [];
   while (used.length < 60) used.push(nextMemberId('a-1b-2', (id) => used.includes(id)));
   expect(new Set(used.map(podOf))).toEqual(new Set(['a-1b-2']));
@@ -216,9 +222,11 @@ it('fills the gaps that a recovery has left, one pod at a time', async () => {
       {},
     )
   ).write();
+
   await expect(changeMembers(...pods(0, 2, 4), 'n9=host9:7000')).rejects.toThrow(
     'would be missing',
   );
+
   await changeMembers(...pods(0, '1b', 2, 4));
   expect(text('kustomization.yaml')).toContain('replicas: 5');
 });
@@ -273,6 +281,7 @@ it('names the Compose project of a new folder for good, and never that of an old
     await cli('sync --offline --cluster', at(''));
     return text('.env');
   };
+
   expect(text('compose.yaml')).toMatch(/\/etc\/raftkv:ro,z.*\/cluster:z/s);
   const variables = text('.env');
   expect(variables).toMatch(/^COMPOSE_PROJECT_NAME=raftkv-my-store-\w{6}$/m);
@@ -289,6 +298,7 @@ it('dials a node of Compose at the port that it publishes, and then by its name'
     tried.push(new URL(url).hostname);
     throw new Error(url.includes('127.0.0.1') ? 'ECONNREFUSED' : 'ENOTFOUND');
   });
+
   const request = {
     token: '',
     ca: null,
@@ -296,6 +306,7 @@ it('dials a node of Compose at the port that it publishes, and then by its name'
     onNotification: () => {},
     onClose: () => {},
   };
+
   await expect(dial({ ...request, url: 'wss://n1:7000/' })).rejects.toThrow('ECONNREFUSED');
   await expect(dial({ ...request, url: 'wss://n2:7000/' })).rejects.toThrow('ENOTFOUND');
   expect(tried).toEqual(['127.0.0.1', 'n1', 'n2']);

@@ -23,6 +23,7 @@ it('keeps the latest ended faults for other processes, and adds nothing to the l
     ...EMPTY_LEDGER,
     faults: [{ ...toStoredFault(fakeFault(1, 'kill n1,n2')), ...NO_ACTIVE_FAULT_RULES }],
   };
+
   const left = removeNodesFromLedger(ledger, fakeIds(1), ['kill']);
   writeFileSync(join(dir, 'ended-faults.json'), '{"faults": [', { mode: 0o600 });
   for (const each of [ledger, left]) await writeLedger(dir, each);
@@ -31,6 +32,7 @@ it('keeps the latest ended faults for other processes, and adds nothing to the l
   const stalls = Array.from({ length: 100 }, (_, since) =>
     createBriefFault('stall', fakeIds(1), since, 2_000),
   );
+
   await recordEndedFaults(dir, stalls);
   expect(await readEndedFaults(dir)).toEqual(stalls.slice(-64));
   await clearLedger(dir);
@@ -46,10 +48,12 @@ it('finds the ended faults of a recording in its frames, also beyond a key frame
   for (let time = 2; time < 100; time += 1) {
     written.append(status, [fakeEvent(time, 'a note')], time, time);
   }
+
   for (const line of written.lines()) read.read(line);
   expect(read.statusAt(99).endedFaults).toMatchObject([
     { label: 'pause n2', until: 1 },
     { label: 'stall n1 2s', until: 2_001 },
   ]);
+
   expect(read.statusAt(0).endedFaults).toBeUndefined();
 });

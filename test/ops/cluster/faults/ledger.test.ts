@@ -86,16 +86,19 @@ describe('the ledger', () => {
       links: [{ from, to, drop: 0, delayMs: [ms, ms] as const, duplicate: 0, until }],
       until,
     });
+
     let { ledger } = addOrReplaceLinkFault(ledgerOf(on(n2, n1, 5)), on(n1, n2, 10, 99));
     expect(ledger.faults.map(({ command }) => command)).toEqual([
       'link n2 n1 --delay 5ms',
       'link n1 n2 --delay 10ms',
     ]);
+
     ({ ledger } = addOrReplaceLinkFault(ledger, on(n1, n2, 20)));
     expect(ledger.faults.map(({ id, command }) => [id, command])).toEqual([
       [1, 'link n2 n1 --delay 5ms'],
       [3, 'link n1 n2 --delay 20ms'],
     ]);
+
     await writeLedger(dir, ledger);
     expect(await readLedger(dir)).toEqual(ledger);
     const [, changed] = ledger.faults;
@@ -107,13 +110,16 @@ describe('the ledger', () => {
       since: 98,
       replaced: [],
     });
+
     expect(
       restorePreviousLinkFault(ledger, changed as LedgerEntry, 99),
       'what it was would be over',
     ).toBeNull();
+
     for (let ms = 30; ms < 1_000; ms += 10) {
       ({ ledger } = addOrReplaceLinkFault(ledger, on(n1, n2, ms)));
     }
+
     expect(ledger.faults.at(-1)?.replaced).toHaveLength(32);
     await writeLedger(dir, ledger);
     expect(await readLedger(dir)).toEqual(ledger);
@@ -154,6 +160,7 @@ describe('the ledger', () => {
         },
       ],
     };
+
     for (const text of [JSON.stringify(hostile), '{"nextId":', '']) {
       await replacePrivateFile(clusterFilePaths.faults(dir), text, { durable: false });
       expect(await readLedger(dir)).toEqual(EMPTY_LEDGER);
@@ -198,13 +205,16 @@ describe('the rules of a fault', () => {
       duplicate: 0,
       forMs: null,
     } as const;
+
     expect(formatFaultCommand(link)).toBe('link n1 n2 --drop 0.2 --delay 80ms..120ms --both');
     expect(
       formatFaultCommand({ ...link, bothWays: false, drop: 0, delayMs: [5, 5], duplicate: 1 }),
     ).toBe('link n1 n2 --delay 5ms --duplicate 1');
+
     expect(formatFaultCommand({ type: 'partition', groups: [[n1, n2], [n3]], forMs: null })).toBe(
       'partition n1,n2 / n3',
     );
+
     expect(buildFaultRules(link, ALL, 9).links).toHaveLength(2);
     expect(buildFaultRules(link, ALL, 9).links.every(({ until }) => until === 9)).toBe(true);
   });

@@ -36,6 +36,7 @@ it.each<[string, Partial<FaultHost>]>([
       push: unused,
       ...abilities,
     };
+
     const action = {
       type: 'lose-reply',
       client: null,
@@ -45,6 +46,7 @@ it.each<[string, Partial<FaultHost>]>([
       nth: 2,
       forMs: null,
     } as const;
+
     await expect(new FaultController(host, 'cli').set(action)).rejects.toThrow(reason);
   },
 );

@@ -49,6 +49,7 @@ describe('the replay of a power loss', () => {
         write(4, 'lost'),
       ),
     );
+
     const kept = (share: number): string =>
       disk.afterPowerLoss(createSeededRandom(1), share).peek('/log').toString().slice(0, 8);
     expect(kept(0).slice(0, 4)).toBe('kept');
@@ -60,15 +61,18 @@ describe('the replay of a power loss', () => {
     const begun = await replayDiskOperations(
       records(...CREATED, write(0, 'lost'), { op: 'sync', file: 1, id: 2 }),
     );
+
     expect(begun.afterPowerLoss(createSeededRandom(2), 0).peek('/log').toString()).not.toContain(
       'lost',
     );
+
     const overtaken = await replayDiskOperations(
       records(...CREATED, { op: 'sync', file: 1, id: 2 }, write(0, 'lost'), {
         op: 'synced',
         id: 2,
       }),
     );
+
     expect(
       overtaken.afterPowerLoss(createSeededRandom(2), 0).peek('/log').toString(),
     ).not.toContain('lost');
@@ -86,6 +90,7 @@ describe('the replay of a power loss', () => {
         { op: 'synced', id: 2 },
       ),
     );
+
     expect(replayed.afterPowerLoss(createSeededRandom(2), 0).peek('/log').toString()).not.toContain(
       'lost',
     );
@@ -102,6 +107,7 @@ describe('the replay of a power loss', () => {
         { op: 'synced', id: 1 },
       ),
     );
+
     expect(disk.afterPowerLoss(createSeededRandom(1), 0).paths()).toEqual(['/meta']);
     expect(disk.peek('/meta').toString()).toBe('meta\0\0');
   });
@@ -153,11 +159,13 @@ function live(
       store = opened.store;
     },
   );
+
   disk.run();
   for (let batch = 0; batch < 16 && store !== null && !disk.crashed; batch += 1) {
     world.append(store, world.randomBatch(random));
     if (random.next() < 0.6) disk.run();
   }
+
   disk.run();
 }
 
@@ -177,11 +185,13 @@ describe('a log of entries', () => {
         for (const path of after.paths()) moved.put(`${DIR}${path}`, after.peek(path));
         const { error, recovered } = openOn(moved);
         if (recovered === null) throw error;
+
         if (world.acknowledged < world.states.length - 1) cut += 1;
         expect(world.objection(recovered)).toBeNull();
       }),
       { numRuns: 400, seed: 1 },
     );
+
     // Else nothing was ever at stake.
     expect(cut).toBeGreaterThan(50);
   });

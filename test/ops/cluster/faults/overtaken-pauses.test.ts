@@ -33,6 +33,7 @@ function fakeHost() {
     losePower: unused,
     corrupt: unused,
   };
+
   return { host, states, commands: () => ledger.faults.map(({ command }) => command) };
 }
 

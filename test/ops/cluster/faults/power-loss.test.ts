@@ -14,6 +14,7 @@ it('lets the event loop run while it decodes and replays a long log', async () =
   const log = Array.from({ length: 1_000 }, (_, i) =>
     encodeDiskOperation({ op: 'found', path: 'log', size: 3 }, Buffer.from(`${i}`)),
   );
+
   writeFileSync(clusterFilePaths.operations(dir, 'n1'), Buffer.concat(log.flat()));
   const steps = [vi.spyOn(JSON, 'parse'), vi.spyOn(CrashableMemoryDisk.prototype, 'run')];
   let total = 0;
@@ -24,11 +25,13 @@ it('lets the event loop run while it decodes and replays a long log', async () =
     total = done;
     turn = setImmediate(count);
   });
+
   onTestFinished(() => {
     clearImmediate(turn);
     vi.restoreAllMocks();
     rmSync(dir, { recursive: true });
   });
+
   await simulatePowerLoss(dir, 'n1', createSeededRandom(1));
   expect(total).toBeGreaterThanOrEqual(2_000);
   expect(mostInOneTurn).toBeLessThan(1_000);

@@ -122,9 +122,11 @@ describe('the folder of a cluster', () => {
       listen: { host: '127.0.0.1', port: 4002 },
       clusterId: FILE.clusterId,
     });
+
     for (const role of ['client', 'admin', 'peer'] as const) {
       expect(text).not.toContain(await readAccessToken(dir, role));
     }
+
     await expect(stat(clusterFilePaths.config(dir, 'n1'))).rejects.toThrow('ENOENT');
   });
 
@@ -166,6 +168,7 @@ describe('the folder of a cluster', () => {
     ]) {
       await chmod(path, path === dir ? 0o755 : 0o644);
     }
+
     const failure = await readClusterConfig(dir).catch((error: unknown) => String(error));
     const command = /chmod -R go= (.+)$/.exec(String(failure));
     expect(command?.[1]).toBe(dir);

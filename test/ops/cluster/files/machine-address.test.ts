@@ -11,11 +11,13 @@ describe('parseMachineAddresses', () => {
       'db-2=10.0.0.2:1',
       'n3=[::1]:65535',
     ]);
+
     expect(machines).toEqual([
       { id: 'n1', host: 'host1.example', port: 7_000 },
       { id: 'db-2', host: '10.0.0.2', port: 1 },
       { id: 'n3', host: '::1', port: 65_535 },
     ]);
+
     expect(machines.map(formatHostAndPort)).toEqual([
       'host1.example:7000',
       '10.0.0.2:1',

@@ -36,6 +36,7 @@ describe('createMachineFolders', () => {
       out: join(parent, 'prod'),
       machines,
     });
+
     expect(clusterName).toBe('prod');
     for (const { id } of machines) {
       const { config, dataDir, tls, warnings } = await loadNodeConfig(
@@ -47,6 +48,7 @@ describe('createMachineFolders', () => {
       expect(tls?.ca).toBe(readFileSync(join(parent, 'prod', 'ca.crt'), 'utf8'));
       expect(warnings).toEqual([]);
     }
+
     expect(members.map(({ url }) => url)).toEqual([
       'wss://host1:7000/',
       'wss://10.0.0.2:7000/',
@@ -64,6 +66,7 @@ describe('createMachineFolders', () => {
       expect(certificate?.checkIssued(authority)).toBe(true);
       expect(certificate?.ca).toBe(false);
     }
+
     expect(first?.checkHost('n1')).toBe('n1');
     expect(first?.checkHost('host1')).toBe('host1');
     expect(first?.checkHost('n2')).toBeUndefined();
@@ -101,14 +104,17 @@ describe('createMachineFolders', () => {
       filled.push(id);
       if (filled.length === 5) throw new Error('no space is left');
     };
+
     await createMachineFolders({ out, machines, fillDataDir });
     expect(
       machines.map(({ id }) => readFileSync(join(out, id, 'data', 'snapshot'), 'utf8')),
     ).toEqual(['n1', 'n2', 'n3']);
+
     rmSync(out, { recursive: true });
     await expect(createMachineFolders({ out, machines, fillDataDir })).rejects.toThrow(
       'no space is left',
     );
+
     expect(readdirSync(parent)).toEqual([]);
   });
 });

@@ -46,6 +46,7 @@ describe('a cluster that serves', () => {
     appliedIndex: 5,
     tail: { first: 4, terms: [2, 3] },
   };
+
   it.each([
     [base, true],
     [{ ...base, commitIndex: 4 }, false],
@@ -122,6 +123,7 @@ describe('the first candidate of a fresh start', () => {
       findBestElectionCandidate([behind, ahead], 3),
       findBestElectionCandidate([ahead, behind], 3),
     ]).toEqual(['n3', 'n3']);
+
     expect(findBestElectionCandidate([one, follower('n2', 2, 9, 0)], 3)).toBe('n1');
     expect(findBestElectionCandidate([one, follower('n2', 3, 4, 0)], 3)).toBeNull();
   });

@@ -27,12 +27,14 @@ function cluster(...answers: (RpcError | null)[]) {
       if (answer !== null && answer !== undefined) throw answer;
     },
   } as unknown as ChangeRequestOptions['admin'];
+
   const requester = { admin, nodes: () => nodes.map(({ id }) => id) };
   const change = (
     method: Parameters<typeof requestMembershipChange>[1],
     id: string,
     timeoutMs = 15_000,
   ) => requestMembershipChange({ ...requester, timeoutMs }, method, { id, force: false });
+
   return { asked, change, requester };
 }
 

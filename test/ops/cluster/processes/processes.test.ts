@@ -56,6 +56,7 @@ async function stand(
       stdio: ['pipe', 'pipe', 'inherit'],
     },
   );
+
   children.push(child);
   if (child.stdout !== null) await once(child.stdout, 'data');
   const { pid } = child;
@@ -275,11 +276,13 @@ describe('the line that tells why a node ended', () => {
       '    at run (/x:3:1)',
       'Node.js v24.21.0',
     ];
+
     expect(findCrashReasonLine(trace)).toBe('TypeError [ERR_X]: no such thing');
     expect(findCrashReasonLine(['started', 'ready'])).toBe('ready');
     expect(findCrashReasonLine(['started', 'what was thrown', 'Node.js v24.21.0'])).toBe(
       'what was thrown',
     );
+
     expect(findCrashReasonLine([])).toBeUndefined();
   });
 });

@@ -29,6 +29,7 @@ async function startProxy(pidOfN2: number | null = process.pid) {
     streams.push(response);
     response.flushHeaders();
   }).listen(listenPort, '127.0.0.1');
+
   await once(member, 'listening');
   const self = { id: N1, peerPort, listenPort, pid: null };
   const members = [
@@ -36,18 +37,21 @@ async function startProxy(pidOfN2: number | null = process.pid) {
     { id: N2, peerPort: 2, listenPort: 0, pid: pidOfN2 },
     { id: N3, peerPort: 3, listenPort: 0, pid: null },
   ];
+
   const proxy = new PeerProxy(self, { members, links: [] });
   expect(await proxy.listen()).toBe(true);
   onTestFinished(async () => {
     await proxy.close();
     member.close().closeAllConnections();
   });
+
   const send = (method: string, path: string, headers = {}, body = ''): Promise<IncomingMessage> =>
     new Promise((resolve, reject) => {
       request({ host: '127.0.0.1', port: peerPort, method, path, headers, agent: false }, resolve)
         .on('error', reject)
         .end(body);
     });
+
   return {
     received,
     streams,
@@ -128,6 +132,7 @@ it('closes an open stream when its direction is cut, and keeps it when the other
   await expect(reply.forEach((chunk) => void chunks.push(String(chunk)))).rejects.toThrow(
     'aborted',
   );
+
   expect(chunks).toEqual([]);
 });
 

@@ -15,6 +15,7 @@ it('records when a problem begins, ends and comes back', () => {
     { unknown: 'it does not answer', exitReason: 'EIO' },
     { fullDisk: { dir: '/data' } },
   );
+
   const encoder = new FrameEncoder();
   let read: ClusterStatus | null = null;
   for (const status of [ill, healthy, ill]) {

@@ -13,12 +13,14 @@ function asked(failing = 0, newest = 100) {
     calls.push(call);
     if (calls.length <= failing) throw new RpcError('NO_QUORUM', { detail: 'nobody answers' });
   };
+
   const store = new FakeKv();
   for (let i = 0; i < newest; i += 1) store.set('b', '');
   const kv = store.wrap((call) => async (method, params, options) => {
     note({ ...options, ...(params as object) });
     return call(method, params, options);
   });
+
   return { calls, reads: atRevision(kv, 40) };
 }
 

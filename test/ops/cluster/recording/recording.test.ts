@@ -49,12 +49,14 @@ function story(
         i,
       ),
     );
+
     if (i % 7 === 0) {
       status = {
         ...status,
         faults: [...status.faults, fakeFault(100 + i, `kill n${(i % 5) + 1}`)],
       };
     }
+
     return {
       status,
       event: fakeEvent(i + 1, `event ${i + 1}`, { time: asWallClockTime(FAKE_NOW + i * 100) }),
@@ -101,6 +103,7 @@ describe('a recording', () => {
       withNode(whole, 'n2', {}, null),
       withNode(whole, 'n2', { state: 'paused' }),
     ];
+
     const recording = new ClusterRecording();
     for (const [i, status] of statuses.entries()) recording.append(status, [], i, OFFSET + i);
     for (const [i, status] of statuses.entries()) {
@@ -143,10 +146,12 @@ describe('a recording', () => {
       if (moved) status = withNode(status, 'n1', { seenAt: 1_000 + ms });
       recording.append(status, [], FAKE_NOW + ms - OFFSET, FAKE_NOW + ms, checks);
     };
+
     const more = (by: number): SafetyChecks => ({
       ...fakeChecks(),
       coverage: { from: 1, to: by, behind: 0, skipped: 0 },
     });
+
     append(0, null);
     append(100, more(1));
     append(200, more(2));
@@ -161,18 +166,22 @@ describe('a recording', () => {
       3,
       1_284,
     ]);
+
     expect(recording.checksAt(4)?.promises.find(({ id }) => id === 'one-vote')).toMatchObject({
       state: 'broken',
       detail: 'twice',
       promise: expect.stringContaining('votes for one'),
     });
+
     for (let ms = 2_000; ms < 12_000; ms += 100) append(ms, more(ms));
     const again = parseClusterRecording(
       ['{"raftkvRecording":1,"cluster":"x","saved":0}', ...recording.lines(), ''].join('\n'),
     );
+
     for (const frame of [0, 3, 4, 5, 63, 64, 65, 103]) {
       expect(again.checksAt(frame)).toEqual(recording.checksAt(frame));
     }
+
     expect(again.checksAt(103)?.coverage.to).toBe(10_900);
   });
 
@@ -221,6 +230,7 @@ describe('a recording in a file', () => {
       0,
       FAKE_NOW + 20_000,
     );
+
     const file = join(dir, 'a.ndjson');
     await saveClusterRecording(recording, file, 'demo', FAKE_NOW);
     expect((await stat(file)).mode & 0o777).toBe(0o600);

@@ -50,6 +50,7 @@ async function writeDisk(id: string, random: RandomSource): Promise<void> {
     life: (chance(0.1) ? '1' : '2').repeat(16),
     ...(chance(0.15) && { outdated: { cause: 'older-disk', peer: 'n1' } }),
   };
+
   writeFileSync(join(data(id), DISK_FILE), encodeChecked(own));
 }
 

@@ -14,6 +14,7 @@ it('says what to do when a connection closes during the upload of a backup', asy
     await send(Buffer.from('part'));
     return '';
   };
+
   const options = {
     calls,
     clock: program.clock,
@@ -23,6 +24,7 @@ it('says what to do when a connection closes during the upload of a backup', asy
     confirm: async () => true,
     onProgress: () => {},
   } as const;
+
   const outcome = calls.survey().then((survey) => recoverLive(options, survey).catch(String));
   await world.pass(3_000);
   expect(await outcome).toMatch(/This run has changed nothing\..*repeat the command/s);

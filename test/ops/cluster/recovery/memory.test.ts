@@ -124,6 +124,7 @@ describe('saved memory', () => {
       'damaged-memory',
       'damaged-memory',
     ]);
+
     expect(await recover(cut)).toEqual(['disk of n1', 1, 'damaged-memory']);
     rmSync(data('n1'), { recursive: true });
     await expect(plan(cut)).rejects.toThrow(

@@ -33,6 +33,7 @@ it('keeps links, and the data folder itself, which may be a mount point', async 
     fs.renameSync(at(name), join(root, name));
     fs.symlinkSync(join(root, name), at(name));
   }
+
   fs.mkdirSync(at('data/lost+found'));
   const { ino } = fs.statSync(at('data'));
   const result = await recover();
@@ -40,6 +41,7 @@ it('keeps links, and the data folder itself, which may be a mount point', async 
     true,
     true,
   ]);
+
   expect([fs.statSync(at('data')).ino, fs.existsSync(at('data/lost+found'))]).toEqual([ino, true]);
   expect((await readStoppedNodeData(at())).owner.clusterId).toBe(result?.clusterId);
   expect((await readStoppedNodeData(result?.kept[0] ?? '')).last).toEqual({ index: 3, term: 2 });
@@ -57,20 +59,24 @@ it('keeps the node from starting after a failure halfway, and continues when rep
     fs.renameSync(at('node.json'), at('hidden'));
     return true;
   };
+
   await expect(recover(hideConfig)).rejects.toThrow('ENOENT');
   fs.renameSync(at('hidden'), at('node.json'));
   await expect(
     openNodeStorage(createRealHost(), await loadNodeConfig(at('node.json')), false, () => {}),
   ).rejects.toThrow('has not finished');
+
   const result = await recover();
   expect(result).toMatchObject({
     keys: 3,
     lastIndex: 3,
     clusterId: (await readStoppedNodeData(at())).owner.clusterId,
   });
+
   expect((await loadNodeConfig(at('node.json'))).config).toMatchObject({
     clusterId: result?.clusterId,
     members: [{ id: 'n1' }],
   });
+
   expect(fs.readdirSync(at('data')).filter((name) => name.startsWith('.recover'))).toEqual([]);
 });

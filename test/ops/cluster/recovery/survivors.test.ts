@@ -214,6 +214,7 @@ describe('the data of a stopped node', () => {
         entry.name,
         entry.isFile() ? readFileSync(join(entry.parentPath, entry.name), 'latin1') : '',
       ]);
+
     const before = everything();
     expect(await readStoppedNodeData(dir)).toMatchObject({
       owner: { nodeId: 'n1' },
@@ -224,6 +225,7 @@ describe('the data of a stopped node', () => {
       damage: [],
       isWhole: true,
     });
+
     expect(everything()).toEqual(before);
     damage(join(dir, 'meta-b'), 30);
     const oneCopy = await readStoppedNodeData(dir);
@@ -231,6 +233,7 @@ describe('the data of a stopped node', () => {
       true,
       [join(dir, 'meta-b')],
     ]);
+
     damage(join(dir, 'meta-a'), 30);
     expect(await readStoppedNodeData(dir)).toMatchObject({
       isWhole: false,

@@ -25,12 +25,14 @@ async function upload(
     if (part >= failsAt) throw new Error(`part ${part} is refused`);
     figures.stored += 1;
   });
+
   await runTest(cluster, async () => {
     const startedAt = clock.now();
     for (let part = 0; part < parts; part += 1) await window.send(PART);
     await window.finish();
     figures.ms = clock.now() - startedAt;
   });
+
   return figures;
 }
 

@@ -35,12 +35,14 @@ async function wait(shareAt: (elapsedMs: number) => number): Promise<readonly st
         joining: share() < 1 ? ['n2'] : [],
       },
     }) as unknown as RecoveryState;
+
   const peersOf = async () => [
     {
       ...fakePeer('n2', 0),
       snapshot: { receivedBytes: share() * TOTAL_BYTES, totalBytes: TOTAL_BYTES },
     },
   ];
+
   const shown: string[] = [];
   const onProgress = (text: string): void => void shown.push(text);
   const clusterFlags = { cluster: './prod' };
@@ -49,6 +51,7 @@ async function wait(shareAt: (elapsedMs: number) => number): Promise<readonly st
     'new',
     ADDRESSES,
   );
+
   await Promise.all([waiting, vi.advanceTimersByTimeAsync(2 * TRANSFER_MS)]);
   return shown;
 }

@@ -59,5 +59,6 @@ export async function writeNode(
       );
     });
   }
+
   await new Promise<void>((resolve) => store.close(() => resolve()));
 }

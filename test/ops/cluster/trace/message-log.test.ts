@@ -101,6 +101,7 @@ describe('the message log', () => {
         received(2 * i + 1, vote),
       ]).flat(),
     );
+
     log.omit(7);
     const recording = new ClusterRecording();
     recording.append(fakeClusterStatus(), [], 0, 1_000);
@@ -108,6 +109,7 @@ describe('the message log', () => {
     const text = ['{"raftkvRecording":1,"cluster":"c","saved":0}', ...recording.lines(), ''].join(
       '\n',
     );
+
     expect(parseClusterRecording(text).messages).toEqual(log.trace);
   });
 

@@ -23,6 +23,7 @@ function watchTwo(foreign = new Set<string>(), dir: string | null = null) {
       speak.set(node, onEvent);
     },
   };
+
   const nodes = [n1, n2].map((id) => ({ id, url: `ws://127.0.0.1/${id}` }));
   const statuses = new ClusterStatusStore({ name: 'demo', dir: null, nodes });
   const checks = { observe: () => {}, event: () => {}, lost: () => {} };
@@ -35,6 +36,7 @@ function watchTwo(foreign = new Set<string>(), dir: string | null = null) {
     onPoll: () => {},
     checks,
   });
+
   watch.start();
   const election = (node: typeof n1, time: number, seq: number): void =>
     speak.get(node)?.({
@@ -44,6 +46,7 @@ function watchTwo(foreign = new Set<string>(), dir: string | null = null) {
       time: asWallClockTime(time),
       event: { type: 'election', term: asTerm(2), preVote: true, reason: 'silence' },
     });
+
   const status = (node: typeof n1, changes: Partial<MemberStatus>): void =>
     speak.get(node)?.({
       topic: 'status',
@@ -51,6 +54,7 @@ function watchTwo(foreign = new Set<string>(), dir: string | null = null) {
       time: asWallClockTime(1),
       status: fakeStatus(node, changes),
     });
+
   const losesVote = (node: typeof n1): void =>
     speak.get(node)?.({
       topic: 'raft',
@@ -59,6 +63,7 @@ function watchTwo(foreign = new Set<string>(), dir: string | null = null) {
       time: asWallClockTime(2),
       event: { type: 'role', role: 'learner', term: asTerm(2), leader: null, reason: 'silence' },
     });
+
   return { statuses, watch, election, status, losesVote };
 }
 
@@ -76,6 +81,7 @@ describe('watching a cluster', () => {
       ['n2', 200],
       ['n1', 300],
     ]);
+
     watch.stop();
   });
 
@@ -93,6 +99,7 @@ describe('watching a cluster', () => {
       ['n2', 'error', expect.stringMatching(/^does not serve: .*refill n2/)],
       ['n2', 'info', 'has the same data as the others again'],
     ]);
+
     watch.stop();
   });
 
@@ -103,6 +110,7 @@ describe('watching a cluster', () => {
       watch.stop();
       await rm(dir, { recursive: true, force: true });
     });
+
     await watch.poll();
     const heard: ClusterEvent[] = [];
     watch.onEvent((event) => heard.push(event));
@@ -111,6 +119,7 @@ describe('watching a cluster', () => {
     for (const voters of [[n1, n2], [n1]]) {
       status(n1, { role: 'leader', configuration: { ...fakeStatus(n1).configuration, voters } });
     }
+
     losesVote(n2);
     // The folder records no process, so both nodes count as stopped.
     await watch.poll();

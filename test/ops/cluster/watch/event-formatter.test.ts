@@ -18,12 +18,14 @@ it('names the term that a node has led, and does not call a new term leaderless'
       },
       3,
     )?.text;
+
   words.describe(
     node,
     0,
     { type: 'role', role: 'leader', term: asTerm(7), leader: node, reason: '' },
     3,
   );
+
   expect(learn(8)).toBe('steps down as leader of term 7 (it learned of term 8 from n2)');
   expect(learn(9)).toBe('enters term 9 (it learned of term 9 from n2)');
 });

@@ -29,6 +29,7 @@ function watched(kv: KvClient = new FakeKv()) {
     },
     onVerdict: () => {},
   });
+
   const store = recordCalls(kv, traffic, (written) => acknowledged.push(written));
   const pause = (): Promise<unknown> => vi.advanceTimersByTimeAsync(300);
   return {
@@ -64,6 +65,7 @@ describe('the traffic of this program', () => {
       leftOut: 0,
       culprit: null,
     });
+
     expect(traffic.status().checked).toBe(5);
     expect(acknowledged).toHaveLength(1);
   });
@@ -86,6 +88,7 @@ describe('the traffic of this program', () => {
     const kv = new FakeKv().wrap((call) =>
       dispatch({ 'kv.get': async () => ({ kv: null, revision: asRevision(1) }) }, call),
     );
+
     const { traffic, store, pause } = watched(kv);
     await store.put('k', 'new');
     await store.get('k');
@@ -94,6 +97,7 @@ describe('the traffic of this program', () => {
       verdict: 'not-linearizable',
       detail: expect.stringContaining('get "k"'),
     });
+
     expect(traffic.status().culprit?.violations.length).toBeGreaterThan(0);
     await store.put('k', 'again');
     await pause();
@@ -119,6 +123,7 @@ describe('the traffic of this program', () => {
     const kv = new FakeKv().wrap((call) =>
       dispatch({ 'kv.get': (...args) => call('kv.get', ...args).finally(() => answered) }, call),
     );
+
     const { traffic, store, pause } = watched(kv);
     await store.put('a', '1');
     const read = store.get('a');

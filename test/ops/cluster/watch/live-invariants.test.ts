@@ -59,6 +59,7 @@ function watching(logs: Readonly<Record<string, readonly LogRow[]>>) {
     },
     onViolation: (promise) => broken.push(promise),
   });
+
   const tell = (node: NodeId, changes: Partial<MemberStatus> = {}): void => {
     const rows = logs[node] ?? [];
     const last = asLogIndex(rows.length);
@@ -67,12 +68,14 @@ function watching(logs: Readonly<Record<string, readonly LogRow[]>>) {
       first: asLogIndex(first + 1),
       terms: rows.slice(first).map((each) => each.term),
     };
+
     const ends = {
       lastIndex: last,
       lastTerm: rows.at(-1)?.term ?? asTerm(0),
       commitIndex: last,
       durableIndex: last,
     };
+
     const applied = { appliedIndex: last, revision: asRevision(last) };
     live.status(
       fakeStatus(node, {
@@ -84,6 +87,7 @@ function watching(logs: Readonly<Record<string, readonly LogRow[]>>) {
       }),
     );
   };
+
   const stateOf = (id: string) => live.results().find((promise) => promise.id === id);
   return { live, tell, broken, asked, stateOf, brokenIds: () => broken.map(({ id }) => id) };
 }
@@ -100,6 +104,7 @@ describe('live invariants', () => {
       n1: rowsOf([1, 1, 2]),
       n2: rowsOf([1, 1, 2]),
     });
+
     expect(stateOf('log-matching')).toMatchObject({ state: 'not-yet', checked: 0, lastAt: null });
     for (const node of [n1, n2]) tell(node, hashed(3, 77));
     await vi.advanceTimersByTimeAsync(300);
@@ -107,6 +112,7 @@ describe('live invariants', () => {
     for (const id of ['log-matching', 'state-machine-safety']) {
       expect(stateOf(id)).toMatchObject({ state: 'holds', detail: null });
     }
+
     expect(stateOf('log-matching')?.lastAt).toBe(Date.now() - 275);
     expect(live.coverage()).toEqual({ from: 1, to: 3, behind: 0, skipped: 0 });
   });
@@ -117,6 +123,7 @@ describe('live invariants', () => {
       n2: rowsOf([1]),
       n3: rowsOf([1]),
     });
+
     tell(n1, hashed(1, 77));
     tell(n2, hashed(1, 78));
     expect(brokenIds()).toEqual(['state-machine-safety']);
@@ -124,6 +131,7 @@ describe('live invariants', () => {
       state: 'broken',
       detail: expect.stringContaining('"n2":78'),
     });
+
     tell(n3, hashed(1, 77));
     expect(stateOf('state-machine-safety')?.state).toBe('broken');
     expect(brokenIds()).toHaveLength(1);
@@ -157,6 +165,7 @@ describe('live invariants', () => {
       leader: null,
       reason: '',
     } as const;
+
     const vote = {
       type: 'vote-received',
       from: n3,
@@ -165,6 +174,7 @@ describe('live invariants', () => {
       granted: true,
       refusal: null,
     } as const;
+
     live.event(n1, leads);
     live.event(n1, leads);
     live.event(n2, leads);
@@ -192,6 +202,7 @@ describe('live invariants', () => {
       granted: true,
       refusal: null,
     } as const;
+
     live.event(n1, vote);
     // While the connection lasts a status may be older than the vote.
     tell(n3, { term: asTerm(4) });
@@ -235,6 +246,7 @@ describe('live invariants', () => {
       inflight: 0,
       heardAgoMs: asMillis(0),
     } as const;
+
     const leads = { role: 'leader', leader: n2, votedFor: n2 } as const;
     live.event(n2, {
       type: 'vote-received',
@@ -244,6 +256,7 @@ describe('live invariants', () => {
       granted: true,
       refusal: null,
     });
+
     tell(n1, { votedFor: n2 });
     tell(n2, { ...leads, peers: [{ ...peer, matchIndex: asLogIndex(2) }] });
     live.lost(n1);
@@ -254,6 +267,7 @@ describe('live invariants', () => {
       appliedIndex: asLogIndex(0),
       repairing: true,
     });
+
     tell(n2, { ...leads, peers: [{ ...peer, matchIndex: asLogIndex(0) }] });
     expect(brokenIds()).toEqual([]);
     tell(n2, { ...leads, peers: [{ ...peer, matchIndex: asLogIndex(2) }] });
@@ -276,6 +290,7 @@ describe('live invariants', () => {
     const { live, tell, asked } = watching(logs);
     tell(n1);
     await vi.advanceTimersByTimeAsync(2_000);
+
     // Up to the end of a page that is the same for all nodes, then pages; the end is not whole and
     // waits for a while.
     expect(asked.map(({ from, limit }) => [from, limit])).toEqual([
@@ -283,6 +298,7 @@ describe('live invariants', () => {
       [513, 256],
       [769, 232],
     ]);
+
     logs.n1 = rowsOf(Array.from({ length: 9_000 }, () => 1));
     tell(n1);
     await vi.advanceTimersByTimeAsync(0);
@@ -304,20 +320,24 @@ describe('live invariants', () => {
           logRows: async () => shared ?? rowsOf([1, 1, 2]),
           onViolation: () => {},
         });
+
         const ends = {
           lastIndex: asLogIndex(3),
           lastTerm: asTerm(2),
           commitIndex: asLogIndex(3),
           durableIndex: asLogIndex(3),
         };
+
         const tail = { first: asLogIndex(1), terms: [asTerm(1), asTerm(1), asTerm(2)] };
         for (const node of [n1, n2, n3]) {
           live.status(fakeStatus(node, { ...ends, term: asTerm(2), tail }));
         }
+
         await vi.advanceTimersByTimeAsync(300);
         return live.results().map(({ id, checked, state }) => [id, checked, state]);
       }),
     );
+
     expect(counts[0]).toEqual(counts[1]);
     expect(counts[0]).toContainEqual(['log-matching', 15, 'holds']);
   });
@@ -357,6 +377,7 @@ async function watchSimulated(
     onEvent: (id, event) => live.event(id, event),
     onDown: ({ id }) => live.lost(id),
   });
+
   const live = new LiveInvariants({
     logRows: async (node, from, limit) => {
       await new Promise((resolve) => setTimeout(resolve, random.integer(0, 400)));
@@ -366,6 +387,7 @@ async function watchSimulated(
     },
     onViolation: (promise) => broken.push(promise),
   });
+
   cluster.start();
   const start = cluster.queue.now;
   const nodes = [...cluster.nodes.values()];
@@ -380,6 +402,7 @@ async function watchSimulated(
     }
     await vi.advanceTimersByTimeAsync(100);
   }
+
   live.stop();
   return { live, broken };
 }
@@ -387,6 +410,7 @@ async function watchSimulated(
 function disturb(cluster: SimCluster, node: SimNode | undefined, chance: number): void {
   for (const each of cluster.nodes.values()) if (!each.isRunning && chance < 0.3) each.start();
   if (node === undefined) return;
+
   if (chance > 0.93) {
     (cluster.leader() ?? node).crash();
   } else if (chance > 0.88) {
@@ -410,6 +434,7 @@ function write(
   const leader = cluster.leader();
   const replica = leader?.replica;
   if (leader === null || replica === null || replica === undefined) return;
+
   const key = `k${random.integer(0, 9)}`;
   const text = encodeKvCommand({
     type: 'put',
@@ -417,6 +442,7 @@ function write(
     value: String(random.integer(0, 1e6)),
     request: null,
   });
+
   replica.propose(text, asMillis(leader.clock.now() + 2_000), (outcome) => {
     if (outcome.ok) live.acknowledged(outcome.at);
   });

@@ -13,11 +13,13 @@ it('does not end a tap because an earlier request could not connect in time', as
     { status: () => fakeClusterStatus(1), onStatus: () => () => {} },
     () => {},
   );
+
   const failures: string[] = [];
   watch.tap(asNodeId('n1'), {
     onRecords: () => {},
     onFailure: (failure) => failures.push(failure),
   });
+
   rejections[0]?.(new RpcError('NO_QUORUM'));
   rejections[1]?.(new RpcError('FORBIDDEN'));
   await setImmediate();

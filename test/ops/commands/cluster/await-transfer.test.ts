@@ -68,6 +68,7 @@ async function transfer(
     args,
     contextOf(cluster, { commands: COMMAND_REGISTRY, ...context }),
   ).run();
+
   await vi.runAllTimersAsync();
   return { ...(await result), elapsedMs: Date.now() - startedAt };
 }

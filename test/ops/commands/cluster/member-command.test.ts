@@ -26,6 +26,7 @@ describe('member', () => {
       'n3      learner  up     0.2.0    ws://127.0.0.1:7003/',
       '2 voters, quorum 2: tolerates no failure',
     ]);
+
     expect(json).toMatchObject({
       quorum: 2,
       mayFail: 0,

@@ -43,6 +43,7 @@ function clusterOf(
     ...node,
     status: fakeStatus(node.id, node.id === 'n3' && divergence !== null ? { divergence } : {}),
   }));
+
   const asked: unknown[] = [];
   const range: KvClient['range'] = async (query, options = {}) => {
     const machine = options.node === undefined ? leader : odd;
@@ -57,13 +58,16 @@ function clusterOf(
       countOnly: false,
       ...query,
     };
+
     const limits = { rows: 3, bytes: 1e6 } as never;
     const page =
       options.revision === undefined
         ? machine.range(whole, limits)
         : machine.rangeAt(whole, asRevision(options.revision), limits);
+
     return { ...page, kvs: page.kvs.map((kv) => ({ ...kv, value: String(kv.value) })) };
   };
+
   const driver = fakeCluster({ ...status, nodes }, url ? [] : undefined);
   return { asked, driver: Object.assign(driver, { kv: withMethods(driver.kv, { range }) }) };
 }
@@ -127,6 +131,7 @@ describe('refill', () => {
         /^Nothing was changed\. refill n3 --yes copies the data: n3 stops, its data are moved aside/,
       ),
     ]);
+
     expect([result.exit, driver.actions]).toEqual([1, []]);
     expect(result.json).toMatchObject({ refilled: false, onlyHere: { length: 2 } });
   });
@@ -144,10 +149,12 @@ describe('refill', () => {
         {},
         { leader, appliedIndex: asLogIndex(6), lastIndex: asLogIndex(8) },
       );
+
       const { json, lines } = await runShellLine(
         'refill n3',
         contextOf(Object.assign(driver, { status: () => status })),
       );
+
       expect(lines.join('\n')).toMatch(text);
       expect(json).toMatchObject({ uncomparedEntries });
     },

@@ -57,6 +57,7 @@ it.each([
   if (action === undefined || !isClientFaultAction(action)) {
     throw new Error('not a fault of clients');
   }
+
   const status = driver.status();
   expect(formatFaultCommand(action)).toBe(command);
   expect(isClientFaultEvent(fakeEvent(1, command))).toBe(true);
@@ -69,6 +70,7 @@ it.each([
     until: null,
     owner: 'cli',
   };
+
   expect(parseStoredFault(stored).action).toEqual(action);
   expect(
     listLinksCutByFault(
@@ -76,6 +78,7 @@ it.each([
       status.nodes.map(({ id }) => id),
     ),
   ).toEqual([]);
+
   expect(predictActionConsequence(status, action)).toEqual({
     level: 0,
     text: expect.stringContaining(prediction),
@@ -121,11 +124,13 @@ it('takes "clients" for the member of that name, if there is one', async () => {
       node.id === 'n3' ? { ...node, id: asNodeId('clients') } : node,
     ),
   });
+
   await runShellLine('cut clients n2', {
     driver,
     marked: [],
     cursor: null,
     signal: new AbortController().signal,
   });
+
   expect(driver.actions).toMatchObject([{ type: 'link', from: 'clients', to: 'n2' }]);
 });

@@ -11,6 +11,7 @@ it('copies and renames, and asks for a flag before it overwrites or takes severa
     cursor: null,
     signal: new AbortController().signal,
   };
+
   for (let i = 100; i < 170; i += 1) await kv.put(`a/${i}`, Uint8Array.of(0xff, i));
   for (const [line, exit, text] of [
     ['copy a/100 one', 0, 'Copied "a/100".'],
@@ -33,6 +34,7 @@ it('copies and renames, and asks for a flag before it overwrites or takes severa
       expect.stringContaining(text),
     ]);
   }
+
   expect((await kv.range({ prefix: 'a/' })).count).toBe(0);
   expect([...((await kv.getBytes('one')) ?? []), ...((await kv.getBytes('b/169')) ?? [])]).toEqual([
     0xff, 101, 0xff, 169,
@@ -44,20 +46,24 @@ it('says how to finish a rename that was interrupted', async () => {
   const { kv } = connect((serve, params) =>
     serve().finally(() => 'success' in params && interrupt.abort()),
   );
+
   const context = {
     driver: { ...new FakeDriver(), kv },
     marked: [],
     cursor: null,
     signal: interrupt.signal,
   };
+
   for (let i = 100; i < 170; i += 1) await kv.put(`a/${i}`, 'v');
   const line = 'rename a/ b/ --prefix --in-batches';
   expect((await runShellLine(line, context)).lines.join()).toContain(
     `To finish: ${line} --resume 70`,
   );
+
   expect(
     (await runShellLine(line, { ...context, signal: new AbortController().signal })).exit,
   ).toBe(0);
+
   expect((await kv.range({ prefix: 'b/' })).count).toBe(70);
 });
 

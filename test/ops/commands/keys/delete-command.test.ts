@@ -37,10 +37,12 @@ describe('del', () => {
     expect((await runShellLine('del none --if-revision 0', contextOf(cluster))).lines).toEqual([
       '(unchanged) there is no such key',
     ]);
+
     expect(await runShellLine('del a1 --if-revision 5', contextOf(cluster))).toMatchObject({
       exit: 0,
       json: { deleted: true },
     });
+
     expect(cluster.store.has('a1')).toBe(false);
   });
 

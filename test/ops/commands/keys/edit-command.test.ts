@@ -11,6 +11,7 @@ it('keeps the draft after a conflict, and overwrites only when the user agrees',
     await cluster.kv.put('k', 'theirs');
     return { text: text.replace('1', '2') };
   };
+
   const context = { ...contextOf(cluster), editor: { open, drafts: new Map() } };
   expect((await runShellLine('edit k', { ...context, confirm: async () => false })).exit).toBe(3);
   expect((await cluster.kv.get('k')).kv?.value).toBe('theirs');

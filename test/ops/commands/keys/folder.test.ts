@@ -22,6 +22,7 @@ async function damaged(overrides: Partial<ClusterDriver> = {}) {
     const text = [...emitted, ...result.lines].join('\n');
     return { ...result, text, advised: text.slice(text.lastIndexOf(': ') + 2) };
   };
+
   const lines = [
     'put config/host good',
     'put config/port 80',
@@ -29,6 +30,7 @@ async function damaged(overrides: Partial<ClusterDriver> = {}) {
     'put config/host bad',
     'del config/port',
   ];
+
   for (const line of lines) await type(line);
   return {
     type,
@@ -44,17 +46,21 @@ it('lists the changes of a prefix with its deletions, in pages', async () => {
   expect(text).toMatch(
     /^rev 5 {2}"config\/port" {2}\(deleted\) {2}\d{4}-.*\nrev 4 {2}"config\/host" {2}"bad"/,
   );
+
   expect(raw).toBe(
     '5\tdelete\tconfig/port\t\n4\tput\tconfig/host\tbad\n2\tput\tconfig/port\t80\n1\tput\tconfig/host\tgood\n',
   );
+
   expect(await type('history --prefix config/ --limit 2')).toMatchObject({
     json: { changes: [{ revision: 5 }, { revision: 4 }], more: true },
     notice: 'for older changes, add --before 4',
   });
+
   expect((await type('history --prefix config/ --before 4')).json).toMatchObject({
     changes: [{ revision: 2 }, { revision: 1 }],
     more: false,
   });
+
   expect((await type('history --prefix none/')).exit).toBe(3);
   await type('compact 4');
   expect(await type('history --prefix config/')).toMatchObject({
@@ -89,12 +95,14 @@ it('says that a list lacks the newest changes, and advises no revision from it',
       return false;
     },
   });
+
   const incomplete = expect.stringContaining('the list is incomplete');
   expect(await type('history --prefix config/')).toMatchObject({
     exit: 1,
     json: { incomplete: true },
     notice: incomplete,
   });
+
   for (const line of ['revert --prefix config/', 'revert config/']) {
     const { text } = await type(line);
     expect(text).toEqual(incomplete);

@@ -62,6 +62,7 @@ describe('history', () => {
         };
       },
     });
+
     const { lines, json, exit, trailer } = await runShellLine('history k --limit 0', context);
     expect(lines).toEqual([
       'rev 5  (deleted)  1970-01-01T00:00:00.000Z  index 6',
@@ -69,6 +70,7 @@ describe('history', () => {
       'rev 2  v2 "b"  1970-01-01T00:00:00.000Z  index 3',
       'rev 1  v1 "a"  1970-01-01T00:00:00.000Z  index 2',
     ]);
+
     expect(asked).toEqual([undefined, 4]);
     expect(json).toMatchObject({ key: 'k', versions: all, more: false, compactedBelow: 0 });
     expect([exit, trailer]).toEqual([0, expect.stringContaining('all versions')]);
@@ -85,11 +87,13 @@ describe('history', () => {
         revision: asRevision(9),
       }),
     });
+
     expect(await runShellLine('history k', context)).toMatchObject({
       lines: ['rev 3  v3 "a"'],
       trailer: expect.stringContaining('versions replaced before rev 7 are compacted'),
       notice: 'versions replaced before rev 7 are compacted',
     });
+
     expect(await runShellLine('history k --before 3', context)).toMatchObject({
       lines: ['(nothing)'],
       exit: 3,
@@ -112,6 +116,7 @@ describe('get and range --rev', () => {
         return base.kv.range(query, options);
       },
     });
+
     await runShellLine('get k --rev 12', context);
     await runShellLine('range --prefix a --rev 13', context);
     await runShellLine('get k', context);
@@ -138,21 +143,25 @@ describe('watch', () => {
       }),
       emit: (part: PartialCommandResult) => void parts.push(part),
     };
+
     expect(await runShellLine('watch k --previous --from-revision 4', context)).toMatchObject({
       lines: [],
       json: null,
       exit: 0,
       trailer: '2 changes, the last at rev 6',
     });
+
     expect(parts).toEqual([
       { lines: ['rev 4  put "k" "1"  was (nil)'], raw: '4\tput\tk\t1\n', json: events[0] },
       { lines: ['rev 6  del "k"  was "1"'], raw: '6\tdelete\tk\t\n', json: events[1] },
     ]);
+
     await runShellLine('watch --prefix "" --rev 7 --limit 1', context);
     expect(queries).toEqual([
       { key: 'k', fromRevision: 4, previous: true },
       { prefix: '', fromRevision: 7 },
     ]);
+
     expect(parts).toHaveLength(3);
   });
 
@@ -173,6 +182,7 @@ describe('watch', () => {
       }),
       emit: (part: PartialCommandResult) => void parts.push(part),
     };
+
     await runShellLine('watch --prefix ""', context);
     expect(parts).toHaveLength(1);
     for (const { lines, json } of parts) {
@@ -191,13 +201,16 @@ describe('compact', () => {
       lines: ['OK'],
       json: { compactedBelow: 2 },
     });
+
     expect(await runShellLine('compaction', context)).toMatchObject({
       json: { compactedBelow: 3 },
     });
+
     expect((await runShellLine('compact 9', context)).exit).toBe(2);
     expect((await runShellLine('compact old', context)).lines.join('\n')).toContain(
       'a whole number',
     );
+
     expect(cluster.actions).toEqual([]);
   });
 

@@ -10,6 +10,7 @@ describe('lease', () => {
       const { exit, lines } = await runShellLine(line, context);
       return [exit, ...lines];
     };
+
     expect(await run('lease')).toEqual([0, '(empty)']);
     expect(await run('lease grant 90')).toEqual([0, 'lease 1']);
     expect(await run('lease grant 2d')).toEqual([0, 'lease 2']);
@@ -22,10 +23,12 @@ describe('lease', () => {
       '    1  1m 29s  90s     1  "k"',
       '    2  1d 23h  48h     0',
     ]);
+
     expect(await run('lease ls --limit 1')).toHaveLength(3);
     expect((await runShellLine('lease ls', context)).raw).toBe(
       '1\t89600\t90000\t1\n2\t172799600\t172800000\t0\n',
     );
+
     expect(await run('lease revoke 1')).toEqual([0, 'OK']);
     expect(await run('get k')).toEqual([3, '(nil)']);
     expect(await run('lease revoke 1')).toEqual([3, '(nil)']);
@@ -42,6 +45,7 @@ describe('lease', () => {
       keyCount: 3,
       keys: ['a'],
     });
+
     const { notice, raw } = await runShellLine('lease ttl 1 --keys', contextOf(cluster));
     expect([raw, notice]).toEqual([
       'a\n',
@@ -77,6 +81,7 @@ describe('lease', () => {
       told.push(part);
       stop.abort();
     };
+
     const context = contextOf(cluster, { signal: stop.signal, emit });
     await cluster.kv.grantLease(60_000);
     expect(await runShellLine('lease keep-alive 1', context)).toMatchObject({ exit: 0, lines: [] });
@@ -84,6 +89,7 @@ describe('lease', () => {
     expect((await runShellLine('lease keep-alive 1 --once', contextOf(cluster))).lines).toEqual([
       'lease 1 has 1m again',
     ]);
+
     expect((await runShellLine('lease keep-alive 7', contextOf(cluster))).exit).toBe(3);
   });
 

@@ -63,10 +63,12 @@ describe('lock', () => {
         signal.addEventListener('abort', () => resolve(143));
         void cluster.kv.revokeLease(1);
       });
+
     const result = await runShellLine(
       'lock jobs --ttl 1s -- work',
       contextOf(cluster, { runExternalProgram }),
     );
+
     expect(result).toMatchObject({
       exit: 4,
       lines: ["(error) 'jobs' was lost while the program ran: lease 1 has expired or was revoked"],
@@ -96,6 +98,7 @@ describe('lock', () => {
         stop.abort();
         throw stop.signal.reason;
       };
+
       const result = await runShellLine(line, contextOf(cluster, { signal: stop.signal }));
       expect(result).toMatchObject({
         exit: 1,
@@ -157,6 +160,7 @@ describe('claim', () => {
       exit: 3,
       lines: ['(nil)'],
     });
+
     await cluster.kv.grantLease(9_000);
     await cluster.kv.put('web/1', '10.0.0.7', { lease: 1 });
     const owner = await runShellLine('claim web --owner', contextOf(cluster));
@@ -165,6 +169,7 @@ describe('claim', () => {
       lines: ['"10.0.0.7"'],
       json: { name: 'web', value: '10.0.0.7', token: 1 },
     });
+
     const { parts, result } = await runUntilFirstPart('claim web --listen', cluster);
     expect([result.exit, parts.map(({ raw }) => raw)]).toEqual([0, ['1\t10.0.0.7\n']]);
   });
@@ -191,9 +196,11 @@ it.each(['watch web', 'claim web --listen'])(
       onStart?.('n3', 7);
       yield* [];
     }
+
     const { out, err } = await cli(line.split(' '), {
       cluster: Object.assign(cluster, { kv: withMethods(cluster.kv, { watch }) }),
     });
+
     expect(out.trim()).toBe('');
     expect(err).toBe('raftkv-tui: n1 is down; retrying from rev 8\nraftkv-tui: watching on n3\n');
   },
@@ -212,16 +219,19 @@ describe('locks', () => {
     ] as const) {
       await cluster.kv.put(key, value, { lease: await cluster.kv.grantLease(9_000) });
     }
+
     expect((await runShellLine('locks', context)).lines).toEqual([
       'NAME  OWNER       TOKEN  WAITING',
       'jobs  "host-a"        1        1',
       'web   "10.0.0.7"      2        0',
     ]);
+
     expect((await runShellLine('locks jobs', context)).lines).toEqual([
       'CLAIM                BY        TOKEN  LEASE',
       'owner                "host-a"      1      1',
       'waiting, position 1  "host-b"      3      5',
     ]);
+
     expect(await runShellLine('locks free', context)).toMatchObject({
       exit: 3,
       trailer: 'free is free',

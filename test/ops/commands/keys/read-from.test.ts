@@ -25,6 +25,7 @@ it.each([
       return { kvs: [], count: 0, more: false, revision: asRevision(1) };
     },
   };
+
   await runShellLine(line, contextOf({ ...cluster, kv: withMethods(cluster.kv, kv) }));
   expect(asked.map((options) => options?.readFrom)).toEqual([readFrom]);
 });

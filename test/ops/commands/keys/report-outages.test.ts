@@ -18,6 +18,7 @@ it.each([
       signal: new AbortController().signal,
       emit: ({ notice }) => void notices.push(notice),
     });
+
     onTrouble?.(refusal, 4);
     expect(notices).toEqual([]);
     onStart?.('n2', 4);

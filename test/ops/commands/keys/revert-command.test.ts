@@ -14,12 +14,14 @@ async function openShell() {
     cursor: null,
     signal: new AbortController().signal,
   };
+
   let journal: Journal = [];
   const type = async (line: string, more: Partial<CommandContext> = {}) => {
     const result = await runShellLine(line, { ...context, journal, ...more });
     journal = updateJournal(journal, line, result);
     return { ...result, text: result.lines.join('\n') };
   };
+
   const stored = async () =>
     (await kv.range({})).kvs.map(({ key, value }) => `${key}=${value}`).join(' ');
   await kv.put('a/1', 'one');
@@ -41,6 +43,7 @@ it('brings a prefix back to a revision, and only lists the changes when it is re
       { key: 'a/2', action: 'restore' },
     ],
   });
+
   expect((await type(line)).json).toEqual({
     keys: 3,
     done: 3,
@@ -49,6 +52,7 @@ it('brings a prefix back to a revision, and only lists the changes when it is re
     kept: [],
     complete: true,
   });
+
   expect(await stored()).toBe('a/1=one a/2=two b=new');
   expect(await type(line)).toMatchObject({ exit: 0, json: { done: 0 } });
 });
@@ -79,6 +83,7 @@ it('remembers a refused change while it takes back earlier ones', async () => {
     exit: 3,
     json: { kept: [{ key: 'a/1', reason: 'written' }] },
   });
+
   await type('revert');
   expect(await stored()).toBe('a/1=theirs a/2=two');
   await kv.delete('a/1');
@@ -95,9 +100,11 @@ it('finds a range delete of unknown outcome in the history, although the range h
     if (isDown) throw new RpcError('UNKNOWN_OUTCOME');
     return result;
   });
+
   expect((await type('del --prefix a/', { driver: driverWithHistory(failing, 1_000) })).exit).toBe(
     4,
   );
+
   await kv.put('a/3', 'theirs');
   await type('revert');
   expect(await stored()).toBe('a/1=one a/2=two a/3=theirs');

@@ -10,15 +10,18 @@ describe('txn', () => {
       `txn 'version(lock) = 0' then 'put lock "ann b"' 'put log 1' else 'get lock'`,
       context,
     );
+
     expect(first).toMatchObject({
       lines: ['SUCCESS', '1) OK', '2) OK'],
       exit: 0,
       json: { succeeded: true, revision: 1 },
     });
+
     const second = await runShellLine(
       `txn 'version(lock) = 0' 'put lock bob' else 'get lock' 'get none' 'get l --prefix' 'get l --prefix --count-only' 'del log'`,
       context,
     );
+
     expect(second.exit).toBe(3);
     expect(second.lines).toEqual([
       'FAILURE',
@@ -29,6 +32,7 @@ describe('txn', () => {
       '4) (integer) 2',
       '5) (integer) 1',
     ]);
+
     expect(second.raw).toBe('FAILURE\nlock\tann b\nlock\tann b\nlog\t1\n2\n1\n');
     expect(second.json).toMatchObject({
       succeeded: false,
@@ -45,17 +49,21 @@ describe('txn', () => {
       exit: 3,
       out: 'FAILURE\nOK\nOK\n',
     });
+
     expect(await cli(['txn', '-'], { cluster, input })).toMatchObject({
       exit: 0,
       out: 'SUCCESS\nOK\n',
     });
+
     expect([...cluster.store.values()].map(({ value }) => value)).toEqual([
       'overwrote-key1',
       'some extra key',
     ]);
+
     expect(await cli(['txn', '--json'], { cluster, input: '\nget key2\n' })).toMatchObject({
       exit: 0,
     });
+
     expect(await cli(['txn', '-i'], { cluster, input: '\nget key2\n' })).toMatchObject({ exit: 0 });
     expect(await cli(['txn'], { cluster, input: '' })).toMatchObject({ exit: 2 });
   });

@@ -48,12 +48,15 @@ describe('transactions in the language of etcdctl', () => {
       success: [{ put: 'a', value: '1' }],
       failure: [{ get: 'a' }],
     };
+
     expect(
       parseTransactionStatements(['version(a) = 0', 'then', 'put a 1', 'else', 'get a']),
     ).toEqual(whole);
+
     expect(parseTransactionStatements(['version(a) = 0', 'put a 1', 'ELSE', 'get a'])).toEqual(
       whole,
     );
+
     expect(parseTransactionStatements(['version(a) = 0', 'else', 'get a'])).toMatchObject({
       success: [],
       failure: [{ get: 'a' }],

@@ -9,10 +9,12 @@ it('names the writers of each prefix, and counts one key as one', async () => {
     recentWrites: 1,
     since: 0,
   });
+
   const { lines } = await runShellLine('usage', {
     driver: { usage, status: () => ({}) },
     wall: 3_000,
   } as never);
+
   expect(lines[1]).toMatch(/^"user:" .* 100 % +100 % +billing \(session 2\)$/);
   expect(lines[2]).toMatch(/^1 key; writes: the newest 1, from the last 3s$/);
 });

@@ -18,6 +18,7 @@ async function contextWith(usage: (session: number) => NonNullable<ClusterDriver
     });
     return true;
   };
+
   return { session, context: contextOf({ ...fakeCluster(), kv, replay, usage: usage(session) }) };
 }
 
@@ -32,6 +33,7 @@ it('names the writer of a deleted key after the time, from the row of its folder
     };
     return { keys: 1, rows: prefix === '' ? [row] : [], recentWrites: 2, since: 0 };
   });
+
   const { lines, json, table } = await runShellLine('history app/A', context);
   expect(lines[0]).toContain(`web (session ${session})`);
   expect(json).toMatchObject({ versions: [{ writer: 'web' }, { writer: 'web' }] });
@@ -39,6 +41,7 @@ it('names the writer of a deleted key after the time, from the row of its folder
     ['TIME', 'INDEX', 'SESSION', 'WRITER'],
     'web',
   ]);
+
   expect(await runShellLine('history --prefix app/', context)).toMatchObject({
     lines: [expect.stringMatching(/Z {2}web$/)],
     json: { changes: [{ writer: 'web' }] },

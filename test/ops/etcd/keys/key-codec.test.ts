@@ -19,6 +19,7 @@ it('selects exactly the keys of a prefix and its bounds, whatever their bytes', 
     tail: bytes(0),
     other: bytes(1),
   });
+
   fc.assert(
     fc.property(selection, ({ prefix, start, end, tail, other }) => {
       const range = encodeRange({
@@ -26,6 +27,7 @@ it('selects exactly the keys of a prefix and its bounds, whatever their bytes', 
         start: bytesToText(start),
         end: end && bytesToText(end),
       });
+
       const { key: from, range_end: to = Buffer.alloc(0) } = range;
       expect(Math.min(from.length, to.length)).toBeGreaterThan(0);
       for (const key of [Buffer.concat([prefix, tail]), other].filter(({ length }) => length > 0)) {

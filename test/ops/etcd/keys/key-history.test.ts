@@ -15,6 +15,7 @@ function keyWith(changes: ReadonlyMap<number, string | null>, newest: number, co
     const [created] = since[0] ?? [0];
     const [changed, value] = since.at(-1) ?? [0, null];
     if (value === null) return null;
+
     return {
       key: 'k',
       value,
@@ -23,11 +24,13 @@ function keyWith(changes: ReadonlyMap<number, string | null>, newest: number, co
       version: since.length,
     };
   };
+
   const get = async (_: string, { revision = newest }: ReadOptions = {}) => {
     reads += 1;
     if (revision < compacted) throw new RpcError('COMPACTED');
     return { kv: at(revision), revision };
   };
+
   const replay: Replay = async ({ from, last }, _, onChange) => {
     if (from < compacted) throw new RpcError('COMPACTED', { compactedBelow: compacted });
     for (const [revision] of changes) {
@@ -40,8 +43,10 @@ function keyWith(changes: ReadonlyMap<number, string | null>, newest: number, co
         });
       }
     }
+
     return true;
   };
+
   return { reader: new EtcdKeyHistory({ get, replay }), reads: () => reads };
 }
 
@@ -53,6 +58,7 @@ it('finds all versions, also those before a deletion, and reads each only once',
     [11, 'c'],
     [12, 'd'],
   ] as const);
+
   const { reader, reads } = keyWith(changes, 20);
   const { compactedBelow, more, versions } = await reader.read('k', {}, {});
   expect(versions.map(({ revision, type }) => `${type} ${revision}`)).toEqual([
@@ -62,6 +68,7 @@ it('finds all versions, also those before a deletion, and reads each only once',
     'put 5',
     'put 3',
   ]);
+
   expect([more, compactedBelow]).toEqual([false, 0]);
   const before = reads();
   await reader.read('k', {}, {});

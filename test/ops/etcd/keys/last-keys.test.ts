@@ -31,12 +31,14 @@ it('finds the last page of 100,000 keys with few counts', async () => {
     { length: 100_000 },
     (_, i) => `/registry/pods/default/pod-${String(i * 7_919).padStart(10, '0')}`,
   );
+
   const { asked, keys, keysFrom } = countedKeys(names);
   const from = await findStartOfLastEtcdKeys({
     start: Buffer.from('/registry/'),
     wanted: 100,
     keysFrom,
   });
+
   expect(countFrom(keys, from)).toBeGreaterThanOrEqual(100);
   expect(countFrom(keys, from)).toBeLessThanOrEqual(400);
   expect(asked()).toBeLessThanOrEqual(60);

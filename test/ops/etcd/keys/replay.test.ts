@@ -39,6 +39,7 @@ async function replay(
         line({ created: true }) + early.map((event) => line({ events: [event] })).join(''),
       );
     }
+
     response.end(JSON.stringify({ header, count: present.length, kvs: present }));
     if (late !== null && body.includes('count_only')) {
       setTimeout(
@@ -48,15 +49,18 @@ async function replay(
       );
     }
   });
+
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const transport = new EtcdTransport(
     [`http://127.0.0.1:${(server.address() as AddressInfo).port}`],
     NO_CREDENTIALS,
   );
+
   onTestFinished(() => {
     transport.close();
     server.close().closeAllConnections();
   });
+
   const revisions: number[] = [];
   const caller = new EtcdCaller(transport, []);
   const query = { keys: { key: 'k' }, from: 1, last: 9 };
@@ -64,6 +68,7 @@ async function replay(
   const isComplete = await replayEtcdChanges(caller, query, { deadlineMs }, ({ revision }) =>
     revisions.push(revision),
   );
+
   return { isComplete, revisions };
 }
 

@@ -78,11 +78,13 @@ describe('an address that the user did not give', () => {
       const found = await fakeEtcd(ids, () =>
         isHidden ? { code: 3, message: 'etcdserver: user name is empty' } : undefined,
       );
+
       const transport = transportTo([given], LOGIN);
       await transport.call(given, 'Range', {}, TIMING);
       await expect(
         transport.call({ url: found.url, memberId: '2' }, 'Defragment', {}, TIMING),
       ).rejects.toThrow(message);
+
       expect(
         found.requests.filter(
           ({ path, token }) => token !== undefined || /defragment|auth/.test(path),
@@ -113,11 +115,13 @@ describe('an address that tells its ids only with a token', () => {
         ? { code: 3, message: 'etcdserver: user name is empty' }
         : undefined;
     });
+
     const transport = transportTo([given], LOGIN);
     await transport.call(given, 'Range', {}, TIMING);
     const outcome = await transport
       .call({ url: found.url, memberId: '1a' }, 'Defragment', {}, TIMING)
       .then(() => 'done', String);
+
     expect(found.requests.map(({ path }) => path)).not.toContain('auth/authenticate');
     return {
       outcome,
@@ -147,12 +151,14 @@ it('understands refusals of both generations of the gateway', async () => {
     'kv/put': { error: 'old', code: 9 },
     'kv/txn': { code: 9, message: 'new' },
   };
+
   const member = await fakeEtcd({ member: 1 }, ({ path }) => refusals[path]);
   const transport = transportTo([member]);
   await expect(transport.call(member, 'Put', {}, TIMING)).rejects.toMatchObject({
     grpcCode: 9,
     message: 'old',
   });
+
   await expect(transport.call(member, 'Txn', {}, TIMING)).rejects.toMatchObject({
     grpcCode: 9,
     message: 'new',
@@ -163,12 +169,14 @@ it('tells whether a request can have arrived', async () => {
   const member = await fakeEtcd({ member: 1 }, ({ path }) =>
     path === 'kv/put' ? null : undefined,
   );
+
   const transport = transportTo([member]);
   await transport.connect(member, TIMING);
   await expect(transport.call(member, 'Put', {}, { timeoutMs: 100 })).rejects.toMatchObject({
     wasSent: true,
     problem: 'timeout',
   });
+
   member.close();
   await expect(transport.call(member, 'Put', {}, TIMING)).rejects.toMatchObject({
     wasSent: false,

@@ -168,10 +168,12 @@ it('does not call a node down that its peers hear, and shows both directions', (
     incomingIp: '10.0.0.3',
     silentMs: 5,
   });
+
   const { nodes } = withNode(cluster, 'n3', { silence: 'ECONNREFUSED' });
   expect(nodes.map((node) => judgeSilentNode(node, nodes, false)).at(-1)).toMatchObject({
     state: 'up',
   });
+
   expect(reportOnMembers(cluster, undefined)[0]?.observations).toContain(
     'to n3: fails: ECONNREFUSED; from n3: heard (10.0.0.3)',
   );
@@ -183,16 +185,19 @@ it('makes an error of what would stop a running node from starting, and evidence
       { topic: 'configuration', level: 'fatal', text: 'a bad rule', remedy: 'correct it' },
     ],
   });
+
   expect(examine(three, [], audit)).toMatchObject([{ kind: 'next-start', severity: 'error' }]);
   expect(
     examine(withNode(three, 'n3', {}, { reloadFailure: 'a bad rule' }), [], audit),
   ).toMatchObject([{ kind: 'reload', severity: 'error' }]);
+
   const [down] = examine(withNode(three, 'n3', { state: 'down' }, null), [], audit);
   expect(down).toMatchObject({
     kind: 'node-down',
     severity: 'warn',
     fix: expect.stringMatching(/^on host-n3: correct it/),
   });
+
   expect(down?.evidence[0]).toContain('a bad rule');
 });
 
@@ -210,16 +215,19 @@ it('offers both ways out when only one of two old disks was trusted', () => {
     { refusedCopy: { kind: 'older', copy: place, member: place } },
     withLinks(/n2>n1/, REFUSED),
   );
+
   const halted = withNode(
     refusing,
     'n3',
     {},
     { halted: { cause: 'older-disk', peer: asNodeId('n1'), detail: '' } },
   );
+
   const findings = examine({
     ...withAll(halted, { leader: null, role: 'follower' }),
     leader: null,
   });
+
   expect(findings[0]?.fix).toMatch(/^raftkv-tui recover --live .*trust n3$/);
   expect(JSON.stringify(findings)).not.toMatch(/links are cut|firewall/);
 });
@@ -249,6 +257,7 @@ it('shows the logged cause as well as its consequence, and drops a repair that h
     expect.stringContaining('damaged log'),
     expect.stringContaining('repairing'),
   ]);
+
   log('info', 'repaired: the log is complete again');
   expect(shown()).toEqual([
     expect.stringContaining('damaged log'),
@@ -292,6 +301,7 @@ it('expects a node to refuse a new learner of which it has not heard yet', () =>
     ...refusedWith('n3 is not a member'),
     refusalKind: 'members',
   });
+
   const withMembers = (
     cluster: ClusterStatus,
     id: string,
@@ -303,6 +313,7 @@ it('expects a node to refuse a new learner of which it has not heard yet', () =>
       {},
       { configuration: { voters: fakeIds(2), outgoing: [], learners: learners.map(asNodeId) } },
     );
+
   const stranger = withMembers(withMembers(refusing, 'n2', []), 'n1', []);
   expect(listRefused(stranger)).toHaveLength(1);
   expect(listRefused(withMembers(stranger, 'n1', ['n3']))).toEqual([]);
@@ -317,10 +328,12 @@ it.each([
     refusedWith('a peer of another cluster'),
     { ...three, leader },
   );
+
   const cluster = {
     ...refused,
     nodes: refused.nodes.map((node) => (ids.includes(node.id) ? { ...node, status: null } : node)),
   };
+
   expect(listRefused(cluster).map(({ nodes }) => nodes)).toEqual([ids]);
   expect(
     examine(cluster)

@@ -146,9 +146,11 @@ describe('a heartbeat that is not below the election timeout', () => {
         text: expect.stringContaining('heartbeatMs 500 is not below electionMs 500'),
       },
     ]);
+
     expect(findings[0]?.remedy.at(-1)).toMatchObject({
       text: expect.stringMatching(/one at a time.*can-stop/),
     });
+
     expect(examine(withSettings({ heartbeatMs: 500, electionMs: 5_000 }))).toEqual([]);
     expect(
       examine(withSettings({ heartbeatMs: 500 }, { ...remote, nodes: fakeClusterStatus(1).nodes })),

@@ -28,6 +28,7 @@ it.each([true, false])(
         opensRealClusters: true,
       },
     );
+
     expect([exit, out.includes("cannot reach etcd's API on n1")]).toEqual([0, isBlocked]);
   },
 );

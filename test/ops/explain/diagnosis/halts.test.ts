@@ -182,6 +182,7 @@ describe('the cause of a failed connection', () => {
       connected: false,
       refusedCopy: { kind: 'older', copy: member, member },
     });
+
     expect(
       examine(withNode(refused, 'n3', {}, { leader: null, role: 'pre-candidate', links: [] })),
     ).toMatchObject([
@@ -204,9 +205,11 @@ describe('the cause of a failed connection', () => {
       {},
       { leader: null, links },
     );
+
     expect(examine(cluster)).toMatchObject([
       { nodes: ['n3'], text: expect.stringContaining('another history') },
     ]);
+
     expect(examine(cluster)[0]?.fix).toMatch(/with trust: .*backup n3.backup/);
   });
 
@@ -292,10 +295,12 @@ it('does not blame a slow disk for nodes that are down', () => {
     {},
     { sync: { p50Ms: 300, p99Ms: 420, maxMs: 900, count: 90 }, leader: null },
   );
+
   const [outage] = examine({
     ...withNode(withNode(slow, 'n1', down, null), 'n3', down, null),
     leader: null,
   });
+
   expect(outage).toMatchObject({ kind: 'quorum', fix: expect.not.stringContaining('faster') });
 });
 
@@ -307,10 +312,12 @@ it('does not advise recovering from an empty disk', () => {
     {},
     { repairing: true, lastIndex: asLogIndex(0), leader: null },
   );
+
   const [outage] = examine({
     ...withNode(withNode(empty, 'n1', down, null), 'n3', down, null),
     leader: null,
   });
+
   expect(outage?.fix).toContain('no running node has data');
 });
 
@@ -354,6 +361,7 @@ it('reports a member of a replaced cluster once, with that cluster', () => {
     failure: 'HTTP 403',
     refusal: 'a peer of another cluster',
   });
+
   expect(examine(withNode(refusing, 'n3', { state: 'down', silence }, null))).toMatchObject([
     {
       kind: 'halted',

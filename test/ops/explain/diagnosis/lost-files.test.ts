@@ -62,6 +62,7 @@ it('advises no refill while the nodes that serve have their data only in memory 
   const fileCheck = {
     damaged: [{ file: '/data/wal/00000001.log', detail: 'a record is damaged' }],
   };
+
   const cluster = withStatuses(
     { ...MACHINES, leader: asNodeId('n1') },
     {
@@ -70,6 +71,7 @@ it('advises no refill while the nodes that serve have their data only in memory 
       n3: { ...alone, halted },
     },
   );
+
   expect(adviceOf(cluster)).toBe('recover --live');
 });
 

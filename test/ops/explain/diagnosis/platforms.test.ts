@@ -59,6 +59,7 @@ it.each(['up', 'down'] as const)(
       { state, silence, unknown: state === 'down' ? silence : undefined },
       null,
     );
+
     const finding = examine(cluster).find(({ kind }) => kind === 'unknown');
     expect(finding?.fix).toContain('firewall');
     expect(finding?.text).not.toContain('firewall');
@@ -72,6 +73,7 @@ it('finds nodes that have not taken over their host names', () => {
     [asNodeId('n1'), ['KV.example.org']],
     [n3, []],
   ]);
+
   const folder = { settings: {}, adopted: [], credentials: [], hostNames: wanted };
   expect(examine(three, [], { ...NOTHING, hostNames, folder })).toMatchObject([
     {
@@ -114,9 +116,11 @@ it('offers an empty store only when every member answers without data', () => {
     },
     { ...three, deployment: { platform: 'compose' } },
   );
+
   expect(examine(empty)).toMatchObject([
     { fix: expect.stringMatching(/docker volume ls.*recover --live --empty/) },
   ]);
+
   const fix = examine(withNode(empty, 'n3', { state: 'down' }, null))[0]?.fix;
   expect(fix).toContain('docker compose up --detach n3');
   expect(fix).not.toContain('--empty');
@@ -154,12 +158,14 @@ it('advises no check that could never succeed', () => {
   expect(describePlannedRestart({ ...fakeClusterStatus(2), dir: null }, ['n2'])).toBe(
     'restart n2; writes stop while a voter is down',
   );
+
   const full = withNode(
     three,
     'n3',
     {},
     { shortage: { kind: 'memory', refusesWrites: true, detail: '' } },
   );
+
   expect(describePlannedRestart(full, ['n2'])).toBe(
     'restart n2, but only while status shows all other nodes up',
   );

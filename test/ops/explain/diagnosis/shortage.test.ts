@@ -14,6 +14,7 @@ function findShortage({ data, history, log, settings, limit }: typeof SMALL) {
     historyBytes: history * MIB,
     logBytes: log * MIB,
   } as const;
+
   const status = { shortage, dataBytes: data * MIB, memoryBytes: 270 * MIB, settings };
   return examine(withNode(fakeClusterStatus(1), 'n1', {}, status)).find(
     ({ kind }) => kind === 'shortage',

@@ -37,6 +37,7 @@ it("leads a node whose release cannot read the leader's data to the way back", (
       ),
     },
   ]);
+
   expect(examine(failingWith(damage('corrupt')))).toMatchObject([
     { text: 'Snapshots of n3 fail: /data/snap/1 at byte 0: it is damaged.' },
   ]);
@@ -52,6 +53,7 @@ it.each([TOO_NEW, TOO_NEW.slice(0, 230), damage('corrupt'), damage('suspect')])(
       errors: new Map(),
       checks: new Map([[asNodeId('n3'), { errors, names: [], problems: [] }]]),
     };
+
     for (const part of [
       examine(cluster),
       reportOnMembers(cluster, audit),
@@ -83,14 +85,18 @@ it('tells doctor of a follower that is not ready, unless it has just started', (
   expect(examine(lagging, [], audit)).toMatchObject([
     { kind: 'catching-up', severity: 'warn', nodes: ['n3'], evidence: [probe] },
   ]);
+
   expect(examine(withNode(lagging, 'n3', {}, { etcdApi }), [], audit)).toMatchObject([
     { evidence: [probe, expect.stringContaining('refuses new writes')] },
   ]);
+
   expect(examine(withNode(lagging, 'n3', {}, { uptimeMs: asMillis(2_000) }), [], audit)).toEqual(
     [],
   );
+
   expect(examine(withNode(lagging, 'n3', {}, { repairing: true }), [], audit)).toMatchObject([
     { kind: 'repairing' },
   ]);
+
   expect(examine(lagging)).toEqual([]);
 });

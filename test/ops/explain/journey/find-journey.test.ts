@@ -27,11 +27,13 @@ async function recordTruth(cluster: TracedCluster): Promise<readonly Truth[]> {
     nodes.set(node.id, node);
     observe(node, status);
   };
+
   await cluster.env.pass(100);
   cluster.onRecord = (id, record) => {
     const replica = nodes.get(id)?.replica;
     if (replica?.isLeader) truths.push({ record, core: replica.coreStatus() });
   };
+
   return truths;
 }
 
@@ -99,6 +101,7 @@ it.each(SEEDS)(
     for (const { id } of cluster.driver.status().nodes) {
       if (random.next() < 0.5) await cluster.run(`disk ${id} --slow 1ms..15ms`);
     }
+
     await cluster.run(`link leader ${cluster.followers[0]} --drop 0.2`);
     if (seed % 4 < 2) cluster.startTraffic(12);
     let journeys = 0;
@@ -110,6 +113,7 @@ it.each(SEEDS)(
       checkClaims(found, truths);
       journeys += 1;
     }
+
     expect(journeys).toBeGreaterThanOrEqual(isOld ? 1 : 6);
   },
 );
@@ -170,6 +174,7 @@ it('ends at a gap in the trace of release 0.10.0, which would make a slow follow
   const cluster = await TracedCluster.open({ nodes: 3, isOld: true });
   const truths = await recordTruth(cluster);
   await cluster.run(`disk ${cluster.followers[0]} --slow 60ms`);
+
   // The write begins with a window of the sample, which the traffic fills before the slow answer
   // comes.
   await cluster.env.pass(200 - (cluster.env.now % 200));

@@ -45,6 +45,7 @@ describe('blocks', () => {
           const moved = places.get(owner);
           if (moved !== undefined) moved.place = place;
         });
+
         let owner = 0;
         for (const each of steps) {
           if (each.type === 'add') {
@@ -63,6 +64,7 @@ describe('blocks', () => {
             blocks.remove(row, place);
           }
         }
+
         for (const [id, { row, place, fill }] of places) {
           const at = blocks.offset(row, place);
           const block = blocks.page(row, place).bytes.subarray(at, at + blockBytesOf(row));
@@ -71,6 +73,7 @@ describe('blocks', () => {
             true,
           );
         }
+
         const rows = Map.groupBy(places.values(), ({ row }) => row);
         for (const found of rows.values()) {
           expect(found.map(({ place }) => place).toSorted((a, b) => a - b)).toEqual(

@@ -39,12 +39,14 @@ describe('packed values', () => {
             packed.clear(slot);
           }
         }
+
         const parts = new StateHashSum();
         for (const [slot, payload] of expected) {
           expect(packed.get(slot, payload.key)).toEqual(payload);
           expect(packed.modRevision(slot)).toBe(payload.modRevision);
           parts.add(hashKeyValue(payload));
         }
+
         expect(sum.value()).toBe(parts.value());
       }),
       { numRuns: 300 },
@@ -66,6 +68,7 @@ describe('packed values', () => {
           { ...record, keyAt: null },
           createMemoryPageFromBuffer(bytes),
         );
+
         expect(to.get(slot, payload.key)).toEqual(payload);
         expect(other.value()).toBe(one.value());
       }),

@@ -20,11 +20,13 @@ it.each(['request', 'response'])(
         lost === 'request'
           ? cluster.network.sever('client', leader.id)
           : cluster.network.sever(leader.id, 'client');
+
       const writes = [
         kv.put('app/a', 'old', SOON),
         kv.put('app/b', 'old', SOON),
         kv.put('forbidden', 'old', SOON),
       ];
+
       for (const write of writes) await expect(write).rejects.toMatchObject({ outcome: 'unknown' });
       cluster.network.reset('client', leader.id);
       heal();
@@ -32,6 +34,7 @@ it.each(['request', 'response'])(
       await Promise.all(
         Array.from({ length: WINDOW + 1 }, (_, at) => kv.delete(`app/absent${at}`)),
       );
+
       expect((await kv.get('app/a')).kv?.value).toBe('new');
       expect(cluster.referee.model.versionsOf('forbidden')).toEqual([]);
     }, LIMITED),
@@ -59,6 +62,7 @@ it('lets a client write on if it may no longer fetch the result of an unanswered
     const error = await kv
       .put('app/a', 'old', { ...SOON, lease })
       .catch((thrown: unknown) => thrown);
+
     cluster.network.reset('client', leader.id);
     heal();
     await callAt(leader, 'kv.put', { key: 'other', value: '', lease });

@@ -52,6 +52,7 @@ async function connect(name: string, url = nodes.urlOf(1)) {
     onNotification: (...event: unknown[]) => void events.push(event),
     onClose: () => closed.resolve(),
   };
+
   const connection = await dialNode({
     url,
     token: tokenOf(name),
@@ -59,6 +60,7 @@ async function connect(name: string, url = nodes.urlOf(1)) {
     timeoutMs: 10_000,
     ...listeners,
   });
+
   const call = <M extends RpcMethodName>(method: M, params: object = {}) =>
     connection.request(method, params, 10_000) as Promise<RpcMethodResult<M>>;
   return { call, events, closed: closed.promise };
@@ -73,6 +75,7 @@ beforeAll(async () => {
   for (const key of [...MARKED, ...NAMED]) {
     await call('kv.put', { key, value: 'MARK', lease: other.lease });
   }
+
   await call('kv.put', { key: 'cfg/1', value: 'shared' });
   await call('kv.cas', {
     key: 'MARK',
@@ -97,6 +100,7 @@ describe('a limited token', { timeout: 60_000 }, () => {
     const served = (Object.keys(RPC_METHODS) as RpcMethodName[]).filter((name) =>
       /client|admin/.test(RPC_METHODS[name].role),
     );
+
     const undeclared = served.filter((name) => !(name in RPC_NEEDS));
     expect(undeclared).toEqual(
       served.filter(
@@ -104,9 +108,11 @@ describe('a limited token', { timeout: 60_000 }, () => {
           RPC_METHODS[name].role === 'admin' || name === 'kv.compact' || name === 'etcd.call',
       ),
     );
+
     for (const name of undeclared) {
       await expect(call(name)).rejects.toThrow(`The token "app" may not call ${name}.`);
     }
+
     const refused = METHOD_NAMES.filter((name) => !(name in ETCD_NEEDS));
     expect(refused).toContain('Compact');
     for (const name of refused) {
@@ -119,22 +125,26 @@ describe('a limited token', { timeout: 60_000 }, () => {
     await expect(call('kv.delete', { key: 'cfg/1' })).rejects.toThrow(
       'The token "app" may not write the key "cfg/1".',
     );
+
     const writes = ['z/1', 'app/1', 'cfg/1', 'bé'].map((key) => ({
       method: 'kv.put',
       params: { key, value: '' },
     }));
+
     expect((await call('kv.batch', { writes })).responses.map(({ error }) => error?.code)).toEqual([
       -32007,
       undefined,
       -32007,
       undefined,
     ]);
+
     const post = (key: string) =>
       fetch(`http://${nodes.endpoints[1]}/v3/kv/range`, {
         method: 'POST',
         headers: { authorization: tokenOf('app') },
         body: JSON.stringify({ key: btoa(key) }),
       });
+
     expect([(await post('cfg/1')).status, (await post('z/1')).status]).toEqual([200, 403]);
     await expect(etcdOf('app').observe(bytes('z')).next()).rejects.toMatchObject(DENIED);
     const renewals = etcdOf('app').stream('LeaseKeepAlive');
@@ -163,9 +173,11 @@ describe('a limited token', { timeout: 60_000 }, () => {
       sequence: 1,
       ...(await first.call('session.open')),
     };
+
     for (const { call } of [first, second]) {
       expect(await call('kv.cas', write)).toMatchObject({ swapped: true });
     }
+
     await expect(first.call('kv.cas', { ...write, session: other.session })).rejects.toMatchObject({
       kind: 'SESSION_EXPIRED',
     });
@@ -180,6 +192,7 @@ describe('a limited token', { timeout: 60_000 }, () => {
     await expect(call('kv.put', { key: 'app/l', value: '', ...empty })).rejects.toMatchObject(
       FORBIDDEN,
     );
+
     await expect(etcd.call('LeaseGrant', { ID: 5, TTL: 60 })).rejects.toMatchObject({ code: 7 });
     await expect(etcdOf('reader').call('LeaseGrant', { TTL: 60 })).rejects.toMatchObject(DENIED);
     const { lease } = await call('lease.grant', { ttlMs: 60_000 });
@@ -193,6 +206,7 @@ describe('a limited token', { timeout: 60_000 }, () => {
     expect(await call('lease.keepAlive', { leases: [lease] })).toEqual({
       leases: [{ lease, ttlMs: null }],
     });
+
     await expect(call('kv.put', { key: 'app/l', value: '', lease })).rejects.toMatchObject({
       kind: 'LEASE_NOT_FOUND',
     });
@@ -203,6 +217,7 @@ describe('a limited token', { timeout: 60_000 }, () => {
       endpoints: [0, 1].map((at) => ({ id: `n${at}`, url: nodes.urlOf(at) })),
       token: tokenOf('app'),
     });
+
     const locks = new Locks(kv);
     const etcd = etcdOf('app');
     const options = { deadlineMs: 10_000 };
@@ -224,6 +239,7 @@ describe('a limited token', { timeout: 60_000 }, () => {
       endpoints: [{ id: 'n1', url: nodes.urlOf(1) }],
       token: tokenOf('app'),
     });
+
     try {
       const events = kv.watch({ prefix: 'app/w' })[Symbol.asyncIterator]();
       const [first, { revision }] = await Promise.all([events.next(), kv.put('app/w', '1')]);
@@ -272,6 +288,7 @@ describe('a limited token', { timeout: 60_000 }, () => {
         (result) => replies.push(result) && accepted.add(method),
         (error: Error) => replies.push(error.message),
       );
+
     for (let round = 0; round < 40; round += 1) {
       const { rpc, grpc, watch } = draw();
       for (const method of Object.keys(RPC_NEEDS) as RpcMethodName[]) {
@@ -289,11 +306,13 @@ describe('a limited token', { timeout: 60_000 }, () => {
       do replies.push(await watches.next());
       while (!(replies.at(-1) as { created: boolean }).created);
     }
+
     watches.cancel();
     const text = JSON.stringify([replies, app.events], (_, value) => {
       if (value?.type === 'Buffer') return Buffer.from(value.data).toString('latin1');
       return typeof value === 'bigint' ? String(value) : value;
     });
+
     // The nodes share this event loop, so a slow search could make their leader step down.
     const markAt = text.indexOf('MARK');
     expect(markAt, text.slice(Math.max(0, markAt - 80), markAt + 4)).toBe(-1);
@@ -313,6 +332,7 @@ describe('a limited token', { timeout: 60_000 }, () => {
     const driver = await connectByUrls([nodes.urlOf(1)], join(nodes.folder, 'lists'), {
       watch: false,
     });
+
     const keysOf = async (pages: AsyncIterable<{ kvs: readonly { key: string }[] }>) =>
       (await Array.fromAsync(pages)).flatMap(({ kvs }) => kvs.map(({ key }) => key));
     const { signal } = new AbortController();
@@ -361,6 +381,7 @@ describe('a limited token', { timeout: 60_000 }, () => {
     await expect((await connect('app')).call('kv.watch', { key: 'cfg/1' })).rejects.toMatchObject(
       FORBIDDEN,
     );
+
     expect((await reader.call('kv.get', { key: 'cfg/1' })).kv?.value).toBe('shared');
   });
 });
@@ -375,6 +396,7 @@ function createCalls(seed: number) {
       pick('app/', 'app/1', 'app/\udcff', 'bé', 'b\udcc3'),
       pick(...NAMED, 'cfg/', 'cfg/1', 'cfg0', '\0'),
     );
+
   const prefix = () => ({ prefix: pick(key(), key(), '') });
   const range = () =>
     pick<object>(
@@ -383,18 +405,21 @@ function createCalls(seed: number) {
       { start: key(), end: key() },
       { ...prefix(), end: key() },
     );
+
   const put = () => ({ key: key(), value: 'v', lease: pick(undefined, undefined, other.lease) });
   const step = () =>
     pick<object>(
       { type: 'put', ...put() },
       { type: pick('range', 'delete'), ...pick(range(), { key: key() }) },
     );
+
   const lease = () => pick(other.lease, 1e9);
   const etcdRange = () => ({
     key: textToBytes(key()),
     range_end: textToBytes(pick('', key(), '\0')),
     prev_kv: true,
   });
+
   const etcdPut = () => ({ key: textToBytes(key()), lease: put().lease ?? 0, prev_kv: true });
   const etcdStep = (): object =>
     random.next() < 0.3
@@ -404,11 +429,13 @@ function createCalls(seed: number) {
           { request_range: etcdRange() },
           { request_delete_range: etcdRange() },
         );
+
   const etcdTxn = () => ({
     compare: some(etcdRange),
     success: some(etcdStep),
     failure: some(etcdStep),
   });
+
   const rpc = (): Partial<Record<RpcMethodName, object>> => ({
     'kv.get': { key: key() },
     'kv.range': {
@@ -450,6 +477,7 @@ function createCalls(seed: number) {
     'node.log': { from: random.integer(1, 20), limit: 5, commands: true },
     'node.subscribe': { topics: ['status', 'fault'] },
   });
+
   const grpc = (): Record<string, object> => ({
     Range: etcdRange(),
     Put: etcdPut(),
@@ -463,5 +491,6 @@ function createCalls(seed: number) {
     Resign: { leader: { key: textToBytes(key()), rev: random.integer(0, 16) } },
     Proclaim: { leader: { key: textToBytes(key()), rev: random.integer(0, 16) } },
   });
+
   return () => ({ rpc: rpc(), grpc: grpc(), watch: { ...etcdRange(), start_revision: 1 } });
 }

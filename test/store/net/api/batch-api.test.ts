@@ -8,12 +8,14 @@ function runBatch(...keys: readonly string[]) {
     if (key !== 'applied') throw new RpcError(key, {});
     return { reply: { type: 'put', revision: 7 }, at: { index: 9, term: 2 } };
   };
+
   const run = (
     _method: string,
     _params: unknown,
     _kind: string,
     runHere: (deadlineMs: number) => unknown,
   ) => runHere(1_000);
+
   const writes = keys.map((key) => ({ method: 'kv.put', params: { key, value: '' } }));
   return createBatchHandler({ propose } as never, { run } as never)(
     { writes } as never,

@@ -27,11 +27,13 @@ describe('the methods of a client', () => {
       index: 1,
       term: 1,
     });
+
     expect(await client.request('kv.cas', { key: 'a', expect: '1', value: '2' })).toEqual({
       swapped: true,
       current: '2',
       revision: 2,
     });
+
     const kv = { key: 'a', value: '2', createRevision: 1, modRevision: 2, version: 2 };
     expect(await client.request('kv.get', { key: 'a' })).toEqual({ kv, revision: 2 });
     expect(await client.request('kv.range', { prefix: 'a' })).toEqual({
@@ -40,6 +42,7 @@ describe('the methods of a client', () => {
       more: false,
       revision: 2,
     });
+
     expect(await client.request('kv.delete', { key: 'a' })).toEqual({ deleted: true, revision: 3 });
     expect(await client.request('kv.get', { key: 'a' })).toEqual({ kv: null, revision: 3 });
     expect(await client.request('session.open', {})).toEqual({ session: 4 });
@@ -63,6 +66,7 @@ describe('the methods of a client', () => {
         message: 'n1 does not serve',
       });
     }
+
     expect(
       await client.request('kv.range', { consistency: 'stale', diverged: true }),
     ).toMatchObject({ count: 1 });
@@ -79,6 +83,7 @@ describe('the methods of a client', () => {
       sequence: 3,
       acknowledged: 2,
     });
+
     await client.request('kv.put', { key: 'a', value: '1' });
     expect(
       node.service.proposed.map((command) => (command.type === 'put' ? command.request : null)),
@@ -91,12 +96,14 @@ describe('the methods of a client', () => {
       reply: { type: 'session-expired' },
       at: { index: 1, term: 1 } as never,
     });
+
     const put = (await node.client()).request('kv.put', {
       key: 'a',
       value: '1',
       session: 7,
       sequence: 3,
     });
+
     await expect(put).rejects.toMatchObject({ kind: 'SESSION_EXPIRED', outcome: 'unknown' });
   });
 
@@ -153,13 +160,16 @@ describe('the methods of a client', () => {
       kind: 'COMPACTED',
       data: { compactedBelow: 2 },
     });
+
     await expect(client.request('kv.range', { revision: 1 })).rejects.toMatchObject({
       kind: 'COMPACTED',
     });
+
     expect(await client.request('kv.get', { key: 'a', revision: 2 })).toMatchObject({
       kv: { value: '2' },
       revision: 2,
     });
+
     expect(await client.request('kv.history', { key: 'a' })).toMatchObject({
       versions: [
         { type: 'put', revision: 2, kv: { value: '2' }, origin: { index: 2 } },
@@ -184,10 +194,12 @@ describe('the methods of a client', () => {
       seen.push(params);
       told.resolve();
     };
+
     const client = await node.client('client', new Map([['node.event', handler]]));
     expect(await client.request('node.subscribe', { topics: ['fault'] })).toEqual({
       subscribed: ['fault'],
     });
+
     const event = {
       topic: 'fault',
       seq: 1,
@@ -195,6 +207,7 @@ describe('the methods of a client', () => {
       time: 5,
       text: 'cut',
     } as NodeEvent;
+
     for (const listener of node.service.listeners) listener(event);
     await told.promise;
     expect(seen).toEqual([event]);
@@ -215,6 +228,7 @@ describe('a watcher that never reads', () => {
         payload: '{"jsonrpc":"2.0","id":1,"method":"node.subscribe","params":{"topics":["fault"]}}',
       }),
     );
+
     await subscribed;
     raw.socket.pause();
     const text = 'x'.repeat(65_536);
@@ -222,6 +236,7 @@ describe('a watcher that never reads', () => {
     for (let seq = 1; seq <= 200; seq += 1) {
       listener?.({ topic: 'fault', seq, node: asNodeId('n1'), time: 5, text } as NodeEvent);
     }
+
     const buffered = node.accepted[0]?.bufferedBytes ?? 0;
     expect(buffered).toBeGreaterThan(1_048_576);
     expect(buffered).toBeLessThan(1_048_576 + 2 * 65_536);
@@ -247,6 +262,7 @@ describe('the methods of an admin', () => {
     ]) {
       await expect(client.request(method, {})).rejects.toMatchObject({ kind: 'FORBIDDEN' });
     }
+
     expect(node.service.plans).toEqual([]);
   });
 
@@ -259,6 +275,7 @@ describe('the methods of an admin', () => {
     expect(
       await admin.request('cluster.addMember', { id: 'n4', url, learner: true, force: true }),
     ).toEqual(answer);
+
     expect(await admin.request('cluster.updateMember', { id: 'n4', url })).toEqual(answer);
     expect(await admin.request('cluster.promoteMember', { id: 'n4' })).toEqual(answer);
     expect(await admin.request('cluster.removeMember', { id: 'n4' })).toEqual(answer);
@@ -269,6 +286,7 @@ describe('the methods of an admin', () => {
       { type: 'promote', id: 'n4', isForced: false },
       { type: 'remove', id: 'n4', isForced: false },
     ]);
+
     await expect(
       admin.request('cluster.addMember', { id: 'n4', url: 'http://host4' }),
     ).rejects.toMatchObject({
@@ -292,6 +310,7 @@ describe('the methods of an admin', () => {
     expect(await admin.request('fault.set', { plan: { disks: [disk], clocks: [clock] } })).toEqual({
       rules: 2,
     });
+
     expect(node.service.plans).toEqual([{ links: [], disks: [disk], clocks: [clock] }]);
     expect(await admin.request('fault.stall', { ms: 500 })).toEqual({});
     expect(node.service.stalls).toEqual([500]);
@@ -306,6 +325,7 @@ describe('the methods of an admin', () => {
         kind: 'INVALID_PARAMS',
       });
     }
+
     await expect(admin.request('fault.stall', { ms: 2_001 })).rejects.toMatchObject({
       kind: 'INVALID_PARAMS',
     });
@@ -344,11 +364,13 @@ describe('a follower', () => {
       index: 1,
       term: 1,
     });
+
     expect(await client.request('kv.get', { key: 'a' })).toMatchObject({ kv: { value: '1' } });
     expect(await client.request('kv.get', { key: 'a', consistency: 'stale' })).toEqual({
       kv: null,
       revision: 0,
     });
+
     expect(leader.service.proposed).toHaveLength(1);
     expect(follower.service.proposed).toHaveLength(0);
   });
@@ -359,11 +381,13 @@ describe('a follower', () => {
     follower.service.read = async (_deadlineMs, path) => {
       paths.push(path);
     };
+
     const client = await follower.client();
     await client.request('kv.put', { key: 'a', value: '1' });
     expect(await client.request('kv.get', { key: 'a' })).toEqual({ kv: null, revision: 0 });
     expect(await client.request('kv.range', {})).toMatchObject({ kvs: [] });
     expect(paths).toEqual(['here', 'here']);
+
     // A lease is its leader's alone.
     await client.request('kv.get', { key: 'a', consistency: 'lease' });
     expect(paths).toEqual(['here', 'here', 'lease']);
@@ -422,6 +446,7 @@ describe('a follower', () => {
       asked.resolve();
       return new Promise(() => {});
     };
+
     const put = (await follower.client()).request('kv.put', { key: 'a', value: '1' });
     put.catch(() => {});
     await asked.promise;
@@ -446,6 +471,7 @@ describe('a follower', () => {
     const { leader, follower } = await pair({
       fate: (from) => (isCut && from === 'n1' ? 'drop' : { delaysMs: [1] }),
     });
+
     const client = await follower.client();
     // The follower connects to the leader for its first write, which may take longer than the
     // deadline below.

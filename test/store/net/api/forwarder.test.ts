@@ -26,6 +26,7 @@ it('limits the wait for a connection, which later calls share, however long the 
       },
     },
   );
+
   const call = forwarder.call({ id: asNodeId('n2'), url: 'ws://n2' }, 'kv.put', {}, 60_000);
   await expect(call).rejects.toMatchObject({ outcome: 'definite' });
   expect(timeouts).toEqual([LIMITS.handshakeMs]);
@@ -40,6 +41,7 @@ describe('while the leader has not answered 4 MiB of forwarded writes', () => {
       FakeNode.start({ id: 'n1' }),
       FakeNode.start({ id: 'n2' }),
     ]);
+
     onTestFinished(async () => void (await Promise.all([follower.stop(), leader.stop()])));
     const { service } = leader;
     follower.service.known = service.known;
@@ -53,10 +55,12 @@ describe('while the leader has not answered 4 MiB of forwarded writes', () => {
       await released.promise;
       throw new RpcError('STORAGE_FULL');
     };
+
     const [bulk, other] = await Promise.all([follower.client(), follower.client()]);
     for (const key of FIRST) {
       bulk.request('kv.put', { key, value: LARGE, deadlineMs: 60_000 }).catch(() => {});
     }
+
     await arrived.promise;
     return {
       bulk,
@@ -76,6 +80,7 @@ describe('while the leader has not answered 4 MiB of forwarded writes', () => {
         deadlineMs: 60_000,
       }),
     ];
+
     await bulk.request('kv.get', { key: 'first' });
     await other.request('kv.put', { key: 'other', value: '' });
     release();

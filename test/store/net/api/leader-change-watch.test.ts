@@ -12,6 +12,7 @@ it.each([0, 1])('follower %i stops waiting for a silent leader that has been rep
       ca: null,
       timeoutMs: 1_000,
     };
+
     const connection = await machine.dial({ ...to, onNotification: () => {}, onClose: () => {} });
     const put = (key: string) =>
       connection.request('kv.put', { key, value: valueFor(4_000), deadlineMs: 30_000 }, 30_000);
@@ -20,11 +21,13 @@ it.each([0, 1])('follower %i stops waiting for a silent leader that has been rep
       cluster.network.sever(leader.id, id),
       cluster.network.sever(id, leader.id),
     ]);
+
     const outcomes = Promise.allSettled([put('sent'), put('waiting')]);
     expect(await Promise.race([outcomes, pause(2_500)])).toMatchObject([
       { reason: { kind: 'UNKNOWN_OUTCOME' } },
       { status: 'fulfilled' },
     ]);
+
     // The write that waited must not be sent a second time when the former leader returns.
     for (const heal of cuts) heal();
     await pause(2_000);

@@ -17,6 +17,7 @@ function grant({ service }: FakeNode, keys: Iterable<string> = []): number {
     service.apply({ type: 'grant-lease', ttlMs: 9_000, request: null }).reply,
     'lease',
   );
+
   for (const key of keys) {
     service.apply({
       type: 'transaction',
@@ -26,6 +27,7 @@ function grant({ service }: FakeNode, keys: Iterable<string> = []): number {
       request: null,
     });
   }
+
   return lease;
 }
 
@@ -43,18 +45,21 @@ describe('the methods of leases', () => {
       lease: 5,
       ttlMs: 2_000,
     });
+
     const revoked = {
       type: 'revoked',
       revoked: true,
       deleted: 2,
       revision: asRevision(8),
     } as const;
+
     node.service.intercept = async () => ({ reply: revoked, at });
     expect(await client.request('lease.revoke', { lease: 5 })).toEqual({
       revoked: true,
       deleted: 2,
       revision: 8,
     });
+
     expect(node.service.proposed).toEqual([
       { type: 'grant-lease', ttlMs: 2_000, request: { session: 3, sequence: 1, acknowledged: 0 } },
       { type: 'revoke-lease', lease: 5, request: null },
@@ -74,15 +79,18 @@ describe('the methods of leases', () => {
         { lease, ttlMs: 9_000 },
       ],
     });
+
     const row = { lease, ttlMs: 9_000, remainingMs: 4_000, keyCount: 2 };
     expect(await client.request('lease.timeToLive', { lease })).toEqual(row);
     expect(await client.request('lease.timeToLive', { lease, keys: true })).toEqual({
       ...row,
       keys: ['a', 'b'],
     });
+
     await expect(client.request('lease.timeToLive', { lease: 6 })).rejects.toMatchObject({
       kind: 'LEASE_NOT_FOUND',
     });
+
     const here = client.request('lease.keepAlive', { leases: [lease], forward: false });
     await expect(here).rejects.toMatchObject({ kind: 'NOT_LEADER', data: { leader: 'n1' } });
   });
@@ -98,16 +106,19 @@ describe('the methods of leases', () => {
       more: true,
       count: 3,
     });
+
     expect(await client.request('lease.list', { after: second })).toMatchObject({
       leases: [{ lease: third }],
       more: false,
     });
+
     const lease = grant(
       node,
       Array.from({ length: LIMITS.changesPerRevision }, (_, i) =>
         `${i}`.padStart(LIMITS.keyBytes, '0'),
       ),
     );
+
     const { keyCount, keys } = (await client.request('lease.timeToLive', {
       lease,
       keys: true,
@@ -115,6 +126,7 @@ describe('the methods of leases', () => {
       readonly keyCount: number;
       readonly keys: readonly string[];
     };
+
     expect([keyCount, keys.length]).toEqual([
       LIMITS.changesPerRevision,
       Math.floor(LIMITS.rangeBytes / LIMITS.keyBytes),

@@ -12,6 +12,7 @@ it('a range index visits exactly the ranges that have a key, each once', () => {
     removed: fc.nat(60),
     keys: fc.uniqueArray(key, { maxLength: 4 }),
   });
+
   fc.assert(
     fc.property(fc.array(step, { minLength: 40 }), (steps) => {
       const index = new RangeIndex<KeyRangeBounds>();

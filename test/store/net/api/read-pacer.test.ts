@@ -22,10 +22,12 @@ describe('the read pacer', () => {
         return { value: 'x'.repeat(LIMITS.valueBytes) };
       }),
     );
+
     for (let turn = 0; turn < 12; turn += 1) {
       order += ' ';
       await nextTurn();
     }
+
     await Promise.all(reads);
     expect(order.trim().split(/ +/)).toEqual(['a', 'a', 'b', 'a']);
   });
@@ -47,6 +49,7 @@ describe('the read pacer', () => {
     const reads = Promise.allSettled(
       [slow, closed, stuck, connection()].map((each) => run(each, answer)),
     );
+
     vi.advanceTimersByTime(100);
     expect(answer).toHaveBeenCalledTimes(1);
     slow.bufferedBytes = 0;
@@ -60,6 +63,7 @@ describe('the read pacer', () => {
       'fulfilled',
       'fulfilled',
     ]);
+
     expect(clock.timers).toBe(0);
   });
 });

@@ -34,6 +34,7 @@ describe('a transaction on the wire', () => {
       keysOnly: true,
       countOnly: true,
     };
+
     const success = Array(LIMITS.transactionOperations).fill(range);
     const compare = Array(LIMITS.transactionComparisons).fill({
       key: 'a',
@@ -41,6 +42,7 @@ describe('a transaction on the wire', () => {
       result: 'less',
       value: '',
     });
+
     expect(await client.request('kv.txn', { compare, success, failure: success })).toMatchObject({
       succeeded: false,
     });
@@ -63,20 +65,24 @@ describe('a transaction on the wire', () => {
       success: [{ type: 'put', key: 'lock', value: 'ann' }],
       failure: [{ type: 'range', key: 'lock' }],
     };
+
     expect(await client.request('kv.txn', create)).toEqual({
       succeeded: true,
       revision: 1,
       results: [{ type: 'put' }],
     });
+
     const kv = { key: 'lock', value: 'ann', createRevision: 1, modRevision: 1, version: 1 };
     expect(await client.request('kv.txn', create)).toEqual({
       succeeded: false,
       revision: 1,
       results: [{ type: 'range', kvs: [kv], count: 1, more: false }],
     });
+
     await client.request('kv.txn', {
       success: ['a', 'ab', 'b'].map((key) => ({ type: 'put', key, value: '' })),
     });
+
     const clear = {
       success: [
         { type: 'delete', prefix: 'a' },
@@ -84,6 +90,7 @@ describe('a transaction on the wire', () => {
         { type: 'range', countOnly: true },
       ],
     };
+
     expect(await client.request('kv.txn', clear)).toMatchObject({
       revision: 3,
       results: [{ deleted: 2 }, { deleted: 1 }, { count: 1 }],
@@ -104,11 +111,13 @@ describe('a transaction on the wire', () => {
       ],
       failure: [{ type: 'range' }],
     };
+
     expect(await client.request('kv.txn', { compare, ...reads })).toMatchObject({
       succeeded: true,
       revision: 1,
       results: [{ kvs: [{ value: '1' }] }, { count: 1 }],
     });
+
     expect([paths, node.service.proposed.length]).toEqual([['here'], 1]);
   });
 
@@ -119,6 +128,7 @@ describe('a transaction on the wire', () => {
       index: 1,
       term: 1,
     });
+
     const kv = {
       key: 'a',
       value: '',
@@ -127,6 +137,7 @@ describe('a transaction on the wire', () => {
       modRevision: 1,
       version: 1,
     };
+
     expect(await client.request('kv.get', { key: 'a' })).toMatchObject({ kv });
     expect(await client.request('kv.range', {})).toMatchObject({ kvs: [kv] });
     expect(await client.request('kv.history', { key: 'a' })).toMatchObject({ versions: [{ kv }] });
@@ -136,10 +147,12 @@ describe('a transaction on the wire', () => {
       base64: BYTES,
       revision: 1,
     });
+
     const compare = [{ key: 'a', target: 'value', base64: BYTES }];
     expect(await client.request('kv.txn', { compare, success: [{ type: 'range' }] })).toMatchObject(
       { results: [{ kvs: [kv] }] },
     );
+
     // Text needs no transaction, however it is written.
     await client.request('kv.put', { key: 'a', base64: Buffer.from('text').toString('base64') });
     expect(node.service.proposed.at(-1)).toMatchObject({ type: 'put', value: 'text' });
@@ -150,21 +163,26 @@ describe('a transaction on the wire', () => {
     const twice = {
       success: [1, 2].map((value) => ({ type: 'put', key: 'a', value: `${value}` })),
     };
+
     await expect(client.request('kv.txn', twice)).rejects.toMatchObject({
       kind: 'INVALID_PARAMS',
       outcome: 'definite',
     });
+
     await expect(client.request('kv.put', { key: 'a', value: '', lease: 7 })).rejects.toMatchObject(
       { kind: 'LEASE_NOT_FOUND' },
     );
+
     await expect(client.request('kv.compact', { revision: 9 })).rejects.toMatchObject({
       kind: 'INVALID_PARAMS',
     });
+
     await client.request('kv.put', { key: 'a', value: '1' });
     expect(await client.request('kv.compact', { revision: 1 })).toEqual({
       compactedBelow: 1,
       revision: 1,
     });
+
     await expect(client.request('kv.compact', { revision: 1 })).rejects.toMatchObject({
       kind: 'COMPACTED',
     });
@@ -176,6 +194,7 @@ describe('a leader of release c33900a', () => {
     const refuse: RpcHandler = () => {
       throw new RpcError('INVALID_PARAMS', { detail: 'params: Unrecognized key: "lease"' });
     };
+
     const leader = await FakeNode.start({ id: 'n1', handlers: new Map([['kv.put', refuse]]) });
     const follower = await FakeNode.start({ id: 'n2' });
     nodes.push(leader, follower);
@@ -194,6 +213,7 @@ describe('a leader of release c33900a', () => {
         message,
       });
     }
+
     await expect(client.request('kv.put', { key: 'a', value: '1' })).rejects.toMatchObject({
       kind: 'INVALID_PARAMS',
     });

@@ -183,6 +183,7 @@ describe('a watch', () => {
             if (connection.sharesNotices) watches.open(connection, params);
             return watches.open(connection, params).watch;
           };
+
           let id = open();
           const collect = (): void => {
             heard.push(...connection.events(id));
@@ -194,6 +195,7 @@ describe('a watch', () => {
             upTo = connection.notices.at(-1)?.revision ?? upTo;
             connection.close();
           };
+
           for (const each of steps) {
             switch (each.type) {
               case 'write':
@@ -215,6 +217,7 @@ describe('a watch', () => {
                 id = open();
             }
           }
+
           connection.bufferedBytes = 0;
           connection.takes = true;
           vi.advanceTimersByTime(200);
@@ -223,6 +226,7 @@ describe('a watch', () => {
             (change) =>
               change.revision > Math.floor(before / 2) && isWanted(what, getChangedKey(change)),
           );
+
           expect(heard).toEqual(
             expected.map((change) => ({
               ...(change.type === 'put'
@@ -232,6 +236,7 @@ describe('a watch', () => {
               ...(prevKv ? { prevKv: change.previous } : {}),
             })),
           );
+
           expect([watches.count, world.listeners.size, vi.getTimerCount()]).toEqual([0, 0, 0]);
         },
       ),
@@ -254,6 +259,7 @@ describe('a watch', () => {
     expect(connection.notices).toMatchObject([
       { watch: 1, events: [], revision: 0, ended: { kind: 'COMPACTED', compactedBelow: 10 } },
     ]);
+
     expect(watches.count).toBe(0);
   });
 
@@ -271,6 +277,7 @@ describe('a watch', () => {
         data: expect.objectContaining({ compactedBelow: 10 }),
       }),
     );
+
     expect(open(11)()).toEqual({ watch: 1, revision: 20 });
     expect(open(23)()).toEqual({ watch: 2, revision: 20 });
     vi.advanceTimersByTime(1);
@@ -279,6 +286,7 @@ describe('a watch', () => {
     expect(connection.events(1).map((event) => event.revision)).toEqual([
       11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24,
     ]);
+
     expect(connection.events(2).map((event) => event.revision)).toEqual([23, 24]);
   });
 
@@ -292,9 +300,11 @@ describe('a watch', () => {
     expect(connection.events(1).map((event) => event.revision)).toEqual(
       Array.from({ length: 6_000 }, (_, i) => i + 1),
     );
+
     expect(Math.max(...connection.notices.map(({ events }) => events.length))).toBe(
       LIMITS.watchEvents,
     );
+
     expect(
       Math.max(...connection.notices.map((notice) => JSON.stringify(notice).length)),
     ).toBeLessThan(1.2 * LIMITS.rangeBytes);
@@ -319,6 +329,7 @@ describe('a watch', () => {
       events[0]?.revision,
       revision,
     ]);
+
     expect(told).toEqual([
       [200, 1, 1],
       [100, 2, 2],
@@ -327,6 +338,7 @@ describe('a watch', () => {
       [most, 4, 3],
       [2, 4, 5],
     ]);
+
     expect(connection.events(1)).toHaveLength(world.made.length);
   });
 
@@ -339,6 +351,7 @@ describe('a watch', () => {
       value: 'v'.repeat(LIMITS.rangeBytes / 2),
       lease: null,
     }));
+
     world.apply({ type: 'transaction', compares: [], success, failure: [], request });
     world.put('a');
     const connection = new Connection();
@@ -368,17 +381,21 @@ describe('a watch', () => {
       revision: 2,
       ended: { kind: 'COMPACTED', compactedBelow: 3 },
     });
+
     // Another program's client takes them all.
     expect(connection.events(3)).toHaveLength(8);
     expect(watches.count).toBe(2);
+
     // So the client learns that no node can help, and its program too.
     expect(() => watches.open(connection, { watch: 2, end: 'c', fromRevision: 3 })).toThrow(
       'read the keys again',
     );
+
     expect(watches.open(connection, { watch: 2, end: 'c', fromRevision: 4 })).toEqual({
       watch: 2,
       revision: 5,
     });
+
     // The client goes on from there even if nothing before it was for this watch.
     watches.open(connection, { watch: 8, start: 'x', end: 'z', fromRevision: 1 });
     connection.notices.length = 0;
@@ -405,6 +422,7 @@ describe('a watch', () => {
         ended: { kind: 'NO_QUORUM', detail: 'n1 does not serve' },
       },
     ]);
+
     expect(() => watches.open(connection, { prefix: '' })).toThrow('n1 does not serve');
     expect(watches.count).toBe(0);
   });
@@ -421,6 +439,7 @@ describe('a watch', () => {
       fromRevision: 1,
       prevKv: true,
     });
+
     vi.advanceTimersByTime(1);
     expect(connection.events(1).map((event) => 'prevKv' in event)).toEqual([true, false]);
     expect(
@@ -438,11 +457,13 @@ describe('a watch', () => {
       world.turn();
       vi.advanceTimersByTime(100);
     }
+
     world.apply({ type: 'compact', revision: world.machine.revision, request });
     vi.advanceTimersByTime(50);
     expect(connection.notices).toEqual(
       [10, 20, 25].map((revision) => ({ watch: 1, events: [], revision })),
     );
+
     connection.close();
   });
 
@@ -476,9 +497,11 @@ describe('a watch', () => {
     for (const connection of [ours, older, full]) {
       for (const key of ['quiet', 'noisy', 'calm', 'still']) watches.open(connection, { key });
     }
+
     world.put('noisy');
     world.turn();
     vi.advanceTimersByTime(950);
+
     // The watch of `noisy` still has to report its event, so it may not be passed over.
     full.bufferedBytes = 0;
     vi.advanceTimersByTime(1_000);
@@ -510,10 +533,12 @@ describe('a watch', () => {
         watches.open(connection, params);
       }
     }
+
     for (const value of ['a', 'b']) {
       world.put('k', value);
       world.turn();
     }
+
     const ids = [1, 2, 3, 4, 5];
     expect(ids.map((id) => ours.events(id))).toEqual(ids.map((id) => older.events(id)));
     const receivers = ours.notices.map(({ watch, also = [] }) => `${[watch, ...also].sort()}`);
@@ -532,6 +557,7 @@ describe('a watch', () => {
     for (let i = 0; i < 50; i += 1) {
       watches.open(connection, i % 2 === 0 ? { key: `idle${i}` } : { prefix: `idle${i}` });
     }
+
     vi.advanceTimersByTime(1);
     using select = vi.spyOn(world.changes(), 'select');
     world.put('k');
@@ -541,6 +567,7 @@ describe('a watch', () => {
     expect([watches.count, connection.events(1).length, select.mock.calls.length]).toEqual([
       51, 202, 3,
     ]);
+
     expect([world.changes().compactedBelow, world.changes().heldAfter]).toEqual([2, 2]);
   });
 
@@ -629,9 +656,11 @@ describe('a watch', () => {
     for (let i = 1; i < LIMITS.watchesPerConnection; i += 1) {
       expect(watches.open(connection, { key: 'a' }).watch).not.toBe(2);
     }
+
     expect(() => watches.open(connection, { key: 'a' })).toThrow(
       expect.objectContaining({ kind: 'OVERLOADED' }),
     );
+
     expect(watches.close(connection, 2)).toBe(true);
     expect(watches.close(connection, 2)).toBe(false);
     expect(watches.open(connection, { key: 'a' }).watch).toBe(2);
@@ -653,11 +682,13 @@ describe('a watch', () => {
       failure: [],
       request,
     });
+
     world.turn();
     expect(connection.events(watch)).toEqual([]);
     await vi.waitFor(() =>
       expect(connection.events(watch)).toMatchObject([{ type: 'delete', key: '7' }]),
     );
+
     connection.close();
   });
 

@@ -19,6 +19,7 @@ function node(leases = new Set<string>()) {
     faults.set(
       effects.map((effect) => ({ id: '1', client: 'web', nodes: [], until: null, ...effect })),
     );
+
   const connect = (name = 'web') => {
     const seen: (number | 'closed')[] = [];
     const closers: (() => void)[] = [];
@@ -30,10 +31,12 @@ function node(leases = new Set<string>()) {
       terminate,
       whenClosed: (run) => closers.push(run),
     });
+
     const send = (message: number, bytes = 1): void =>
       link.pass('replies', bytes, () => seen.push(message));
     return { link, seen, send, leave: () => closers[0]?.() };
   };
+
   return { table, set, connect };
 }
 
@@ -56,6 +59,7 @@ describe('a delay', () => {
       send(message);
       vi.advanceTimersByTime(7);
     }
+
     expect(seen).toEqual(messages);
     expect([table.heldBytes, table.disturbed.size]).toEqual([0, 0]);
   });
@@ -111,6 +115,7 @@ describe('lost replies', () => {
       set(twice);
       return connect().link.loseReply(PUT)?.then(timedOut) !== undefined;
     });
+
     expect(lost).toEqual([true, true, false]);
     await vi.advanceTimersByTimeAsync(SILENCE_MS - 1);
     expect(timedOut).not.toHaveBeenCalled();
@@ -129,6 +134,7 @@ describe('lost replies', () => {
       PUT,
       PUT,
     ];
+
     expect(writes.map((write) => link.loseReply(write) !== null)).toEqual([
       false,
       false,

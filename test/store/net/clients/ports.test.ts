@@ -131,6 +131,7 @@ describe.each(Object.entries(PORTS))('%s', (port, open) => {
       prefix: 'orders/',
       nth: 2,
     });
+
     await viaLeader('orders/1');
     await viaLeader('stock/1');
     const lost = follow(viaFollower('orders/2'));
@@ -170,6 +171,7 @@ it('loses the whole response to a plain JSON-RPC batch', async () => {
   const socket = new WebSocket(nodes.urlOf(0), {
     headers: { authorization: `Bearer ${tokenOf('client')}` },
   });
+
   onTestFinished(() => socket.terminate());
   await once(socket, 'open');
   await inject('client', { effect: 'lose-reply', share: 1, count: 1 });
@@ -179,6 +181,7 @@ it('loses the whole response to a plain JSON-RPC batch', async () => {
       { jsonrpc: '2.0', id: 1, method: 'kv.put', params: { key: 'batch', value: '' } },
     ]),
   );
+
   await expect.poll(() => countLost(), WAIT).toBe(1);
   await inject(null);
   expect(JSON.parse(String((await answer)[0]))).toMatchObject([
@@ -198,6 +201,7 @@ it('tells two names apart on one HTTP connection', async () => {
     }).end('{"key":"aw=="}');
     await once((await once(call, 'response'))[0].resume(), 'end');
   }
+
   const { clients } = Object(await nodes.own(0, 'node.clients', {}));
   expect(clients.slice(-2)).toMatchObject([
     { name: 'first', calls: 1 },
@@ -262,6 +266,7 @@ it('lists a client of both ports at the node that it calls, and names its writes
   await etcd.call('LeaseGrant', { TTL: 600, ID: 77 });
   await expect(etcd.call('LeaseRevoke', { ID: 78 })).rejects.toThrow();
   await etcd.call('Put', { key: bytes('shop/a') });
+
   // It changes nothing, so the revision in its response is that of another writer.
   await grpc(1, 'idle').call('DeleteRange', { key: bytes('shop/none') });
   const row = {
@@ -273,10 +278,12 @@ it('lists a client of both ports at the node that it calls, and names its writes
     watches: 2,
     leases: 2,
   };
+
   const named = async (at: number) =>
     Object(await nodes.own(at, 'node.clients', {})).clients.filter(
       ({ name }: typeof row) => name === 'shop',
     );
+
   await expect.poll(() => named(1), WAIT).toMatchObject([row]);
   expect(await named(0)).toEqual([]);
   expect(await nodes.own(1, 'kv.usage', { prefix: 'shop/' })).toMatchObject({
@@ -305,9 +312,11 @@ it('counts a call of etcd that is refused before it runs as one call and one err
   await expect(
     etcd.call('Put', { key: bytes('k'), value: Buffer.alloc(LIMITS.recordBytes) }),
   ).rejects.toThrow();
+
   for (const path of ['kv/put', 'lease/keepalive']) {
     await (await post(1, 'refused', path, { key: 1, ID: 'x' })).text();
   }
+
   // This one fails after it has been counted.
   expect((await post(1, 'refused', 'lease/revoke', { ID: 78 })).ok).toBe(false);
   const { clients } = Object(await nodes.own(1, 'node.clients', {}));

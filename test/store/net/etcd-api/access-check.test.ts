@@ -72,6 +72,7 @@ it('never passes on the id of a missing lease, which another client could be gra
       },
     ],
   });
+
   const unused = BigInt(LIMITS.createLeaseId(() => '00'));
   expect(await outcomeOf('Put', put(5), true, async (passed) => passed)).toMatchObject(put(unused));
   expect(await outcomeOf('Txn', txn(5), true, async (passed) => passed)).toMatchObject(txn(unused));

@@ -34,6 +34,7 @@ describe('a new store', () => {
     expect(await watch.next()).toMatchObject({
       events: [{ kv: { key: bytes('a'), mod_revision: 2 } }],
     });
+
     expect(await nodes.own(0, 'view.open', { revision: 0 })).toMatchObject({ count: 0 });
     expect(await nodes.own(0, 'kv.usage', {})).toMatchObject({ recentWrites: 1 });
   });
@@ -82,6 +83,7 @@ describe('a follower', () => {
     ) {
       return performance.now() < electedAt ? null : leader.call(this);
     });
+
     const watch = strict.stream('Watch');
     watch.send({ create_request: ALL });
     expect(await Promise.all([watch.next(), strict.call('Range', ALL)])).toMatchObject([
@@ -103,9 +105,11 @@ describe('a follower', () => {
       code: 14,
       details: 'etcdserver: no leader',
     });
+
     await expect(strict.call('Put', { key: bytes('k') })).rejects.toMatchObject({
       details: 'etcdserver: no leader',
     });
+
     expect((await plain.call('Range', { ...ALL, serializable: true })).count).toBe(1);
     await nodes.startNode(0);
     await expect.poll(() => plain.call('Put', { key: bytes('later') })).toBeDefined();
@@ -127,15 +131,18 @@ describe('a range', () => {
       true,
       2_500,
     ]);
+
     const byValue = await etcd.call('Range', {
       ...ALL,
       sort_target: 'VALUE',
       limit: 400,
       keys_only: true,
     });
+
     expect(keysOf(byValue.kvs)).toEqual(
       keysOf(all.toSorted((a, b) => a.value.compare(b.value))).slice(0, 400),
     );
+
     expect([byValue.more, byValue.kvs[0]?.value.length]).toEqual([true, 0]);
     const body = JSON.stringify(messageToJson('RangeRequest', ALL));
     const sent = request(`http://${nodes.endpoints[0]}/v3/kv/range`, {
@@ -143,10 +150,12 @@ describe('a range', () => {
       headers: { authorization: tokenOf('client') },
       agent: false,
     });
+
     const viaGateway = messageFromJson(
       'RangeResponse',
       await json((await once(sent.end(body), 'response'))[0]),
     );
+
     expect([keysOf(viaGateway.kvs), viaGateway.count]).toEqual([keysOf(all), 2_500]);
     const tooMany = { success: Array.from({ length: 9 }, () => ({ request_range: ALL })) };
     await expect(etcd.call('Txn', tooMany)).rejects.toMatchObject({
@@ -163,6 +172,7 @@ describe('a watch', () => {
     for (const key of ['a', 'b', 'c']) {
       await etcd.call('Put', { key: bytes(key), value: Buffer.alloc(LIMITS.etcdValueBytes, 0xff) });
     }
+
     const revision = (await etcd.call('DeleteRange', ALL)).header?.revision;
     for (const [fragment, sizes] of [
       [false, [3]],
@@ -197,6 +207,7 @@ describe('a watch', () => {
           return isDone((await nodes.own(at, 'node.status', {})) as MemberStatus);
         })
         .toBe(true);
+
     await writeUntil(0, ({ compactedIndex }) => compactedIndex > 10);
     await writeUntil(1, ({ snapshotIndex }) => snapshotIndex > 10);
     for (const at of [1, 2]) {
@@ -241,6 +252,7 @@ describe('what is not served', () => {
         reject,
       ),
     );
+
     const refusals: readonly (readonly [Promise<unknown>, number, string])[] = [
       [garbage, 3, 'is malformed'],
       [etcd.call('Put', { key: Buffer.alloc(1_025, 'k') }), 3, 'at most 1024 bytes'],
@@ -275,11 +287,13 @@ describe('what is not served', () => {
       [etcd.call('Snapshot', {}), 12, 'raftkv-tui backup'],
       [etcd.call('Alarm', { action: 'ACTIVATE' }), 12, 'raftkv-tui doctor'],
     ];
+
     await Promise.all(
       refusals.map(([call, code, text]) =>
         expect(call).rejects.toMatchObject({ code, details: expect.stringContaining(text) }),
       ),
     );
+
     expect((await etcd.call('Range', ALL)).count).toBe(0);
   });
 
@@ -304,6 +318,7 @@ it('resumes a watch from before the history if no event is lost, until a user co
   for (const key of ['quiet', 'brief']) {
     await etcd.call('Put', { key: bytes(key), value: bytes('1') });
   }
+
   await etcd.call('DeleteRange', { key: bytes('brief') });
   for (const group of [1, 2]) await etcd.call('Txn', puts(group, 90));
   await etcd.call('DeleteRange', { key: bytes('quiet') });
@@ -313,12 +328,15 @@ it('resumes a watch from before the history if no event is lost, until a user co
     await watch.next();
     return watch.next().finally(watch.cancel);
   };
+
   expect(await resume('quiet', 3)).toMatchObject({
     events: [{ type: 'DELETE', kv: { mod_revision: 7 } }],
   });
+
   expect(await resume('quiet', 2)).toMatchObject({
     events: [{ kv: { mod_revision: 2, value: bytes('1') } }],
   });
+
   expect(await resume('brief', 3)).toMatchObject({ canceled: true, compact_revision: 6 });
   await etcd.call('Compact', { revision: 4 });
   expect(await resume('quiet', 3)).toMatchObject({ canceled: true });

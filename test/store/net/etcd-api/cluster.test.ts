@@ -19,6 +19,7 @@ it('has the URL of a member that is slow to reach in its first list of members',
     if (timeoutMs < 900) throw new Error('timed out');
     return { ...fakeClusterStatus(1).nodes[0]?.status, etcdApi };
   };
+
   const members = () => [{ id: asNodeId('n2'), url: 'wss://n2:7000', role: 'voter' } as const];
   const service = { members, leader: () => null, status: () => expect.unreachable() };
   const cluster = new EtcdCluster({
@@ -29,6 +30,7 @@ it('has the URL of a member that is slow to reach in its first list of members',
     admin: { transfer: () => {} },
     forwarder: { call },
   });
+
   const stopped = new AbortController();
   const learning = cluster.learn(stopped.signal);
   await vi.advanceTimersByTimeAsync(2_000);

@@ -23,15 +23,18 @@ function connectToBusyNode() {
     const timer = setTimeout(run, ms);
     return () => clearTimeout(timer);
   };
+
   const clock = {
     now: () => asMillis(performance.now()),
     soon: (run: () => void) => void after(1, run),
     after,
   };
+
   const admission = new CallAdmission(
     { ...DEFAULT_ADMISSION_LIMITS, calls: [1, 1], reservedCalls: 0 },
     clock,
   );
+
   const rules = {
     clients,
     clock: realClock,
@@ -39,6 +42,7 @@ function connectToBusyNode() {
     needsLogin: false,
     needsTls: false,
   };
+
   const connection = new EtcdConnection(new Socket(), rules, admission, new ConnectionTable());
   return { admission, connection };
 }
@@ -80,6 +84,7 @@ it('refuses a login without TLS where other machines can reach the port', () => 
     soon: () => {},
     after: () => () => {},
   });
+
   const rules = {
     clients,
     clock: realClock,
@@ -87,6 +92,7 @@ it('refuses a login without TLS where other machines can reach the port', () => 
     needsLogin: true,
     needsTls: true,
   };
+
   const connection = new EtcdConnection(new Socket(), rules, admission, new ConnectionTable());
   expect(() => connection.login('token')).toThrow('needs TLS');
   expect(() => connection.authenticate('token')).toThrow('needs TLS');

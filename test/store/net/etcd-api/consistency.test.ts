@@ -43,6 +43,7 @@ describe('a leader that no majority confirms', () => {
       leases: etcd.call('LeaseLeases', {}, deadlineMs),
       unknownLease: etcd.call('LeaseTimeToLive', { ID: 7 }, deadlineMs),
     };
+
     const outcomes = await Promise.allSettled(Object.values(calls));
     expect(Object.keys(calls).filter((_, at) => outcomes[at]?.status === 'fulfilled')).toEqual([]);
   });
@@ -74,6 +75,7 @@ describe('a follower whose link from the leader is cut', () => {
     for (const at of [0, 2]) {
       await nodes.own(at, 'fault.set', { plan: { ...NO_ACTIVE_FAULT_RULES, links } });
     }
+
     const deadlineMs = 1_000;
     const outcomes = await Promise.allSettled([
       follower.call('Put', { key: bytes('k1') }, deadlineMs),
@@ -88,6 +90,7 @@ describe('a follower whose link from the leader is cut', () => {
         deadlineMs,
       }),
     ]);
+
     const timedOut = { reason: { details: expect.stringMatching(/timed out|deadline/i) } };
     const unknown = { reason: { kind: 'UNKNOWN_OUTCOME' } };
     expect(outcomes).toMatchObject([timedOut, timedOut, unknown, unknown]);
@@ -109,18 +112,21 @@ describe('a node that starts', () => {
       stream.send({ create_request: KEY });
       return stream.next();
     };
+
     const starting = { code: 14, details: expect.stringContaining('this node is starting') };
     await expect(
       Promise.any([watch(), etcd.stream('LeaseKeepAlive').next()]),
     ).rejects.toMatchObject({
       errors: [starting, starting],
     });
+
     await nodes.startNode(0);
     const retried = (): Promise<unknown> =>
       watch().catch((error) => {
         expect(error).toMatchObject(starting);
         return retried();
       });
+
     expect(await retried()).toMatchObject({
       created: true,
       header: { revision: header?.revision },
@@ -138,12 +144,15 @@ describe('a lease that does not exist', () => {
       grantedTTL: 60,
       keys: [KEY.key],
     });
+
     const revocations = await Promise.allSettled(
       [1, 2].map(() => etcd.call('LeaseRevoke', { ID })),
     );
+
     expect(revocations.filter(({ status }) => status === 'rejected')).toMatchObject([
       { reason: { code: 5 } },
     ]);
+
     expect(await etcd.call('LeaseTimeToLive', { ID })).toMatchObject({ TTL: -1 });
   });
 });

@@ -67,6 +67,7 @@ describe('one gRPC connection', () => {
     for (const stream of streams) {
       expect(await stream.next()).toMatchObject({ created: true, canceled: false });
     }
+
     await etcd.call('Put', KEY);
     expect((await streams.at(-1)?.next())?.events).toHaveLength(1);
     etcd.close();
@@ -98,12 +99,14 @@ describe('one gRPC connection', () => {
       socket.write(chunk);
       done();
     };
+
     const link = new Duplex({ write, read: () => {} });
     socket.on('data', (chunk) => link.push(chunk)).on('error', () => {});
     const session = connect(`http://${nodes.endpoints[0]}`, { createConnection: () => link }).on(
       'error',
       () => {},
     );
+
     onTestFinished(() => void [session.destroy(), socket.destroy()]);
     const put = frame(PUT.requestSerialize(KEY));
     expect(await statusOf(request(session, PUT.path), [put])).toBe(0);
@@ -114,6 +117,7 @@ describe('one gRPC connection', () => {
       await Promise.all(streams.map((stream) => once(stream.end(put), 'finish')));
       return streams;
     };
+
     socket.cork();
     const cancelled = await send();
     for (const stream of cancelled) stream.resume().close(constants.NGHTTP2_CANCEL);
@@ -194,6 +198,7 @@ describe('one gRPC connection', () => {
         false,
       ),
     ).toBe(4);
+
     expect(await statusOf(late, [frame(PUT.requestSerialize(KEY))])).toBe(4);
     expect((await nodes.client().call('Range', KEY)).count).toBe(0);
   });
@@ -210,6 +215,7 @@ describe('one gRPC connection', () => {
       delayMs: [400, 400],
       until: null,
     };
+
     await nodes.own(0, 'fault.set', { plan: { ...NO_ACTIVE_FAULT_RULES, clients: [delay] } });
     const session = openSession(nodes);
     await once(session, 'connect');
@@ -234,10 +240,12 @@ describe('one gRPC connection', () => {
     await expect
       .poll(() => nodes.own(0, 'node.status', {}))
       .toMatchObject({ etcdApi: { calls: { Lock: 2 } } });
+
     cancel.abort();
     await expect(repeated).rejects.toMatchObject({ code: 1 });
     await etcd.call('Status', {});
     await nodes.own(0, 'fault.set', { plan: NO_ACTIVE_FAULT_RULES });
+
     // The first write follows the repeated call in the log, and the second whatever that call did
     // afterwards.
     for (const _ of [1, 2]) await etcd.call('Put', KEY);
@@ -263,6 +271,7 @@ describe('one gRPC connection', () => {
     const large = frame(requestSerialize({ ...KEY, range_end: Buffer.alloc(400_000, 'a') }));
     expect(await statusOf(request(session, path), [large])).toBe(0);
     await expect.poll(windowOf).toBe(2 ** 20);
+
     // These requests are not complete, so they keep their share of the budget.
     const streams = Array.from({ length: 150 }, () => request(session, path));
     for (const stream of streams) stream.write(large.subarray(0, 100));
@@ -270,6 +279,7 @@ describe('one gRPC connection', () => {
     const statuses = await Promise.all(
       streams.map((stream) => statusOf(stream, [large.subarray(100)])),
     );
+
     expect(new Set(statuses)).toEqual(new Set([0]));
     await expect.poll(windowOf).toBe(2 ** 20);
   });
@@ -281,14 +291,17 @@ describe('one gRPC connection', () => {
     await nodes.own(0, 'fault.set', {
       plan: { ...NO_ACTIVE_FAULT_RULES, disks: [{ node: 'n0', until: null, ...effect }] },
     });
+
     const large = frame(PUT.requestSerialize({ ...KEY, value: Buffer.alloc(1_000_000, 'a') }));
     const sessions = Array.from({ length: 5 }, () => openSession(nodes));
     const puts = sessions.flatMap((session) =>
       [1, 2, 3, 4].map(() => statusOf(request(session, PUT.path), [large])),
     );
+
     await expect
       .poll(() => nodes.own(0, 'node.status', {}))
       .toMatchObject({ etcdApi: { calls: { Put: puts.length } } });
+
     await nodes.own(0, 'fault.set', { plan: NO_ACTIVE_FAULT_RULES });
     expect(new Set(await Promise.all(puts))).toEqual(new Set([0]));
   });
@@ -326,11 +339,13 @@ describe('at a limit of node.json', () => {
       stream.send({ create_request: KEY });
       return stream.next();
     };
+
     expect(await watch()).toMatchObject({ canceled: false });
     expect(await watch()).toMatchObject({
       canceled: true,
       cancel_reason: expect.stringContaining('limit of 1 watch (maxWatches'),
     });
+
     await expect(watch()).rejects.toMatchObject(refusal('limit of 2 streams'));
   });
 });

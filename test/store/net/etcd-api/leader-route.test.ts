@@ -20,17 +20,20 @@ it('answers a forwarded write once the follower has applied it, although a read 
     service,
     forwarder: { call: async () => ({ code: 0, response }) },
   });
+
   const call = {
     clock: realClock,
     expiresAt: Number.POSITIVE_INFINITY,
     isCancelled: () => false,
   } as unknown as Call;
+
   await route.call(
     'Put',
     requestDeserialize(requestSerialize({ key: Buffer.from('k') })),
     'write',
     call,
   );
+
   expect(service.peek().revision).toBe(2);
 });
 
@@ -46,12 +49,14 @@ it('lets the large writes of a connection share their turns at a follower, but n
     service,
     forwarder: { call: forward },
   });
+
   const call = {
     clock: realClock,
     connection: {},
     expiresAt: Number.POSITIVE_INFINITY,
     isCancelled: () => false,
   } as unknown as Call;
+
   for (const bytes of [50_000, 10]) {
     await route.call(
       'Put',
@@ -60,5 +65,6 @@ it('lets the large writes of a connection share their turns at a follower, but n
       call,
     );
   }
+
   expect(forward.mock.calls.map((args) => args.at(-1) === call.connection)).toEqual([true, false]);
 });

@@ -122,10 +122,12 @@ it('lists and observes a holder whose lease has a chosen id', async () => {
     lease: await grant(0xabcdefn),
     value: bytes('me'),
   });
+
   const held = await readHeldLocksAndElections(kv, await fetchClusterLeases(kv, 50, {}));
   expect(held.find(({ name }) => name === 'listed')).toMatchObject({
     claims: [{ key: 'listed/abcdef' }],
   });
+
   expect((await observed.next()).value).toMatchObject({ value: 'me' });
   await observed.return?.(undefined);
 });
@@ -144,6 +146,7 @@ it.each(TAKERS)('%s excludes every way to take the same name', async (_, first) 
     await etcd.call('LeaseRevoke', { ID: owner?.lease });
     return taken;
   };
+
   const excluded = await Promise.all(TAKERS.map(([, second]) => isExcluded(second)));
   expect(TAKERS.filter((_, at) => !excluded[at]).map(([way]) => way)).toEqual([]);
 });

@@ -24,6 +24,7 @@ export class EtcdNodes {
     const members = ports
       .slice(0, count)
       .map((port, at) => ({ id: `n${at}`, url: `ws://127.0.0.1:${port}/` }));
+
     for (const [at, { id }] of members.entries()) {
       this.endpoints.push(`127.0.0.1:${ports[count + at]}`);
       this.#group.configure(id, ports[at], {
@@ -35,6 +36,7 @@ export class EtcdNodes {
         ...settings,
       });
     }
+
     await Promise.all(members.map((_, at) => this.startNode(at, true)));
     for (const at of members.keys()) {
       await vi.waitFor(
@@ -43,6 +45,7 @@ export class EtcdNodes {
         20_000,
       );
     }
+
     return this;
   }
 

@@ -50,17 +50,21 @@ describe('the login', () => {
         details: expect.stringContaining('a login is needed'),
       });
     }
+
     await expect(stranger.stream('Watch').next()).rejects.toMatchObject({ code: 16 });
     await expect(
       stranger.call('Authenticate', { password: tokenOf('peer') }),
     ).rejects.toMatchObject({ code: 3 });
+
     await expect(
       nodes.client(0, { token: tokenOf('peer') }).call('Range', KEY),
     ).rejects.toMatchObject({ code: 16 });
+
     const { token } = await stranger.call('Authenticate', {
       name: 'any',
       password: tokenOf('client'),
     });
+
     await expect(stranger.call('Range', KEY)).rejects.toMatchObject({ code: 16 });
     const watch = nodes.client(0, { token }).stream('Watch');
     watch.send({ create_request: KEY });
@@ -85,6 +89,7 @@ describe('the login', () => {
     })) {
       nodes.write(name, pem);
     }
+
     await nodes.start(1, { tls: { caFile: 'ca', certFile: 'crt', keyFile: 'key' } });
     nodes.endpoints[0] = nodes.endpoints[0]?.replace('127.0.0.1', 'localhost') ?? '';
     const as = (own: CertificateWithKey | null) =>
@@ -97,15 +102,18 @@ describe('the login', () => {
           own && bytes(own.certificate),
         ),
       );
+
     const client = as(await issueClientCertificate(authority, 'app', false));
     const targetID = (await client.call('Put', KEY)).header?.member_id;
     await expect(client.call('MoveLeader', { targetID })).rejects.toMatchObject({ code: 7 });
     await as(await issueClientCertificate(authority, 'root', true)).call('MoveLeader', {
       targetID,
     });
+
     await expect(
       as(await issueClientCertificate(foreign, 'root', true)).call('Range', KEY),
     ).rejects.toMatchObject({ code: 16 });
+
     await expect(as(null).call('Range', KEY)).rejects.toMatchObject({ code: 16 });
   });
 
@@ -115,6 +123,7 @@ describe('the login', () => {
       status: 200,
       header: { revision: '2' },
     });
+
     for (const headers of [
       { origin: 'http://pages.test' },
       { 'sec-fetch-site': 'cross-site' },
@@ -124,6 +133,7 @@ describe('the login', () => {
         status: 403,
       });
     }
+
     expect((await nodes.client(0, {}).call('Range', KEY)).count).toBe(1);
   });
 });
@@ -137,16 +147,19 @@ describe('the gateway', () => {
       etcdcluster: '3.6.0',
       storage: '3.6.0',
     });
+
     expect(await post(nodes, '/health', null, {})).toEqual({
       status: 200,
       health: 'true',
       reason: '',
     });
+
     const members = [{ clientURLs: [`http://${nodes.endpoints[0]}`] }];
     expect(await post(nodes, '/v3/cluster/member/list', '{}', {})).toEqual({
       status: 200,
       members,
     });
+
     for (const path of ['kv/range', 'watch', 'maintenance/status']) {
       expect(await post(nodes, `/v3/${path}`, '{}', {})).toMatchObject({ status: 401 });
     }
@@ -193,9 +206,11 @@ describe('the gateway', () => {
         kvs: [{ key: 'aw==' }],
       });
     }
+
     for (const body of ['null', ' \n']) {
       expect(await post(nodes, '/v3/maintenance/status', body)).toMatchObject({ status: 200 });
     }
+
     expect(await post(nodes, '/v3/kv/range', '{"key":[256]}')).toMatchObject({ status: 400 });
   });
 
@@ -208,12 +223,14 @@ describe('the gateway', () => {
       '/v3/election/campaign',
       '{"name":"aw==","lease":1,"value":"YQ=="}',
     );
+
     expect(won).toMatchObject({ status: 200, leader: { key: btoa('k/1'), lease: '1' } });
     const observer = await open(nodes, '/v3/election/observe', '{"name":"aw=="}', LOGIN);
     const [line] = await once(
       createInterface({ input: observer }).on('error', () => {}),
       'line',
     );
+
     expect(JSON.parse(line)).toMatchObject({ result: { kv: { value: 'YQ==' } } });
     observer.destroy();
     const waiter = request(`http://${nodes.endpoints[0]}/v3/election/campaign`, {
@@ -221,6 +238,7 @@ describe('the gateway', () => {
       headers: LOGIN,
       agent: false,
     });
+
     waiter.on('error', () => {}).end('{"name":"aw==","lease":2}');
     const count = async () => (await etcd.call('Range', { key: bytes('k/2') })).count;
     await expect.poll(count).toBe(1);
@@ -235,16 +253,19 @@ describe('the gateway', () => {
     const lines = createInterface({ input: response.on('error', () => {}) })[
       Symbol.asyncIterator
     ]();
+
     const next = async () => JSON.parse((await lines.next()).value ?? '').result;
     expect([await next(), await next()]).toMatchObject([
       { created: true },
       { created: true, watch_id: '1' },
     ]);
+
     await nodes.client().call('Put', KEY);
     expect(await next()).toMatchObject({ events: [{ kv: { key: 'aw==', version: '1' } }] });
     expect(await nodes.own(0, 'node.status', {})).toMatchObject({
       etcdApi: { watches: 2, calls: { Watch: 2, Put: 1 } },
     });
+
     await lines.return?.();
     response.destroy();
     await expect

@@ -52,13 +52,16 @@ describe('the probes', () => {
     for (const path of ['/livez', '/health?serializable=true']) {
       expect((await get(path)).status).toBe(200);
     }
+
     await expect.poll(async () => (await get('/readyz')).status).toBe(200);
     for (const headers of [{}, { authorization: tokenOf('peer') }]) {
       expect((await get('/metrics', headers)).status).toBe(401);
     }
+
     expect(
       await (await get('/metrics', { authorization: `Bearer ${tokenOf('client')}` })).text(),
     ).toContain('# TYPE raftkv_');
+
     expect(await (await get('/metrics')).text()).toContain('Authorization: Bearer');
     const asPassword = (token: string) =>
       get('/metrics', { authorization: `Basic ${btoa(`me:${token}`)}` });
@@ -91,6 +94,7 @@ describe('the probes', () => {
       await once(call.end(Buffer.alloc(5)), 'data');
       return call;
     };
+
     const watch = await ask('Watch');
     const [endLoginTime = () => {}] = timers.mock.calls.find(([, ms]) => ms === 30_000) ?? [];
     endLoginTime();
@@ -126,11 +130,13 @@ describe('the probes', () => {
           (error, bytes) => resolve(error?.code ?? bytes),
         );
       });
+
     expect(await check(Buffer.of())).toEqual(Buffer.of(8, 1));
     expect(await check(Buffer.from('\n\x02KV'))).toBe(5);
     const watch = client
       .makeServerStreamRequest('/grpc.health.v1.Health/Watch', same, same, Buffer.of())
       .on('error', () => {});
+
     expect(await once(watch, 'data')).toEqual([Buffer.of(8, 1)]);
     watch.cancel();
   });

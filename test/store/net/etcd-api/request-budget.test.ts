@@ -56,6 +56,7 @@ it('closes a connection that stalls within a request, but only while others wait
     for (const { socket } of senders) socket.bytesRead += 1;
     budget.closeStalled(now);
   }
+
   expect(
     [stalled, ...senders].filter(({ socket }) => socket.destroy.mock.calls.length > 0),
   ).toEqual([stalled]);

@@ -17,16 +17,19 @@ async function startHangingPuts(nodes: EtcdNodes) {
   await nodes.own(0, 'fault.set', {
     plan: { ...NO_ACTIVE_FAULT_RULES, disks: [{ ...hang, until: Date.now() + 1_000 }] },
   });
+
   const headers = { authorization: tokenOf('client'), connection: 'keep-alive' };
   const posted = request(`http://${nodes.endpoints[0]}/v3/kv/put`, {
     method: 'POST',
     headers,
     agent: false,
   }).end('{"key":"aw=="}');
+
   const gateway = once(posted, 'response').then(([response]) => [
     response.resume().statusCode,
     response.headers.connection,
   ]);
+
   const grpc = nodes
     .client()
     .call('Put', KEY)
@@ -34,9 +37,11 @@ async function startHangingPuts(nodes: EtcdNodes) {
       () => 'ok',
       ({ details }) => details,
     );
+
   await expect
     .poll(() => nodes.own(0, 'node.status', {}))
     .toMatchObject({ etcdApi: { calls: { Put: 3 } } });
+
   return { outcomes: Promise.all([grpc, gateway]) };
 }
 
@@ -66,8 +71,10 @@ describe('a node that stops', () => {
         .end(Buffer.concat([Buffer.of(0, 0, 0, 0, message.length), message]));
       return new Promise((resolve) => stream.on('close', () => resolve(stream.rstCode)));
     };
+
     await put('early');
     const late = put('late');
+
     // The client has written the call by then, and the node reads it in the next turn.
     await new Promise(setImmediate);
     await nodes.terminateNode(0);
@@ -94,10 +101,12 @@ describe('a node that stops', () => {
     await expect
       .poll(() => nodes.own(0, 'node.status', {}))
       .toMatchObject({ watches: { used: 1 } });
+
     const last = other.call('Lock', { name, lease: 3 });
     await expect
       .poll(() => nodes.own(1, 'node.status', {}))
       .toMatchObject({ watches: { used: 1 } });
+
     const watch = stopping.stream('Watch');
     watch.send({ create_request: KEY });
     await watch.next();

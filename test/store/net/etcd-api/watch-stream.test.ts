@@ -30,14 +30,17 @@ function progressFrom(start_revision: number): readonly string[] {
       },
     },
   );
+
   const create_request = { key: Buffer.from('k'), start_revision, progress_notify: true };
   for (const request of [{ create_request }, { progress_request: {} }]) {
     stream.receive(requestDeserialize(requestSerialize(request)));
   }
+
   for (; store.revision <= 7; store.revision += 1) {
     stream.answerProgress();
     stream.notifyProgress();
   }
+
   return reported;
 }
 

@@ -36,6 +36,7 @@ export function claimOf(facts: Facts = {}): DiskClaim {
     isServing,
     ...others
   } = facts;
+
   const { last = { term: 3, index: 20 }, lastEntry = last.index === 0 ? null : last } = facts;
   return createDiskClaim({
     process: 'first',

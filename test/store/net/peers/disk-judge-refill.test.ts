@@ -49,11 +49,13 @@ function allows(claim: DiskClaim, ofN2: Partial<DiskReport> | null = {}): boolea
     onMilestone: () => {},
     onReport: () => {},
   });
+
   for (const id of [N2, N3]) {
     const admitted = peers.admit(id, { claim: imageOf(id, NOW), url: '', ip: '' });
     peers.reported(id, admitted, { ...NOW, state: 'whole', room: 'free', ...(id === N2 && ofN2) });
     if (id === N3 || ofN2 === null) peers.closed(id, admitted);
   }
+
   return maySetAside(
     { ...LEADER, holderOf: (id) => peers.holderOf(id) },
     peers.evidenceOn(N3),

@@ -233,6 +233,7 @@ it.each([
       'restart',
       'wipe',
     );
+
     const step = fc.record({ does, isSeen: fc.boolean(), isDowngraded: fc.boolean() });
     fc.assert(
       fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {

@@ -62,6 +62,7 @@ function afterSending(
     { send: (each) => queued.push(each), flush: () => flushed.push(...queued.splice(0)) },
     { clock: { now: () => asMillis(now) }, heartbeatMs: 50, electionMs: 500, status: () => status },
   );
+
   repeater.send(message);
   expect(queued.splice(0)).toEqual([message]);
   return (time, busyMs = time) => {

@@ -36,6 +36,7 @@ async function meet(id: NodeId, own: VoterList | null, others: VoterList | null)
     ...(others === null ? {} : { memberList: () => others }),
     onPeerMembers: (peer, voters) => told.push([peer, voters]),
   });
+
   stops.push(() => node.stop());
   const heard: [NodeId, VoterList][] = [];
   const warnings: unknown[] = [];
@@ -57,11 +58,13 @@ async function meet(id: NodeId, own: VoterList | null, others: VoterList | null)
       onPeerOpen: () => resolve('open'),
       host: { ...REAL_DIAL_HOST, onClientWork },
     });
+
     stops.push(() => transport.close());
     transport.start();
     stops.push(() => transport.links());
     links = () => transport.links();
   });
+
   return { outcome, told, heard, warnings, logged, link: links()[0] };
 }
 let links: () => readonly { readonly refusal?: string | undefined }[] = () => [];
@@ -71,6 +74,7 @@ describe('the member list in a handshake', () => {
     for (const each of [list('n1'), list('n1 n2 n3', 17), list('a,b ü %')]) {
       expect(decodeMemberListHttpHeader(encodeMemberListHttpHeader(each))).toEqual(each);
     }
+
     for (const other of [
       undefined,
       '',
@@ -114,6 +118,7 @@ describe('the member list in a handshake', () => {
       heard: [[n1, others]],
       warnings: [reason],
     });
+
     expect(link).toMatchObject({
       connected: false,
       refusal: reason,

@@ -19,12 +19,14 @@ function connected(report: DiskReport | null = REPORT) {
     onMilestone: () => {},
     onReport: (_, reported) => world.full.push(reported?.room ?? 'free'),
   });
+
   const admitted = disks.admit(N3, applicantOf(claimOf()));
   if (report !== null) disks.reported(N3, admitted, report);
   const hearAt = (now: number): void => {
     world.now = now;
     admitted.heardAt = now;
   };
+
   return { world, disks, admitted, hearAt };
 }
 
@@ -65,11 +67,13 @@ it.each([
       hearAt(now);
       expect(disks.judge(N3, second)?.cause).toBeUndefined();
     }
+
     hearAt(2_100);
     expect(disks.judge(N3, second)).toEqual({
       hint: expect.any(String),
       ...(cause && { cause, url: HERE }),
     });
+
     const [copy, member] = ['127.0.0.9', '127.0.0.1'].map((ip) => ({ url: HERE, ip }));
     expect(disks.status(N3)).toEqual({ refusedCopy: { kind: 'second', copy, member } });
     hearAt(12_200);
@@ -106,6 +110,7 @@ it('remembers each acknowledgement, also when a new connection reports less', ()
     hint: { index, term },
     readRound: 0,
   });
+
   const again = disks.admit(N3, applicantOf(claimOf({ last: { term, index } })));
   disks.reported(N3, again, REPORT);
   disks.closed(N3, again);

@@ -67,6 +67,7 @@ async function member(
     id,
     onPeer: (from, socket) => transport?.accept(from, socket),
   });
+
   urls.set(id, node.url);
   stops.push(() => node.stop());
   return (disks) => {
@@ -91,6 +92,7 @@ async function member(
       farewellMs: 50,
       host: { ...REAL_DIAL_HOST, onClientWork },
     });
+
     const made = transport;
     stops.push(async () => made.close());
     return { node, transport, told, messages };
@@ -169,6 +171,7 @@ describe('two members', () => {
     const address = (id: NodeId): { id: NodeId; url: string }[] => [
       { id, url: urls.get(id) ?? '' },
     ];
+
     const makeA = await member(n1, () => address(n2), urls);
     const makeB = await member(n2, () => address(n1), urls);
     const a = makeA();
@@ -191,6 +194,7 @@ describe('two members', () => {
         read: i,
       }),
     );
+
     for (const message of sent) a.transport.send(message);
     while (b.messages.length < sent.length) await b.told.next('message');
     expect(b.messages).toEqual(sent);
@@ -207,6 +211,7 @@ describe('two members', () => {
       hint: { index: asLogIndex(9), term: asTerm(1) },
       matched: matched === null ? null : asLogIndex(matched),
     });
+
     const last = timeoutNow(n1, n2);
     const kept = [
       reply(3, 2),
@@ -217,6 +222,7 @@ describe('two members', () => {
       reply(5, 2, 2),
       last,
     ];
+
     for (const message of [reply(1, 1), reply(2, 1), ...kept]) a.transport.send(message);
     while (!b.messages.some(({ type }) => type === 'timeout-now')) await b.told.next('message');
     expect(b.messages).toEqual(kept);
@@ -263,6 +269,7 @@ describe('two members', () => {
       next: () => 1e6,
       fork: () => patient,
     };
+
     const peers = [{ id: n2, url: await nowhere() }];
     const makeA = await member(n1, () => peers, urls, patient);
     const makeB = await member(n2, () => [{ id: n1, url: urls.get(n1) ?? '' }], urls);
@@ -381,6 +388,7 @@ describe('a bad peer', () => {
       [PEER_HANDSHAKE_HEADERS.node]: 'n2',
       [PEER_HANDSHAKE_HEADERS.target]: 'n1',
     };
+
     const socket = await dialWebSocket(
       { url: a.node.url, token: TOKENS.peer, headers },
       (open) =>
@@ -392,6 +400,7 @@ describe('a bad peer', () => {
           clock: realClock,
         }),
     );
+
     stops.push(async () => socket.terminate());
     return { a, socket, closed: closed.promise };
   }

@@ -115,6 +115,7 @@ describe('the admission of calls', () => {
       world.controller.waitingFrames,
       one.paused,
     ]).toEqual([20, 20, 30, true]);
+
     one.queue.ended(15);
     world.turn();
     expect([one.served.length, one.paused]).toEqual([35, true]);
@@ -156,6 +157,7 @@ describe('the admission of calls', () => {
     one.onServe = () => {
       world.now += frameMs;
     };
+
     one.send(0, 5_000);
     for (let i = 0; i < 10; i += 1) world.turn();
     const before = one.served.length;
@@ -176,6 +178,7 @@ describe('the admission of calls', () => {
       flood.send(100 * i, 100);
       world.turn();
     }
+
     expect(flood.served.length).toBe(20);
     quiet.send(0, 2);
     world.turn();
@@ -205,12 +208,14 @@ describe('the admission of calls', () => {
     const world = new World({ turnFrames: 1_000, maxWaitMs: 1e9 });
     const one = new Connection(world);
     one.send(0, 5_000);
+
     // Half a call a millisecond: 50 would be answered in the target of 100 ms.
     let half = 0;
     world.pass(400, () => {
       half = (half + 1) % 2;
       one.queue.ended(half);
     });
+
     expect(world.controller.calls).toBeGreaterThanOrEqual(49);
     expect(world.controller.calls).toBeLessThanOrEqual(51);
     world.pass(400, () => one.queue.ended(Math.min(5, one.queue.calls)));
@@ -258,6 +263,7 @@ describe('refusals', () => {
       pause: () => {},
       resume: () => {},
     });
+
     for (const text of 'abcde') queue.hold(Buffer.from(text));
     queue.hold(Buffer.from('f'), 40);
     world.pass(60);
@@ -270,6 +276,7 @@ describe('refusals', () => {
     one.onRefusal = () => {
       world.now += 0.5;
     };
+
     one.send(0, 1_000);
     world.pass(50);
     const from = { now: world.now, refused: one.refused.length };
@@ -286,8 +293,10 @@ describe('refusals', () => {
     const passUntilRead = (): void => {
       for (let ms = 0; one.paused && ms < 100; ms += 1) world.pass(1);
     };
+
     passUntilRead();
     expect([one.refused.length, one.paused]).toEqual([5, false]);
+
     // So soon after the pause the sender may have more that did not fit.
     for (const refused of [10, 15]) {
       world.pass(5);
@@ -295,6 +304,7 @@ describe('refusals', () => {
       world.pass(10);
       expect([one.refused.length, one.paused]).toEqual([refused, false]);
     }
+
     world.pass(11);
     one.send(40, 5);
     world.pass(40);
@@ -309,6 +319,7 @@ describe('refusals', () => {
     stuck.onRefusal = () => {
       world.now += 25;
     };
+
     stuck.send(0, 20);
     world.pass(50);
     for (let i = 0; i < 5; i += 1) {
@@ -316,6 +327,7 @@ describe('refusals', () => {
       busy.send(i, 1);
       world.pass(1);
     }
+
     expect(stuck.refused.length).toBeGreaterThan(4);
     busy.send(10, 100);
     expect(busy.served.length).toBe(5 + 64);
@@ -330,6 +342,7 @@ describe('refusals', () => {
       };
       each.send(0, 100);
     }
+
     world.pass(80);
     const counts = all.map(({ refused }) => refused.length);
     expect(Math.min(...counts)).toBeGreaterThan(0);

@@ -9,6 +9,7 @@ it('the response to a batch fits into one frame, with an error for each large re
     ['large', () => '\0'.repeat(LIMITS.valueBytes)],
     ['small', () => 'ok'],
   ]);
+
   const dispatcher = new CallDispatcher({
     handlers,
     context: {} as RpcCallContext,
@@ -17,11 +18,13 @@ it('the response to a batch fits into one frame, with an error for each large re
     log: () => {},
     onUnwritable: () => {},
   });
+
   const calls = ['large', 'large', 'small'].map((method, id) => ({
     jsonrpc: '2.0' as const,
     id,
     method,
   }));
+
   dispatcher.dispatch({ type: 'calls', batch: true, calls }, () => {});
   const text = await promise;
   expect(text.length).toBeLessThan(LIMITS.replyFrameBytes);

@@ -63,6 +63,7 @@ describe('batches', () => {
     ]) {
       expect(connectionFeatures(connectionWith(headers)).batchCalls).toBe(LIMITS.batchCalls);
     }
+
     for (const headers of [
       {},
       { 'x-raftkv-batch-calls': 'many' },

@@ -15,6 +15,7 @@ it('sends frames beyond the size of a turn in later turns, in order, and counts 
     bufferedAmount: 0,
     send: (text: string) => void sent.push(text),
   } as WebSocket;
+
   const writer = new FrameWriter(socket, realClock, 4);
   for (const text of ['aa', 'bbb', 'ccccc', 'd']) writer.write(text);
   flushQueuedWebSocketFrames();
@@ -34,6 +35,7 @@ it('sends to peers first, also in the middle of sending to many clients', () => 
     bufferedAmount: 0,
     send: (text: string) => void sent.push(text),
   } as WebSocket;
+
   const peer = new FrameWriter(socket, realClock, Number.POSITIVE_INFINITY, true);
   for (const text of ['a', 'b', 'c']) new FrameWriter(socket, realClock).write(text);
   peer.write('append');
@@ -42,6 +44,7 @@ it('sends to peers first, also in the middle of sending to many clients', () => 
     peer.write('heartbeat');
     flushQueuedWebSocketFrames();
   });
+
   flushQueuedWebSocketFrames();
   stop();
   expect(sent).toEqual(['append', 'a', 'b', 'heartbeat', 'c']);

@@ -31,11 +31,13 @@ function watched(measures: boolean, leastMs?: () => number) {
     onDead,
     onPart,
   };
+
   const liveness = new LivenessMonitor(socket as unknown as WebSocket, options);
   const round = (): number => {
     vi.advanceTimersByTime(EVERY_MS);
     return socket.ping.mock.calls.length;
   };
+
   return { liveness, onDead, onPart, round, socket, stream };
 }
 
@@ -149,6 +151,7 @@ it('reports the pieces of an incomplete frame, but not whole frames or pings', (
     stream.emit('data');
     return onPart.mock.calls.length;
   });
+
   expect(parts).toEqual([1, 1, 1, 1, 2]);
   liveness.stop();
 });

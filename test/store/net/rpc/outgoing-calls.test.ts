@@ -58,6 +58,7 @@ it.each([20, 5_000])(
       mostUnread = Math.max(mostUnread, connection.unread.length);
       await vi.advanceTimersByTimeAsync(10);
     }
+
     expect(mostUnread).toBe(WINDOW);
     // Only the calls of the last moments still wait for the window.
     expect(connection.calls.size).toBeLessThanOrEqual(

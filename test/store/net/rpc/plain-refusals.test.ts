@@ -17,6 +17,7 @@ it('takes a call for plain only if its id can be copied into valid JSON', () => 
     '"1"',
     'null',
   ];
+
   expect(ids.filter((id) => isPlainCall(withId(id)))).toEqual(ids.slice(0, 3));
   expect(
     ['', '{"jsonrpc":"2.0","id":1', '{"jsonrpc":"2.0","id":1,"result":1}'].filter((text) =>

@@ -29,6 +29,7 @@ it.each([
       rememberConnectionFeatures(socket, null, isReported ? headers : {});
       accepted.resolve(socket);
     });
+
     const url = `ws://127.0.0.1:${(server.address() as AddressInfo).port}/`;
     const client = await dialWebSocket({ url, token: 'token' }, (opened) => opened);
     onTestFinished(() => client.terminate());
@@ -39,6 +40,7 @@ it.each([
     client.on('ping', () => {
       received += 1;
     });
+
     for (const call of [1, 2]) {
       stream?.cork();
       for (let sent = 0; sent < LONGEST_CALL_PINGS; sent += 1) pings.send();

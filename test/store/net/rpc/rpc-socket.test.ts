@@ -168,6 +168,7 @@ it('a call is answered under the id it came with, and not at all without one', a
       call({ id: -7 }),
     ]),
   );
+
   await raw.until('"id":-7');
   expect(seen).toEqual([{ n: 0 }, { n: 1 }, undefined]);
   const answers = [
@@ -175,10 +176,12 @@ it('a call is answered under the id it came with, and not at all without one', a
       .toString()
       .matchAll(/\{"jsonrpc".*?"result":null\}/g),
   ].map(([text]) => JSON.parse(text));
+
   expect(answers).toEqual([
     { jsonrpc: '2.0', id: 'a"\u{1F600}', result: null },
     { jsonrpc: '2.0', id: -7, result: null },
   ]);
+
   raw.destroy();
 });
 
@@ -197,10 +200,12 @@ describe('a batch', () => {
           '[{"jsonrpc":"2.0","id":2,"method":"echo"},{"jsonrpc":"2.0","id":3,"method":"none"}]',
       }),
     );
+
     await raw.until('"id":3');
     expect(raw.text).toMatch(
       /\[\{"jsonrpc":"2.0","id":2,"result":null\},\{"jsonrpc":"2.0","id":3,"error":\{"code":-32601/,
     );
+
     raw.destroy();
   });
 });
@@ -228,11 +233,13 @@ describe('the calls of one turn', () => {
         return params;
       },
     });
+
     const told: unknown[] = [];
     const client = await node.client(
       'client',
       new Map([['told', (params: unknown) => void told.push(params)]]),
     );
+
     const calls = ['echo', 'event', 'echo'].map((method, n) => client.request(method, { n }));
     expect(await Promise.all(calls)).toEqual([{ n: 0 }, { n: 1 }, { n: 2 }]);
     expect(told).toEqual([{ n: 1 }]);
@@ -245,6 +252,7 @@ describe('the calls of one turn', () => {
         frame({ payload: JSON.stringify({ jsonrpc: '2.0', id, method: 'echo', params: { id } }) }),
       ),
     );
+
     const answer = (id: number): string => `{"jsonrpc":"2.0","id":${id},"result":{"id":${id}}}`;
     const ours = await RawClient.upgraded(node.server.port, { 'X-Raftkv-Batch-Calls': '2' });
     ours.write(calls);
@@ -269,6 +277,7 @@ describe('overload', () => {
     const client = await node.client();
     const other = await node.client();
     const first = Array.from({ length: 5 }, () => client.request('slow', {}));
+
     // What was sent before this came back has been read, if it was read at all.
     await other.request('echo', {});
     const sixth = client.request('slow', {});
@@ -303,6 +312,7 @@ describe('overload', () => {
         params: { text: 'x'.repeat(2_000) },
       }),
     });
+
     raw.write(Buffer.concat([call, call]));
     await expect.poll(() => raw.closeCode).toBe(1013);
     expect(called()).toBe(1);
@@ -316,10 +326,12 @@ describe('overload', () => {
       { ...DEFAULT_ADMISSION_LIMITS, calls: [4, 4], reservedCalls: 1, maxWaitMs: 5 },
       systemClock,
     );
+
     const node = await serve({ slow: handler, echo: (params) => params }, {}, { admission });
     const flood = await node.client();
     const quiet = await node.client();
     const taken = Array.from({ length: 4 }, () => flood.request('slow', {}));
+
     // A frame is begun whole, and what is asked in one turn shares one.
     expect(await quiet.request('echo', { first: true })).toEqual({ first: true });
     const refused = Array.from({ length: 6 }, () => flood.request('slow', {}));
@@ -330,6 +342,7 @@ describe('overload', () => {
         reason: { kind: 'OVERLOADED', data: { retryAfterMs: 50 } },
       });
     }
+
     expect([called(), admission.calls]).toEqual([4, 4]);
     release();
     expect(await Promise.all(taken)).toEqual([{}, {}, {}, {}]);
@@ -344,6 +357,7 @@ describe('overload', () => {
       reservedCalls: 0,
       maxWaitMs: 0,
     } as const;
+
     const node = await serve({}, {}, { admission: new CallAdmission(limits, systemClock) });
     const raw = await RawClient.upgraded(node.server.port);
     const ids = [0, 999_999_999_999_999, Number.MAX_SAFE_INTEGER, -1];
@@ -351,6 +365,7 @@ describe('overload', () => {
       '{"jsonrpc":"2.0","method":"slow"}',
       '{"method":"slow","id":7,"jsonrpc":"2.0"}',
     ];
+
     raw.write(Buffer.concat([...ids.map(call), ...others].map((payload) => frame({ payload }))));
     const refusal = (id: number): string =>
       JSON.stringify(buildRpcErrorResponse(id, 'OVERLOADED', { retryAfterMs: 50 }));
@@ -366,6 +381,7 @@ describe('overload', () => {
       reservedCalls: 0,
       maxWaitMs: 0,
     } as const;
+
     const admission = new CallAdmission(limits, systemClock);
     const node = await serve({}, {}, { admission });
     const raw = await RawClient.upgraded(node.server.port);
@@ -383,6 +399,7 @@ describe('overload', () => {
       { ...DEFAULT_ADMISSION_LIMITS, calls: [2, 2], reservedCalls: 1, maxWaitMs: 5 },
       systemClock,
     );
+
     const node = await serve({ slow: handler }, {}, { admission });
     const raw = await RawClient.upgraded(node.server.port);
     const calls = Array.from({ length: 3 }, (_, id) => frame({ payload: call(id) }));
@@ -442,6 +459,7 @@ it('counts a response as progress, unless its call has timed out', async () => {
       socket: opened,
     }),
   );
+
   await expect(client.request('slow', {}, 1)).rejects.toMatchObject({ kind: 'UNKNOWN_OUTCOME' });
   release();
   await new Promise((resolve) => socket.on('message', resolve));
@@ -465,12 +483,14 @@ it('tells a client that its call is still arriving', async () => {
       return { client: rpc, stream: connectionFeatures(socket).stream };
     },
   );
+
   expect(client.stalledMs).toBe(Number.POSITIVE_INFINITY);
   stream?.write(frame({ opcode: OPCODE.text, payload: 'x'.repeat(10_000) }).subarray(0, 100));
   const sendMore = (): number => {
     stream?.write('x');
     return client.stalledMs;
   };
+
   await expect.poll(sendMore, { timeout: 4_000 }).toBeLessThan(Number.POSITIVE_INFINITY);
   client.terminate();
 });

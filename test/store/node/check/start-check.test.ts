@@ -165,12 +165,14 @@ it('tells a peer why a start has failed, also if the configuration is the reason
   await reportFailedStart(at('n1/node.json'), 'a typo.', [
     { topic: 'room', level: 'error', text: 'it is full', remedy: 'free space' },
   ]);
+
   const access = { url: `wss://127.0.0.1:${ports[1]}/`, token: tokens.client, tls };
   const socket = await connectRpcSocket(
     access,
     { handlers: new Map(), log: () => {} },
     REAL_DIAL_HOST,
   );
+
   expect(await socket.request('node.status', {}, 5_000)).toMatchObject({
     links: [
       {

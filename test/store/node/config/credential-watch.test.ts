@@ -37,16 +37,19 @@ beforeEach(async () => {
     out: root,
     machines: ['n1', 'n2'].map((id) => ({ id, host: id, port: 7000 })),
   });
+
   const node = {
     replaceCredentials: () => outcomes.push('loaded'),
     noteReloadFailure: () => outcomes.push('refused'),
   };
+
   watch = new CredentialWatch(
     at('n1/node.json'),
     await loadNodeConfig(at('n1/node.json')),
     node,
     () => {},
   );
+
   watch.start({
     every: (_, run) => {
       tick = run;
@@ -120,6 +123,7 @@ it.each(['etcd.key', 'etcd.crt', 'etcd-ca.crt'].flatMap(listDamage))(
     for (const [setting, name] of Object.entries(tls)) {
       copyFileSync(at(`n1/${config.tls[setting]}`), at(`n1/${name}`));
     }
+
     writeFileSync(at('n1/node.json'), JSON.stringify({ ...config, etcdApi: { port: 2379, tls } }));
     const before = await loadNodeConfig(at('n1/node.json'));
     const node = { replaceCredentials: vi.fn(), noteReloadFailure: vi.fn() };

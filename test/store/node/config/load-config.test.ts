@@ -63,6 +63,7 @@ describe('loadConfig', () => {
       members: [{ id: variable('NAME'), url: `ws://127.0.0.1:${variable('PORT')}/` }],
       dataDir: `${variable('STATE')}/data`,
     });
+
     expect(
       await loadNodeConfig(file, { env: { NAME: '7', PORT: '7005', STATE: '/var/lib/a"b' } }),
     ).toMatchObject({
@@ -73,6 +74,7 @@ describe('loadConfig', () => {
       },
       dataDir: '/var/lib/a"b/data',
     });
+
     await expect(loadNodeConfig(file, { env: { PORT: '7005', STATE: '' } })).rejects.toThrow(
       /not set or empty: NAME, STATE$/,
     );

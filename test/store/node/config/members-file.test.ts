@@ -60,11 +60,13 @@ describe('members.json', () => {
       const members = at('n1', 'n2', 'n3').slice(0, count);
       writer.update(new Map(members.map(({ id, url }) => [asNodeId(id), url])));
     }
+
     await writer.written;
     expect(readMembersFile(folder)).toEqual({
       members: at('n1', 'n2', 'n3'),
       configured: at('n1'),
     });
+
     expect(log).not.toHaveBeenCalled();
     expect(readFileSync(join(folder, 'members.json'), 'utf8')).toContain('n3');
   });

@@ -41,16 +41,19 @@ async function open() {
     nodeId: asNodeId('n1'),
     limits,
   };
+
   const { store, snapshots, neededFiles } = await new Promise<OpenedRaftLogStore>(
     (resolve, reject) =>
       openRaftLogStore(options, (...[error, value]) =>
         error === null ? resolve(value) : reject(error),
       ),
   );
+
   onTestFinished(async () => {
     await new Promise((resolve) => store.close(resolve));
     rmSync(root, { recursive: true });
   });
+
   let last = 0;
   const append = async (count: number, text?: string): Promise<void> => {
     for (const end = last + count; last < end; ) {
@@ -71,6 +74,7 @@ async function open() {
       );
     }
   };
+
   const snapshot = async (): Promise<void> => {
     const head = {
       last: { index: asLogIndex(last), term },
@@ -84,6 +88,7 @@ async function open() {
     );
     await promisify(store.compact.bind(store))(asLogIndex(upTo));
   };
+
   const file = (folder: string, at: number): string =>
     join(dir, folder, readdirSync(join(dir, folder)).toSorted().at(at) ?? '');
   return { dir, append, snapshot, file, watch: new FileWatch(realFiles, neededFiles) };
@@ -161,10 +166,12 @@ it("takes none of the node's own rotations, snapshots and compactions for a loss
   const checking = (async () => {
     while (isWriting) found.push(await watch.check());
   })();
+
   for (let round = 0; round < 10; round += 1) {
     await append(20);
     await snapshot();
   }
+
   isWriting = false;
   await checking;
   expect(new Set(found)).toEqual(new Set([null]));

@@ -43,6 +43,7 @@ describe('the faults of a node', () => {
         { node: n2, rate: 0.5, offsetMs: 1_000, until: null },
       ],
     });
+
     clock.pass(50);
     expect(faults.clock.now()).toBe(100);
     expect(faults.clock.wallTime()).toBe(clock.wallTime() + 15);
@@ -62,10 +63,12 @@ describe('the faults of a node', () => {
       ...NO_ACTIVE_FAULT_RULES,
       disks: [{ node: n1, slowMs: [0, 0], hang: true, full: false, fail: null, until }],
     });
+
     let made = false;
     faults.disk.makeDir('/wal', () => {
       made = true;
     });
+
     clock.pass(99);
     disk.run();
     expect(made).toBe(false);

@@ -114,6 +114,7 @@ describe('a disk with faults', () => {
     bench.disk.open('/old', (_error, opened) => {
       file = opened;
     });
+
     bench.memory.run();
     bench.disk.set([{ ...HEALTHY, full: true }]);
     const write = (text: string, at: number): string =>

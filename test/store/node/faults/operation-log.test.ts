@@ -54,9 +54,11 @@ describe('an operation log', () => {
         (a, b) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1),
       ),
     );
+
     const found = decodeDiskOperations(readFileSync(path)).records.find(
       ({ operation }) => operation.op === 'found' && operation.size === 6,
     );
+
     expect(restoreTrailingZeros(found?.bytes ?? Buffer.alloc(0), 6).toString()).toBe('log\0\0\0');
     expect(statSync(path).mode & 0o077).toBe(0);
   });

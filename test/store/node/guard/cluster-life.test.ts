@@ -21,11 +21,13 @@ function refilledNode() {
     createId: () => 'drawn',
     save: () => {},
   });
+
   const read = (expected: string) =>
     life.guard(new Map([['kv.get', () => 'value' as never]]), expected).get('kv.get')?.(
       {},
       {} as never,
     );
+
   return { life, node, read };
 }
 
@@ -83,6 +85,7 @@ it.each([
       createId: () => 'drawn',
       save: () => {},
     });
+
     // A life that the node has chosen does not count until it is saved.
     life.update();
     expect(FOLLOWER.configuration.voters.filter((id) => life.isOnlyHolder(id as never))).toEqual(

@@ -133,11 +133,13 @@ describe('a copy of a member', () => {
       join(root, 'clone', 'node.json'),
       JSON.stringify({ ...config, listen: { ...config.listen, port: ports.get('clone') } }),
     );
+
     await start('clone');
     await reaches('clone', { halted: { cause: expect.stringMatching(/second-copy|older-disk/) } });
     await eventually(async () =>
       expect(await copyOf('n1', 'n3')).toMatchObject({ kind: 'second' }),
     );
+
     await put('n3', 'k');
     expect((await status('n3')).halted).toBeUndefined();
   }, 60_000);
@@ -171,9 +173,11 @@ describe('a disk that went back in time', () => {
       keys: 2,
       outdatedDisk: { keptIn: expect.stringContaining(data('n3')) },
     });
+
     expect(readdirSync((await status('n3')).outdatedDisk?.keptIn ?? '')).toEqual(
       expect.arrayContaining(['wal', 'peer-disks.json']),
     );
+
     await stop('n1');
     await has('n3', 'precious');
   }, 60_000);
@@ -190,6 +194,7 @@ describe('a disk that went back in time', () => {
       new Map(['n1', 'n3'].map((id) => [id, data(id)])),
       THREE,
     );
+
     expect(nodes.map(({ state }) => state)).toEqual(['whole', 'damaged']);
     await start('n3');
     expect((await status('n3')).halted).toMatchObject({ cause: 'older-disk', peer: 'n1' });
@@ -253,6 +258,7 @@ describe('a disk that went back in time', () => {
       );
       await stop('n1');
     }
+
     await put('n2', 'continues');
   }, 60_000);
 });
@@ -385,6 +391,7 @@ describe('lost files', () => {
     await expect(call('n1', 'kv.put', { key: 'k', value: '', forward: false })).rejects.toThrow(
       /backup FILE --from n1/,
     );
+
     await put('n2', 'without n1');
     expect(await call('n1', 'view.openStale')).toMatchObject({ count: 1 });
     await stop('n1');
@@ -417,6 +424,7 @@ describe('two full disks of three', () => {
         done(null, file);
       }),
     );
+
     onTestFinished(() => spy.mockRestore());
     await create(THREE);
     await lead('n1');

@@ -9,10 +9,12 @@ it('lasts while any peer repeats its verdict, and ends when the last one is sile
     const timer = setTimeout(run, ms);
     return () => clearTimeout(timer);
   };
+
   const accusers: unknown[] = [];
   const suspension = new Suspension({ inBackground }, (reason) =>
     accusers.push(reason?.peer ?? null),
   );
+
   const refuse = (id: string): void =>
     suspension.set(asNodeId(id), { cause: 'second-copy', peer: asNodeId(id) });
   refuse('n1');
@@ -22,6 +24,7 @@ it('lasts while any peer repeats its verdict, and ends when the last one is sile
     vi.advanceTimersByTime(1_000);
     refuse('n2');
   }
+
   expect(accusers).toEqual(['n1', 'n2']);
   vi.advanceTimersByTime(5_000);
   expect(accusers).toEqual(['n1', 'n2', null]);

@@ -33,6 +33,7 @@ async function startChecked(snapshotEntries: number) {
       onBug: () => {},
     },
   };
+
   await group.startNode('n1', { host });
   await put('n1', 'first');
   const logged: unknown[] = [];
@@ -41,6 +42,7 @@ async function startChecked(snapshotEntries: number) {
     pieceMs: 0,
     confirmMs: 0,
   });
+
   return { checker, logged, needed };
 }
 
@@ -65,6 +67,7 @@ it('reports no file that is being written, replaced or compacted', async () => {
   const seen = new Set<string>();
   const countSeen = (suffix: string): number =>
     [...seen].filter((name) => name.endsWith(suffix)).length;
+
   // On a slow disk, one round of writes may end before the second snapshot does.
   for (let round = 0; round < 20 && (countSeen('.snap') < 2 || countSeen('.log') < 2); round += 1) {
     let isWriting = true;
@@ -77,6 +80,7 @@ it('reports no file that is being written, replaced or compacted', async () => {
     }
     await writing;
   }
+
   expect(countSeen('.snap')).toBeGreaterThan(1);
   expect(countSeen('.log')).toBeGreaterThan(1);
   expect(logged).toEqual([]);
@@ -102,6 +106,7 @@ it('finds damage in each kind of file, and forgets it when the file is whole aga
     flip(last, 150),
     flip(join(root, 'n1/data/meta-b'), 30),
   ];
+
   for (const [path, at, bytes] of cases) {
     const original = readFileSync(path).subarray(at, at + bytes.length);
     overwrite(path, at, bytes);
@@ -109,6 +114,7 @@ it('finds damage in each kind of file, and forgets it when the file is whole aga
     expect(checker.report.damaged.map(({ file }) => file)).toEqual([path]);
     overwrite(path, at, original);
   }
+
   await checker.checkAll();
   expect(checker.report.damaged).toEqual([]);
 });

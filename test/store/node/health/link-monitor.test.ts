@@ -25,6 +25,7 @@ it("counts a peer's short runs until one lasts", () => {
       monitor.noteFailure(peer, '', 'nothing listens (ECONNREFUSED)');
     }
   };
+
   // The first process may have run long before this node started.
   for (const process of ['first', 'a', 'b', 'c']) runFor(process, 4_000);
   expect(monitor.describe(LINK).shortRuns).toBe(3);

@@ -43,6 +43,7 @@ describe('the log of a node', () => {
         reason: 'heard from the leader',
       });
     }
+
     for (let peer = 2; peer <= 9; peer += 1) log('info', 'connection cut', { peer: `n${peer}` });
     expect(lines).toHaveLength(414 + 8);
   });

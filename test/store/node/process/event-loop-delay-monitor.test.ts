@@ -36,11 +36,13 @@ describe('an idle event loop', () => {
       }
       return loop.samples - before;
     };
+
     const stall = (ms: number, isWorking: boolean): void => {
       loop.nowMs += ms;
       if (isWorking) loop.activeMs += ms;
       vi.advanceTimersToNextTimer();
     };
+
     idle(2_000);
     return { monitor, idle, stall };
   }

@@ -23,6 +23,7 @@ it.each([
     });
     systemClock.soon(() => seen.push('b'));
   });
+
   expect(seen).toEqual(order);
 });
 
@@ -41,6 +42,7 @@ it('reads the sockets once more before the first callback after a long turn', as
       setImmediate(() => seen.push('end of the next turn'));
     });
   });
+
   await new Promise(setImmediate);
   expect(seen).toEqual(['end of the long turn', 'callback', 'end of the next turn']);
 });
@@ -58,6 +60,7 @@ it('reads the sockets again if the extra read was itself a much longer turn', as
     now.mockReturnValue(20 * LIMITS.heartbeatMs);
     setImmediate(() => seen.push('end of the long turn'));
   });
+
   await ran;
   expect(seen).toEqual(['end of the long turn', 'callback']);
 });

@@ -13,10 +13,12 @@ it('counts each write of a batch under its own method', async () => {
   const handler = lazy
     .measure(new Map([['kv.batch', async () => ({ responses })]]))
     .get('kv.batch');
+
   await handler?.(
     { writes: [{ method: 'kv.put' }, { method: 'kv.delete' }] },
     {} as RpcCallContext,
   );
+
   expect(observed.mock.calls.map(([method]) => method)).toEqual(['kv.put', 'kv.delete']);
   expect(failed.mock.calls).toEqual([['kv.delete', new RpcError('OVERLOADED')]]);
 });

@@ -115,6 +115,7 @@ it('fires exactly the alerts of each trouble', needs('promtool'), async () => {
       },
     ],
   }));
+
   runRuleTests(await Promise.all(tests));
 });
 
@@ -123,6 +124,7 @@ it('counts each refusal once by its cause, and as a failed request unless a hand
     admission: { refused: 7, refusedLately: 0 },
     links: { refused: 2, refusedLately: 0 },
   };
+
   const metrics = new NodeMetrics(() => fakeStatus('n1', { overloads }));
   await metrics.text();
   expect(Object.fromEntries(samplesOf(await metrics.text()))).toMatchObject({

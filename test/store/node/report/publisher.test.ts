@@ -52,6 +52,7 @@ describe('the publisher', () => {
       leader: n1,
       reason: 'elected by n1',
     });
+
     const [, status, role] = events;
     expect(status).toMatchObject({ topic: 'status', status: { role: 'leader', term: 7 } });
     expect(role).toMatchObject({ topic: 'raft', event: { role: 'leader' } });
@@ -79,6 +80,7 @@ describe('the publisher', () => {
         vi.advanceTimersByTime(100);
       }
     };
+
     run(60);
     const before = statuses();
     run(30);
@@ -123,6 +125,7 @@ describe('the publisher', () => {
         }
         return statuses() - before;
       };
+
       run(20);
       expect(run(40)).toBe(count);
       change({ leader: asNodeId('n2') });

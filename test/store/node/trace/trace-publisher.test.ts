@@ -54,6 +54,7 @@ function setUp() {
       };
     },
   });
+
   const subscribe = (isDetailed: boolean, after = 0) => {
     const got = {
       records: [] as TraceRecord[],
@@ -63,6 +64,7 @@ function setUp() {
       bufferedBytes: 0,
       isTerminated: false,
     };
+
     const connection = {
       get bufferedBytes() {
         return got.bufferedBytes;
@@ -77,15 +79,18 @@ function setUp() {
       whenClosed: (run: () => void) => Object.assign(got, { close: run }),
       terminate: () => Object.assign(got, { isTerminated: true }),
     };
+
     return Object.assign(got, {
       kept: parseRpcResult('trace.subscribe', {
         records: publisher.subscribe(connection, isDetailed, after),
       }).records,
     });
   };
+
   const send = (message: RaftMessage, times = 1): void => {
     for (let i = 0; i < times; i += 1) publisher.tracer.sent(message);
   };
+
   return { clock, publisher, subscribe, send, flush: () => clock.due?.() };
 }
 

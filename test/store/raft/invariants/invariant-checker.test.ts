@@ -31,6 +31,7 @@ function member(
       data,
     }),
   );
+
   return {
     status: {
       id: asNodeId(id),
@@ -74,12 +75,15 @@ describe('a snapshot', () => {
       snapshotIndex: asLogIndex(3),
       compactedIndex: asLogIndex(3),
     };
+
     expect(
       observe(member('n1', [1, 1, 1]), whole, member('n1', [1, 2, 2], installed)),
     ).not.toThrow();
+
     expect(
       observe(member('n1', [1, 1, 1]), whole, member('n1', [1, 2, 2, 2], installed)),
     ).not.toThrow();
+
     // Of its own log, a node leaves out what it had.
     expect(observe(member('n1', [1, 1, 1]), whole, member('n1', [1, 1, 1], installed))).toThrow(
       'all commit the same',
@@ -159,6 +163,7 @@ describe('each broken promise is noticed', () => {
       granted: true,
       refusal: null,
     } as const;
+
     checker.sent({ ...vote, to: asNodeId('n2') });
     checker.restarted(asNodeId('n1'));
     checker.sent({ ...vote, to: asNodeId('n3'), preVote: true });
@@ -180,6 +185,7 @@ describe('each broken promise is noticed', () => {
       inflight: 0,
       heardAgoMs: asMillis(0),
     } as const;
+
     expect(observe(member('n1', [1], committed(2)))).toThrow('only what is in the log');
     expect(observe(member('n1', [1], { ...leads(1), peers: [peer] }))).toThrow(
       'matchIndex < nextIndex',
@@ -215,6 +221,7 @@ describe('states, answers and what is forgotten', () => {
     expect(() => before.observe(member('n2', [1, 2], committed(2)))).toThrow(
       'what was acknowledged is what is committed',
     );
+
     const later = new InvariantChecker();
     later.observe(member('n1', [1, 2], committed(2)));
     later.acknowledged(at(2, 2));
@@ -297,6 +304,7 @@ describe('states, answers and what is forgotten', () => {
         kind: 'command' as const,
         data: 'x',
       }));
+
     const tell = (id: string, at: number): void =>
       checker.readCommitted(member(id, [at, at], committed(2)).status, null, rows(at));
     tell('n1', 1);
@@ -311,6 +319,7 @@ describe('states, answers and what is forgotten', () => {
   it('holds nothing against a log that a snapshot took the place of', () => {
     const checker = new InvariantChecker();
     checker.observe(member('n1', [1, 1, 2, 2], { ...committed(4), term: asTerm(2) }));
+
     // Its own entries of term 3 at 3 and 4 were never committed; the snapshot of 4 replaced them.
     checker.observe(member('n2', [1, 1, 3, 3], { ...committed(2), term: asTerm(3) }));
     const behind = member('n2', [1, 1, 2, 2], { ...committed(4), term: asTerm(3) });
@@ -318,17 +327,20 @@ describe('states, answers and what is forgotten', () => {
       status: { ...behind.status, snapshotIndex: asLogIndex(4), compactedIndex: asLogIndex(4) },
       entries: () => [],
     });
+
     const status = {
       ...committed(5),
       term: asTerm(3),
       snapshotIndex: asLogIndex(4),
       compactedIndex: asLogIndex(4),
     };
+
     const grown = member('n2', [1, 1, 2, 2, 3], status);
     checker.observe({
       ...grown,
       entries: (from, limit) => grown.entries(asLogIndex(Math.max(5, from)), limit),
     });
+
     expect(checker.isCommitted({ index: asLogIndex(5), term: asTerm(3) })).toBe(true);
   });
 });

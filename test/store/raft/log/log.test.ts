@@ -55,6 +55,7 @@ describe('log', () => {
         while (agreed < Math.min(ours.length, theirs.length) && ours[agreed] === theirs[agreed]) {
           agreed += 1;
         }
+
         let previous = leader.last;
         let rounds = 0;
         while (!follower.holds(previous)) {
@@ -65,6 +66,7 @@ describe('log', () => {
           previous = next;
           rounds += 1;
         }
+
         expect(rounds).toBeLessThanOrEqual(new Set([...ours, ...theirs]).size + 1);
       }),
     );
@@ -108,6 +110,7 @@ describe('packed entries', () => {
       { weight: 1, arbitrary: fc.record({ drop: fc.nat(20) }) },
       { weight: 1, arbitrary: fc.record({ cut: fc.nat(20) }) },
     );
+
     fc.assert(
       fc.property(fc.array(actions, { maxLength: 60 }), (all) => {
         const packed = new PackedEntries();
@@ -163,6 +166,7 @@ describe('packed entries', () => {
           asText.push({ ...head, data });
           asBytes.pushBytes(head, { bytes, view }, gap, bytes.length - gap);
         }
+
         expect(asBytes.bytes).toBe(asText.bytes);
         for (const place of all.keys()) {
           expect(asBytes.get(place, asLogIndex(1))).toEqual(asText.get(place, asLogIndex(1)));
@@ -180,15 +184,18 @@ describe('packed entries', () => {
     const packed = new PackedEntries();
     const [entry] = entriesOf([1], 'x'.repeat(1_000));
     if (entry === undefined) throw new Error('an entry');
+
     const fill = (): void => {
       for (let count = 0; count < 2_000; count += 1) packed.push(entry);
     };
+
     fill();
     const most = packed.bytes;
     for (let round = 0; round < 5; round += 1) {
       packed.drop(2_000);
       fill();
     }
+
     expect(packed.bytes).toBeLessThanOrEqual(most + 512 * 1_024);
   });
 });
@@ -212,6 +219,7 @@ describe('a log that begins packed', () => {
           plain.lastIndex,
           plain.entry(index),
         ]);
+
         const next = entriesOf([...terms, 9], 'more').slice(terms.length);
         for (const log of [packed, plain]) for (const entry of next) log.append(entry);
         expect(packed.slice(index, 40)).toEqual(plain.slice(index, 40));
@@ -298,6 +306,7 @@ describe('a log that is packed on the way', () => {
       { weight: 1, arbitrary: fc.record({ compact: fc.nat(40) }) },
       { weight: 1, arbitrary: fc.record({ restore: fc.nat(3) }) },
     );
+
     fc.assert(
       fc.property(
         fc.array(steps, { maxLength: 80 }),

@@ -19,6 +19,7 @@ it('admits an unknown node only if it knows a newer configuration and can be ans
   ]) {
     expect(judgePeer(own, { ...claim, ...other })?.hint).toMatch(/^n3 is not a member/);
   }
+
   expect(judgePeer({ ...own, decidesAlone: true }, claim)).not.toBeNull();
 });
 

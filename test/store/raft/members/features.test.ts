@@ -118,16 +118,19 @@ describe('a feature', () => {
       const late = mixed.hellosOfN3
         .filter(({ answers, to }) => to === N1 && answers !== null)
         .slice(-1);
+
       expect(late).toHaveLength(1);
       mixed.cluster.crash(N3);
       mixed.featuresOfN3 = after;
       mixed.cluster.start(N3);
       mixed.run(ELECTION_MS);
+
       // The first answers to the renewed question are lost.
       mixed.featuresOfN3 = null;
       for (const message of [...late, ...late]) {
         mixed.cluster.step(N1, { type: 'message', message });
       }
+
       mixed.run(100);
       mixed.featuresOfN3 = after;
       mixed.run(2 * ELECTION_MS);
@@ -151,6 +154,7 @@ describe('a feature', () => {
       if (message.type === 'hello' && message.from === n4) Object.assign(message, { features });
       return true;
     };
+
     mixed.cluster.createNode(n4);
     mixed.run(100);
     expect(
@@ -158,6 +162,7 @@ describe('a feature', () => {
     ).toMatchObject({
       ok: true,
     });
+
     mixed.run(10 * ELECTION_MS);
     expect(mixed.cluster.status(N1).configuration.learners).toEqual([n4]);
     expect(mixed.lacking).toBeNull();

@@ -62,6 +62,7 @@ describe('a node with an empty disk, while a member is removed', () => {
     expect(world.cluster.status(N4).waitsFor).toBe(
       'n4 has an empty disk and waits for n1 to answer',
     );
+
     expect(world.cluster.core(N4).peerView.members).toContain(N1);
     run(world, 10 * ELECTION_MS);
     expect(world.cluster.status(N4).repairing).toBe(false);
@@ -80,6 +81,7 @@ describe('a node with an empty disk, while a member is removed', () => {
   it('elects no log that lacks a write which the leaving leader can still commit', () => {
     const world = leaving();
     const { cluster } = world;
+
     // All have the removal, but n1 does not hear that. Only n4 acknowledges its last write.
     world.held.add('n2>n1').add('n3>n1');
     world.flow();
@@ -87,6 +89,7 @@ describe('a node with an empty disk, while a member is removed', () => {
     cluster.propose(N1, 'last');
     world.flow();
     world.paused.add(N1);
+
     // n2 hears nothing but hellos, so it stays in the term of n1.
     const { accepts } = cluster;
     cluster.accepts = (message) =>
@@ -121,6 +124,7 @@ describe('a node with an empty disk that has heard of an uncommitted change', ()
     expect(world.cluster.status(N3).waitsFor).toBe(
       'n3 has an empty disk and waits for n2, n4 to answer',
     );
+
     return world;
   }
 
@@ -181,6 +185,7 @@ describe('a node that repairs its log', () => {
       if (message.type === 'hello' && message.from === N1) terms.add(message.term);
       return accepts(message);
     };
+
     run(world, ELECTION_MS / 2);
     expect([world.cluster.status(N1).term, [...terms]]).toEqual([2, [1]]);
     world.hung.clear();
@@ -222,6 +227,7 @@ describe('a leader', () => {
       ok: false,
       reason: 'not-yet',
     });
+
     world.wave();
     world.wave();
     expect(world.cluster.changeMembers(N1, { type: 'remove', id: N1 })).toEqual({
@@ -244,6 +250,7 @@ describe('a leader', () => {
       ok: false,
       reason: 'not-yet',
     });
+
     world.hung.clear();
     world.flow();
     expect(cluster.changeMembers(N1, { type: 'remove', id: N1 }).ok).toBe(true);
@@ -263,6 +270,7 @@ describe('a leader', () => {
       role: 'leader',
       configuration: { voters: [N2], outgoing: [] },
     });
+
     expect(cluster.granted.has(cluster.read(N1, 'lease') ?? '')).toBe(false);
   });
 
@@ -271,6 +279,7 @@ describe('a leader', () => {
     world.held.add('n2>n1');
     wipe(world, N3);
     world.flow();
+
     // Only the first question has a read round that n2 has confirmed.
     world.held.add('n1>n2');
     wipe(world, N3);

@@ -29,6 +29,7 @@ function storms(
       );
     }
   }
+
   return total;
 }
 

@@ -85,12 +85,14 @@ describe('a change of the members', () => {
       lastIndex: 0,
       waitsFor: expect.stringContaining('added'),
     });
+
     expect(members.change(add(N4))).toMatchObject({ ok: true });
     expect(members.configurationOf(N1)).toEqual({
       voters: [N1, N2, N3],
       outgoing: [],
       learners: [N4],
     });
+
     members.run(1_500);
     const grown = { voters: [N1, N2, N3, N4], outgoing: [], learners: [] };
     for (const id of [N1, N2, N3, N4]) expect(members.configurationOf(id)).toEqual(grown);
@@ -115,11 +117,13 @@ describe('a change of the members', () => {
       expect(members.change(add(id))).toMatchObject({ ok: true });
       members.run(2_000);
     }
+
     expect(members.configurationOf(N3).voters).toEqual([N1, N2, N3]);
     for (const id of [N3, N2]) {
       expect(members.change(remove(id))).toMatchObject({ ok: true });
       members.run(1_000);
     }
+
     expect(members.configurationOf(N1)).toEqual({ voters: [N1], outgoing: [], learners: [] });
     expect(members.change(remove(N1))).toMatchObject({ reason: 'last-voter' });
     expect(members.cluster.propose(N1, 'alone')).toMatchObject({ ok: true });
@@ -160,10 +164,12 @@ describe('a change of the members', () => {
     members.change({ ...add(N4), staysLearner: true } as MembershipChange);
     members.run(1_000);
     members.change({ type: 'promote', id: N4 });
+
     // The joint configuration is out, and its leader gone.
     for (const message of members.cluster.wire.filter(({ from }) => from === N1)) {
       members.cluster.deliver(message);
     }
+
     expect(members.configurationOf(N2).outgoing).toEqual([N1, N2, N3]);
     members.cluster.crash(N1);
     members.run(4_000);
@@ -247,10 +253,12 @@ describe('a change of the members', () => {
     expect(
       members.change({ type: 'add', id: N4, url: 'ws://n4', staysLearner: true }),
     ).toMatchObject({ ok: true });
+
     members.run(1_500);
     // Only N2 has the configuration that would promote N4.
     members.cut.add(N2);
     expect(members.change({ type: 'promote', id: N4 }, true)).toMatchObject({ ok: true });
+
     // N3 votes for the next leader, and gets no entry from it. N4 does.
     const accepts = members.cluster.accepts;
     members.cluster.accepts = (message) =>
@@ -259,9 +267,11 @@ describe('a change of the members', () => {
       members.cluster.step(N1, { type: 'campaign' });
       members.run(100);
     }
+
     expect(members.cluster.status(N4).lastTerm).toBeGreaterThan(
       members.cluster.status(N3).lastTerm,
     );
+
     expect(members.configurationOf(N2).outgoing).toEqual([N1, N2, N3]);
     members.cluster.crash(N1);
     members.cut.clear();

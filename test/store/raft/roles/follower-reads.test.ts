@@ -94,6 +94,7 @@ describe('a follower', () => {
       { ok: true, ticket: 1 },
       { ok: true, ticket: 2 },
     ]);
+
     const [first, ...others] = one.settle().questions();
     expect(first).toMatchObject({ from: n1, to: n2, term: 1 });
     expect(others).toEqual([]);
@@ -194,6 +195,7 @@ describe('a leader', () => {
         refusal: null,
       });
     }
+
     return one;
   }
   const asks = (one: One, read: number): One =>
@@ -223,11 +225,13 @@ describe('a leader', () => {
       type: 'message',
       message: { type: 'read-index-request', from: n2, to: n1, term: asTerm(1), read: 5 },
     });
+
     one.read('leader');
     one.settle();
     const rounds = one.sent.flatMap((message) =>
       message.type === 'append-request' ? [message.readRound] : [],
     );
+
     expect(Math.max(...rounds)).toBe(1);
     confirms(one, 1, 1);
     expect([one.granted, answers(one).length]).toEqual([[[1, 1]], 1]);
@@ -245,6 +249,7 @@ describe('a leader', () => {
       preVote: false,
       transfer: true,
     });
+
     expect(answers(one)).toMatchObject([{ to: n2, read: 5, index: null }]);
   });
 });

@@ -26,6 +26,7 @@ function leader(
     features: SUPPORTED_RAFT_FEATURES,
     ...peers[id],
   });
+
   const state = {
     id: 'a',
     now: 1_000,
@@ -41,10 +42,12 @@ function leader(
     requiredFeatures: new Set(),
     membership: { current, since: 0 },
   };
+
   const hellos = {
     featuresOf: (id: string) => peer(id).features,
     lacksEntries: (id: string) => peer(id).lacks,
   };
+
   const appended: unknown[] = [];
   const ports = {
     rounds: 0,
@@ -56,12 +59,14 @@ function leader(
     },
     startRound: () => ++ports.rounds,
   };
+
   const changer = new MembershipChanger(Object.assign(state, { hellos }) as never, ports as never);
   const ask = (asked: MembershipChange, afterMs = 0, isForced = false): string => {
     state.now += afterMs;
     const result = changer.propose(asked, isForced);
     return result.ok ? 'ok' : result.reason;
   };
+
   return { changer, state, ports, appended, ask };
 }
 

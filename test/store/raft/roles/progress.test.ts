@@ -16,6 +16,7 @@ it('resumes a snapshot at the offset that the peer wants, even if a late reply h
   expect(next(0)).toBe(0);
   answer(100, 10);
   expect(next(10)).toBe(100);
+
   // The peer has lost all, and then an answer from before arrives.
   answer(0, 20);
   expect(next(20)).toBe(0);

@@ -35,6 +35,7 @@ class Led {
       else this.cluster.deliver(message);
       for (const { id } of this.cluster.up()) this.cluster.persist(id);
     }
+
     return appends;
   }
 

@@ -34,9 +34,11 @@ class Folder {
       limits: SMALL,
       alone: false,
     };
+
     this.opened =
       this.#wait<OpenedRaftLogStore>((done) => openRaftLogStore(options, done)) ??
       expect.unreachable();
+
     const hardState = { term: asTerm(1), votedFor: null, repairFrom: null };
     this.opened.store.append({ hardState, entries: [], commit: asLogIndex(0) }, () => {});
     disk.run();
@@ -67,6 +69,7 @@ class Folder {
       time: asWallClockTime(0),
       configuration,
     };
+
     using source = createSnapshotChunkSource(store.machine, 500);
     return this.#wait<SnapshotWithHistory | null>((done) =>
       this.opened.snapshots.write(head, source, done, optional),
@@ -129,6 +132,7 @@ describe.each(WAYS)('a node that %s a snapshot', (_, store) => {
         expect([0, 2]).toContain(restarted.files.length);
       }
     }
+
     expect(starts).toEqual(new Set([undefined, 0]));
   });
 
@@ -174,6 +178,7 @@ describe('a history file', () => {
       });
       expect(follower.historyStart).toBe(0);
     }
+
     const older = new Folder();
     expect(older.receive(leader, alone)?.machine.compactedBelow).toBe(REVISION);
     expect(older.files.map((path) => older.disk.peek(path))).toEqual([
@@ -192,10 +197,12 @@ describe('a history file', () => {
         offset: end,
         data: Buffer.alloc(1),
       };
+
       folder.opened.snapshots.receive(piece, (_, result) => offsets.push(result?.next));
       folder.disk.run();
       return offsets;
     };
+
     expect([offsetsAfter(300), offsetsAfter(alone.sizeBytes + 300)]).toEqual([[301], [0]]);
   });
 
@@ -221,6 +228,7 @@ describe('a history file', () => {
     const { disk, historyPath: file } = new Folder(leader.disk.copy());
     disk.flip(file, 1_000, 0);
     const found: unknown[] = [];
+
     // An inspection copies the properties of its disk.
     const methods = {
       list: disk.list.bind(disk),
@@ -228,6 +236,7 @@ describe('a history file', () => {
       read: disk.read.bind(disk),
       syncDir: disk.syncDir.bind(disk),
     };
+
     inspectDataDirectory(methods as Disk, DIR, (_, inspection) => found.push(inspection));
     disk.run();
     expect(found).toMatchObject([

@@ -55,6 +55,7 @@ function snapshotOf(machine: KvMachine): Buffer {
     time: asWallClockTime(1_700_000_000_000),
     configuration,
   };
+
   using cut = createSnapshotChunkSource(machine, 120);
   let { bytes, chain } = encodeSnapshotHeader(head, CLUSTER_ID);
   for (let chunk = cut.next(); chunk !== null; chunk = cut.next()) {
@@ -62,6 +63,7 @@ function snapshotOf(machine: KvMachine): Buffer {
     bytes = Buffer.concat([bytes, frame.bytes]);
     ({ chain } = frame);
   }
+
   const hash = createHash('sha256').update(bytes).digest('hex');
   return Buffer.concat([
     bytes,
@@ -90,6 +92,7 @@ describe('a store that never used transactions, leases or binary values', () => 
       STATE_HASH,
       false,
     ]);
+
     expect(snapshotOf(machine).equals(SNAPSHOT)).toBe(true);
     const success = [{ type: 'put' as const, key: 'new', value: '\udcff', lease: null }];
     const transaction = encodeKvCommand({
@@ -99,6 +102,7 @@ describe('a store that never used transactions, leases or binary values', () => 
       failure: [],
       request: null,
     });
+
     machine.apply(asLogIndex(13), transaction);
     const copy = open(snapshotOf(machine));
     expect([copy.hash(), copy.usesTransactions, copy.get('new')?.value]).toEqual([

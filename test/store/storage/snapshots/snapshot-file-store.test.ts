@@ -42,6 +42,7 @@ function machineOf(count: number, label = 'v'): KvMachine {
       }),
     );
   }
+
   return machine;
 }
 
@@ -78,6 +79,7 @@ function take(
 ): StoredSnapshot | null {
   let taken: StoredSnapshot | null = null;
   using cut = createSnapshotChunkSource(machine, 100);
+
   // history-file.test.ts covers the history.
   const state = {
     counts: cut.counts,
@@ -86,10 +88,12 @@ function take(
     next: () => cut.next(),
     [Symbol.dispose]: () => {},
   };
+
   store.write(headAt(index), state, (error, snapshot) => {
     if (error !== null) throw error;
     taken = snapshot;
   });
+
   disk.run();
   return taken;
 }
@@ -128,6 +132,7 @@ function rewritten(bytes: Buffer, version: number): Buffer {
     chain = frame.chain;
     return frame.bytes;
   });
+
   const whole = Buffer.concat([header, ...frames]);
   const hash = createHash('sha256').update(whole).digest('hex');
   const counts = { ...footer.counts, hash: 1 + footer.counts.hash };
@@ -173,6 +178,7 @@ describe('a snapshot on the disk', () => {
       expect(loaded, what).toBeNull();
       expect(error, what).toMatchObject({ kind: 'corrupt' });
     };
+
     for (let at = 0; at < whole.length; at += 1) {
       // Eight bytes of the header mean nothing, and are covered all the same.
       const bytes = Buffer.from(whole);
@@ -180,6 +186,7 @@ describe('a snapshot on the disk', () => {
       refused(bytes, `byte ${at}`);
       if (at % 7 === 0) refused(whole.subarray(0, at), `${at} bytes`);
     }
+
     refused(Buffer.concat([whole, Buffer.from([0])]), 'one byte more');
   });
 
@@ -200,11 +207,13 @@ describe('a snapshot on the disk', () => {
       expect(parser.end().last.index).toBe(120);
       return chunks;
     };
+
     const whole = chunksOf(() => bytes.length);
     expect(whole.length).toBeGreaterThan(5);
     for (const size of [1, 3, 8, 63, 64, 65, 110, 1_000]) {
       expect(chunksOf(() => size)).toEqual(whole);
     }
+
     const random = createSeededRandom(2);
     for (let round = 0; round < 50; round += 1) {
       expect(chunksOf(() => random.integer(1, 300))).toEqual(whole);
@@ -224,6 +233,7 @@ describe('a snapshot on the disk', () => {
       });
       machine.apply(asLogIndex(i), command);
     }
+
     take(storeOn(disk), disk, machine, 150);
     const path = pathOf(disk);
     const copy = load(disk, path).loaded?.machine;
@@ -264,6 +274,7 @@ describe('a snapshot on the disk', () => {
         refusal = error;
       },
     );
+
     disk.run();
     expect(refusal).toMatchObject({
       message: expect.stringContaining(`belongs to cluster ${CLUSTER}`),
@@ -290,6 +301,7 @@ describe('a snapshot on the disk', () => {
         whole += names.length;
       }
     }
+
     expect(whole).toBeGreaterThan(0);
   });
 
@@ -302,6 +314,7 @@ describe('a snapshot on the disk', () => {
       expect(snapshot).toBeNull();
       answers += 1;
     });
+
     cancel();
     disk.run();
     expect(answers).toBe(1);
@@ -316,6 +329,7 @@ describe('a snapshot on the disk', () => {
       store.retire((_, upTo) => retired.push(upTo ?? -1));
       disk.run();
     };
+
     const first = take(store, disk, machineOf(10), 10);
     retire();
     take(store, disk, machineOf(20), 20);
@@ -328,6 +342,7 @@ describe('a snapshot on the disk', () => {
     expect(filterSnapshotFileNames(namesIn(disk)).map((name) => Number(name.slice(0, 16)))).toEqual(
       [10, 20, 30],
     );
+
     disk.steps += 100_000;
     retire();
     expect(filterSnapshotFileNames(namesIn(disk)).map((name) => Number(name.slice(0, 16)))).toEqual(
@@ -362,9 +377,11 @@ describe('a snapshot that is received', () => {
           answer = error ?? received ?? new Error('nothing');
         },
       );
+
       to.run();
       return answer;
     };
+
     return { machine, snapshot, bytes, to, store, send };
   }
 
@@ -382,6 +399,7 @@ describe('a snapshot that is received', () => {
       expect(store.newest).toEqual(snapshot);
       return;
     }
+
     expect.unreachable();
   });
 
@@ -392,6 +410,7 @@ describe('a snapshot that is received', () => {
     expect(send(0, 500)).toEqual({ next: 500, loaded: null });
     expect(send(1_000, 500)).toEqual({ next: 500, loaded: null });
     expect(send(500, 500)).toEqual({ next: 1_000, loaded: null });
+
     // Another snapshot begins anew.
     const other = { ...snapshot, hash: '0'.repeat(64) };
     expect(send(1_000, 500, other)).toEqual({ next: 0, loaded: null });
@@ -439,12 +458,14 @@ it('finds a flipped bit, and keeps the older snapshot as the fallback in place o
   const [intact, damaged] = [10, 20].map(
     (index) => take(store, disk, machineOf(index), index) ?? expect.unreachable(),
   );
+
   disk.flip(`${DIR}/${filterSnapshotFileNames(namesIn(disk))[1]}`, 200, 0);
   const errors: unknown[] = [];
   for (const snapshot of [intact, damaged]) {
     store.verify(snapshot ?? expect.unreachable(), (error) => errors.push(error));
     disk.run();
   }
+
   expect(errors).toMatchObject([null, { kind: 'corrupt' }]);
   take(store, disk, machineOf(30), 30);
   store.retire(() => {});

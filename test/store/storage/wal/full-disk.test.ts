@@ -124,11 +124,13 @@ class LogUnderTest {
       ],
       commit: asLogIndex(at),
     });
+
     const batches = [
       entryAt(this.#lastIndex + 1, LARGE),
       { ...entryAt(index + 1, SMALL), reset },
       entryAt(index + 2, SMALL),
     ];
+
     let isRefused = false;
     this.#lastIndex = index;
     for (const batch of batches) {
@@ -143,6 +145,7 @@ class LogUnderTest {
         },
       );
     }
+
     this.#append({});
     this.#checkRestarts();
   }
@@ -160,10 +163,12 @@ class LogUnderTest {
       time: asWallClockTime(1),
       configuration,
     };
+
     const { snapshots } = this.#opened;
     snapshots.write(head, createSnapshotChunkSource(new KvMachine(), 512), (error, _snapshot) =>
       expect(error).toBeNull(),
     );
+
     this.disk.run();
     this.#stored.clear();
     return snapshots.newest ?? expect.fail('there is no snapshot');
@@ -210,6 +215,7 @@ function exercise(log: LogUnderTest): void {
       log.retry();
     }
   };
+
   log.vote();
   writeEach(SMALL, LARGE, MEDIUM, MEDIUM);
   log.write(0, encodeBatch(['first', 'second']));
@@ -244,6 +250,7 @@ describe('a log whose disk reports ENOSPC', () => {
         log.retry();
         expect(log.write(LARGE), `after ${log.failedAt}`).toBe(true);
       }
+
       expect(failed).toEqual(
         expect.arrayContaining(['create', 'write', 'sync', 'rename', 'syncDir', 'unlink', 'close']),
       );

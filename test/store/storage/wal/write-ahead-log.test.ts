@@ -50,10 +50,12 @@ describe('the write-ahead log', () => {
     for (let i = 1; i <= 20; i += 1) {
       store.append(batch(i), (error) => answered.push(error === null ? i : -i));
     }
+
     expect(answered).toEqual([]);
     disk.run();
     expect(answered).toEqual(Array.from({ length: 20 }, (_, i) => i + 1));
     const onLog = disk.trace.filter((step) => step.endsWith('.log'));
+
     // The first alone, then the nineteen that waited; the zeros ahead of the log are a write of
     // their own.
     expect(onLog.filter((step) => step.startsWith('sync'))).toHaveLength(2);
@@ -82,6 +84,7 @@ describe('the write-ahead log', () => {
         answered = true;
       },
     );
+
     disk.run();
     const log = `${DIR}/wal/00000001.log`;
     const a = `${DIR}/meta-a`;
@@ -94,6 +97,7 @@ describe('the write-ahead log', () => {
       `write ${log}`,
       `sync ${log}`,
     ]);
+
     expect(answered).toBe(true);
   });
 
@@ -114,6 +118,7 @@ describe('the write-ahead log', () => {
       { ...batch(3, 2, 2, 2), hardState: { term: asTerm(2), votedFor: null, repairFrom: null } },
       () => {},
     );
+
     store.append(batch(5, 1, 2, 3), () => {});
     disk.run();
     const { entries, commitHint } = recoveredFrom(disk);
@@ -124,6 +129,7 @@ describe('the write-ahead log', () => {
       'e4@2',
       'e5@2',
     ]);
+
     expect(commitHint).toBe(3);
   });
 
@@ -176,6 +182,7 @@ describe('an error of the disk', () => {
       failures += 1;
       return createSimFileSystemError(code);
     };
+
     store.append(batch(2), note);
     store.append(batch(3), note);
     store.append(batch(4), note);
@@ -185,6 +192,7 @@ describe('an error of the disk', () => {
     store.close((error) => {
       closed = error?.name ?? 'clean';
     });
+
     disk.run();
     return { disk, answers, closed };
   };
@@ -236,6 +244,7 @@ describe('a full disk', () => {
       pause: (again) => paused.push(again),
     });
     if (store === null) throw new Error('not opened');
+
     store.append({ hardState: TERM_1, entries: [], commit: asLogIndex(0) }, () => {});
     disk.run();
     disk.trace.length = 0;
@@ -243,10 +252,12 @@ describe('a full disk', () => {
       operation === 'write' && /log(\.tmp)?$/.test(path)
         ? createSimFileSystemError('ENOSPC')
         : null;
+
     const again = (): void => {
       paused.shift()?.();
       disk.run();
     };
+
     return { disk, store, paused, again };
   };
 
@@ -258,14 +269,17 @@ describe('a full disk', () => {
       (error: Error | null, lacksRoom = false): void => {
         answers.push(`${name} ${error?.message ?? (lacksRoom ? 'no room' : 'ok')}`);
       };
+
     const TERM_2 = { term: asTerm(2), votedFor: asNodeId('n3'), repairFrom: null };
     store.append(batch(1), note('1'));
+
     // These wait meanwhile: the entry would leave a gap, the vote would not.
     store.append({ ...batch(2), hardState: TERM_2 }, note('2'));
     store.append(
       { hardState: { ...TERM_2, term: asTerm(3) }, entries: [], commit: asLogIndex(0) },
       note('vote'),
     );
+
     disk.run();
     expect([answers, store.isFull]).toEqual([['1 no room', '2 no room', 'vote ok'], true]);
     expect(recoveredFrom(disk)).toMatchObject({
@@ -273,6 +287,7 @@ describe('a full disk', () => {
       tornBytes: 0,
       hardState: { term: 3, votedFor: 'n3' },
     });
+
     again();
     expect(store.isFull).toBe(true);
     disk.fault = () => null;
@@ -332,13 +347,16 @@ describe('a full disk', () => {
       { hardState: null, entries: [entry(1, 'x'.repeat(900))], commit: asLogIndex(0) },
       note,
     );
+
     disk.run();
     expect([found, store.isFull]).toEqual([[true], true]);
+
     // The entry with which a leader begins.
     store.append(
       { hardState: null, entries: [{ ...entry(1, ''), kind: 'noop' }], commit: asLogIndex(0) },
       note,
     );
+
     disk.run();
     expect(found).toEqual([true, false]);
     expect(recoveredFrom(disk).entries).toHaveLength(1);
@@ -364,10 +382,12 @@ describe('a full disk', () => {
             if (!lacksRoom) stored += 1;
           },
         );
+
       for (let tries = 0; tries < 1_000 && !isRefused; tries += 1) {
         append();
         disk.run();
       }
+
       expect(isRefused).toBe(true);
       room = writesWithRoom;
       append();
@@ -393,6 +413,7 @@ describe('a full disk', () => {
       );
       disk.run();
     };
+
     append(1);
     disk.fault = (operation, path) =>
       operation === 'write' && path.endsWith('.tmp') ? createSimFileSystemError('ENOSPC') : null;
@@ -415,6 +436,7 @@ describe('a full disk', () => {
     store.append({ hardState: TERM_2, entries: [], commit: asLogIndex(0) }, (error) =>
       events.push(error?.name ?? 'ok'),
     );
+
     disk.run();
     again();
     expect([events, store.isFull]).toEqual([[], true]);
@@ -433,6 +455,7 @@ it.each(['failed', 'closed'])('deletes no segment of a log that has %s', (state)
     );
     disk.run();
   }
+
   disk.fault = (operation) =>
     state === 'failed' && operation === 'write' ? createSimFileSystemError('EIO') : null;
   if (state === 'failed') store.append(batch(41), () => {});

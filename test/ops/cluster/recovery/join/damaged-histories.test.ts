@@ -58,6 +58,7 @@ function damageLog(member: Member, damage: Damage, random: RandomSource) {
   const segments = member.disk
     .paths()
     .flatMap((path) => (/wal\/\d+\.log$/.test(path) ? readSegment(member, path) : []));
+
   for (let hits = random.integer(0, MAX_HITS[damage]); hits >= 0; hits -= 1) {
     const { bytes, end } = pick(random, segments);
     const at = random.integer(0, end);
@@ -68,11 +69,13 @@ function damageLog(member: Member, damage: Damage, random: RandomSource) {
       bytes.writeUInt8(bytes.readUInt8(at) ^ (1 << random.integer(0, 8)), at);
     }
   }
+
   for (const { path, bytes } of segments) member.disk.put(path, bytes);
   for (let starts = pick(random, [0, 0, 1, 2]); starts > 0; starts -= 1) {
     member.open();
     member.close();
   }
+
   return segments.flatMap(({ bytes, original, records }) =>
     records.flatMap(({ from, key, to }) =>
       original.compare(bytes, from, to, from, to) === 0 ? key : [],
@@ -149,6 +152,7 @@ it('recovers only logs that existed, and never fewer committed entries than with
     counts.joined += Number(kept === history.committed.length);
     counts.plain += Number(keptWithoutJoin === history.committed.length);
   }
+
   expect([...seen].sort()).toEqual(['installed snapshot', 'member change', 'overwrite']);
   // In the others, the seed of a segment or the link between two terms is gone.
   expect(counts.joined / counts.possible, JSON.stringify(counts)).toBeGreaterThan(0.9);

@@ -276,6 +276,7 @@ describe('a log in small segments', () => {
           );
         }
       }
+
       expect((await plan()).best).toMatchObject({ id: 'n1', last: { index: 5 } });
     },
   );

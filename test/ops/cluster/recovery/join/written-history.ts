@@ -161,6 +161,7 @@ export class WrittenHistory {
     } else {
       this.#replicate(leader, member);
     }
+
     if (this.#leader !== null) this.#commit(this.#leader);
   }
 

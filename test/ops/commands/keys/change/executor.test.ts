@@ -114,12 +114,14 @@ async function takeBack(
     }
     line = adviceIn(typed, 'To finish');
   }
+
   if (!isLost) expectTrueReasons(world, change, reasons);
   for (const [key, oldName] of oldNames) {
     if (reasons.has(oldName) && !world.touched.has(key) && !world.touched.has(oldName)) {
       expect(world.keys.get(key)).toBe(intended.get(key));
     }
   }
+
   expectKeys(world, intended, (key) => writes.has(key) || world.touched.has(key));
 }
 
@@ -134,10 +136,12 @@ async function planChange(world: World, random: RandomSource): Promise<Plan | nu
     random,
     PREFIXES.filter((prefix) => prefix !== from),
   );
+
   const dropsLeases = random.next() < 0.3;
   const listSources = () => [...world.keys].filter(([key]) => key.startsWith(from));
   if (listSources().length === 0) await world.fill(from, pick(random, [1, 5, 70, 140]));
   if (verb === 'copy' && world.keys.size > HISTORY) return null;
+
   const intended = new Map(world.keys);
   const sources = listSources();
   const newName = (key: string) => to + key.slice(from.length);
@@ -148,6 +152,7 @@ async function planChange(world: World, random: RandomSource): Promise<Plan | nu
       intended.set(newName(key), { value, lease: dropsLeases ? undefined : lease });
     }
   }
+
   const flags = `--prefix --in-batches${dropsLeases ? ' --no-lease' : ''}${random.next() < 0.5 ? ' --overwrite' : ''}`;
   const line = verb === 'del' ? `del --prefix ${from}` : `${verb} ${from} ${to} ${flags}`;
   const isRename = verb === 'rename';
@@ -196,6 +201,7 @@ async function changeKeys(
 ): Promise<void> {
   const plan = await planChange(world, random);
   if (plan === null) return;
+
   world.touched.clear();
   let { line } = plan;
   for (let isFirst = true; ; isFirst = false) {
@@ -247,16 +253,19 @@ async function runSeed(seed: number): Promise<string> {
           ? takeBack(world, 'revert', last, random.next() < 0.6)
           : changeKeys(world, random, changes));
       }
+
       const stored: Keys = new Map();
       for await (const { kvs } of readRangePages(kv, {})) {
         for (const { key, value, lease } of kvs) stored.set(key, { value, lease });
       }
+
       expectKeys(world, stored, () => false);
     },
     { historyLimits: historyLimitsFor(HISTORY) },
   ).catch((cause: unknown) => {
     throw new Error(`Seed ${seed} ended with:\n${transcript.slice(-25).join('\n')}`, { cause });
   });
+
   return transcript.join('\n');
 }
 
@@ -276,5 +285,6 @@ it('shows true counts and promises, and gives advice that leads to the intended 
     '--resume',
     '> revert --prefix',
   ];
+
   expect(cases.filter((text) => !shown.includes(text))).toEqual([]);
 });

@@ -108,6 +108,7 @@ export class World {
     if (kind === 'put' || kind === 'create') {
       return this.#put(kind === 'put' ? key : `${key}+`, undefined);
     }
+
     const lease = kind === 'revoke' ? this.leases.shift() : undefined;
     await (lease === undefined ? this.#other.delete(key) : this.#other.revokeLease(lease));
     for (const [name, version] of this.keys) {
@@ -125,6 +126,7 @@ export class World {
       interrupt: new AbortController(),
       writes: new Map(),
     };
+
     const { interrupt, writes } = this.#command;
     const context = {
       driver: this.#driver,
@@ -134,8 +136,10 @@ export class World {
       isInteractive: true,
       journal: this.journal,
     };
+
     const parsed = parseShellLineToCommand(line, context);
     if (!parsed.ok) return expect.fail(`${line}: ${parsed.problem.lines}`);
+
     const question = await parsed.command.question('prompt');
     const preview = [...(question?.details ?? []), question?.text ?? ''].join('\n');
     this.transcript.push(`> ${line}`, preview);
@@ -166,8 +170,10 @@ export class World {
     if (fault === 'other writer') {
       await this.interfere(request.compare?.map(({ key }) => key) ?? []);
     }
+
     if (fault === 'interruption') this.#command.interrupt.abort();
     if (fault === 'lost request') throw new RpcError('UNKNOWN_OUTCOME');
+
     const heal = fault === 'cut link' ? this.#clients.cut() : null;
     const answer = await call('kv.txn', request, heal === null ? {} : { deadlineMs: 50 }).catch(
       async (error: RpcError) => {
@@ -176,9 +182,11 @@ export class World {
         throw error;
       },
     );
+
     this.#record(request, answer);
     this.#command.isDown = fault === 'outage';
     if (fault === 'lost reply' || fault === 'outage') throw new RpcError('UNKNOWN_OUTCOME');
+
     return answer;
   }
 
