@@ -5,18 +5,16 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { asLogIndex } from '../../src/base/brand.ts';
 import { createAccessToken } from '../../src/ops/cluster/files/directory.ts';
 import { ClusterConfig } from '../../src/ops/cluster/files/file-schemas.ts';
+import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';
 import { replayLog } from '../../src/ops/cluster/recovery/folder-facts.ts';
 import { readStoppedNodeData } from '../../src/ops/cluster/recovery/stopped-node.ts';
 import { encodeBatch, isBatch, splitBatch } from '../../src/store/kv/batch-text.ts';
 import { decodeKvCommand, encodeKvCommand } from '../../src/store/kv/command-text.ts';
 import type { EtcdComparison, EtcdStep, KvCommand } from '../../src/store/kv/commands.ts';
 import { NodeConfig } from '../../src/store/node/config/config.ts';
-import { loadNodeConfig } from '../../src/store/node/config/load-config.ts';
-import { createRealHost } from '../../src/store/node/process/real-host.ts';
-import { startNode } from '../../src/store/node/start-node.ts';
 import { STORED_FORMAT } from '../../src/store/storage/format-mark.ts';
 import type { DataDirectoryInspection } from '../../src/store/storage/inspection.ts';
-import { logTo } from '../support/node-group.ts';
+import { startEmbeddedNode } from '../support/node-group.ts';
 import type { ExpectedData } from './record-data.ts';
 import { listSamples, readSample, unpackFiles } from './sample.ts';
 import { type Exchange, openWire, type Wire } from './wire.ts';
@@ -74,11 +72,10 @@ async function startNodeOf(folder: string): Promise<Wire> {
 
   const file = join(folder, 'n1/node.json');
   const { etcdApi: _, ...stored } = JSON.parse(readFileSync(file, 'utf8'));
-  writeFileSync(file, JSON.stringify(stored));
+  const [port] = await findFreePorts(1);
+  writeFileSync(file, JSON.stringify({ ...stored, listen: { host: '127.0.0.1', port } }));
 
-  const config = { ...(await loadNodeConfig(file)), listen: { host: '127.0.0.1', port: 0 } };
-  const host = { ...createRealHost(), ...logTo(join(folder, 'node.log')) };
-  const node = await startNode(host, config, { onFatal: (error) => void Promise.reject(error) });
+  const node = await startEmbeddedNode(file, join(folder, 'node.log'));
   onTestFinished(() => node.stop());
   const wire = await openWire(`ws://127.0.0.1:${node.port}`, token.trim());
   onTestFinished(() => wire[Symbol.dispose]());

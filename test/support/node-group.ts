@@ -18,7 +18,7 @@ interface NodeFiles {
   readonly log?: (id: string) => string;
 }
 
-export function logTo(file: string): Pick<NodeHost, 'createLogger'> {
+function logTo(file: string): Pick<NodeHost, 'createLogger'> {
   const log = new Writable({
     write: (line, _encoding, done) => done(void appendFileSync(file, line, { mode: 0o600 })),
   });
