@@ -22,6 +22,8 @@ interface Client {
 }
 
 const VALUE = 'x'.repeat(256);
+/** With 10,000 calls at once, Node can close the HTTP/2 session of etcd3 for flooding. */
+const ETCD_CALLS_AT_ONCE = 1_000;
 const PUBLISHED_CLIENT = new URL('../../dist/client.js', import.meta.url).href;
 
 async function connect(store: Burst['store']): Promise<Client> {
@@ -40,13 +42,23 @@ async function connect(store: Burst['store']): Promise<Client> {
   return { put: (key) => kv.put(key, VALUE), get: (key) => kv.get(key), close: () => kv.close() };
 }
 
+async function callInPool(keys: readonly string[], call: Client['get']): Promise<void> {
+  const rest = keys.values();
+  const work = async (): Promise<void> => {
+    for (const key of rest) await call(key);
+  };
+  await Promise.all(Array.from({ length: ETCD_CALLS_AT_ONCE }, work));
+}
+
 const { store, operation, calls }: Burst = JSON.parse(process.argv[2] ?? '');
 const keys = Array.from({ length: calls }, (_, at) => `bench:${String(at).padStart(10, '0')}`);
 const client = await connect(store);
 await client.put('connected');
 
 const beganAt = performance.now();
-await Promise.all(keys.map((key) => client[operation](key)));
+if ('etcd' in store) await callInPool(keys, client[operation]);
+else await Promise.all(keys.map((key) => client[operation](key)));
+
 const result: BurstResult = {
   seconds: (performance.now() - beganAt) / 1_000,
   peakMiB: process.resourceUsage().maxRSS / 1_024,
