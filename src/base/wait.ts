@@ -3,15 +3,17 @@ export const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 /** A timer for any duration, Infinity included. Returns the function that cancels it. */
 export function setLongTimeout(run: () => void, ms: number): () => void {
-  let timer: NodeJS.Timeout;
-  const arm = (left: number): void => {
-    timer =
-      left > LONGEST_TIMER_MS
-        ? setTimeout(arm, LONGEST_TIMER_MS, left - LONGEST_TIMER_MS)
-        : setTimeout(run, Math.max(0, left));
-  };
-  arm(ms);
+  if (ms > LONGEST_TIMER_MS) return chainTimers(run, ms);
+
+  const timer = setTimeout(run, Math.max(0, ms));
   return () => clearTimeout(timer);
+}
+
+function chainTimers(run: () => void, ms: number): () => void {
+  let cancel = setLongTimeout(() => {
+    cancel = setLongTimeout(run, ms - LONGEST_TIMER_MS);
+  }, LONGEST_TIMER_MS);
+  return () => cancel();
 }
 
 /** The part of a `Clock` that waiting needs. */

@@ -1,9 +1,18 @@
-/** An item's position in a `Line`. */
-export interface Spot<T> {
+/**
+ * An item's position in a `Line`. It is a class, because V8 allocates an object literal among the
+ * old objects once most of its kind have lived long, as they do in a burst. Every later spot would
+ * then keep its item in memory until the next full collection.
+ */
+export class Spot<T> {
   readonly item: T;
   readonly isUrgent: boolean;
-  previous: Spot<T> | null;
-  next: Spot<T> | null;
+  previous: Spot<T> | null = null;
+  next: Spot<T> | null = null;
+
+  constructor(item: T, isUrgent: boolean) {
+    this.item = item;
+    this.isUrgent = isUrgent;
+  }
 }
 
 /**
@@ -20,6 +29,10 @@ export class Line<T> {
     return this.#first?.item;
   }
 
+  get firstSpot(): Spot<T> | null {
+    return this.#first;
+  }
+
   get urgentCount(): number {
     return this.#urgentCount;
   }
@@ -27,7 +40,7 @@ export class Line<T> {
   add(item: T, isUrgent: boolean): Spot<T> {
     const previous = isUrgent ? this.#lastUrgent : this.#last;
     const next = previous === null ? this.#first : previous.next;
-    const spot: Spot<T> = { item, isUrgent, previous, next };
+    const spot = new Spot(item, isUrgent);
     this.#link(previous, spot);
     this.#link(spot, next);
 
