@@ -124,13 +124,14 @@ export class EtcdCaller {
   #failOver(
     { url }: Address,
     thrown: unknown,
-    { changes = false, node }: EtcdCallOptions,
+    { changes = false, node, signal }: EtcdCallOptions,
   ): EtcdCallFailure {
     const failure = classifyEtcdFailure(thrown, changes);
     const error =
       node === undefined && !isRefusal(thrown) ? this.#withAdvice(failure.error) : failure.error;
     const isOfMember = error.kind === 'NO_QUORUM' || error.kind === 'OVERLOADED';
     if (isOfMember || error.outcome === 'unknown') this.noteFailure(url);
+    if (error.outcome === 'unknown' && signal?.aborted) throw toAbortError(error);
     if (!isOfMember) throw error;
     return { ...failure, error };
   }

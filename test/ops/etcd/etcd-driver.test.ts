@@ -121,6 +121,19 @@ it('reports a cancelled read as such, without advice on the endpoints', async ()
   expect(await Promise.allSettled(calls)).toMatchObject([{ reason }, { reason }]);
 });
 
+it('reports a write that is cancelled in flight as aborted, with an unknown outcome', async () => {
+  const stop = new AbortController();
+  const { driver } = await openWith(await closedPort(), ({ path }) => {
+    if (path === 'kv/put' || path === 'kv/txn') stop.abort();
+    return undefined;
+  });
+
+  await expect(driver.kv.put('k', 'v', { signal: stop.signal })).rejects.toMatchObject({
+    name: 'AbortError',
+    outcome: 'unknown',
+  });
+});
+
 it('refuses endpoints of different clusters, also if they tell their ids only after a login', async () => {
   const answer: FakeAnswer = ({ path, token }) => {
     if (path === 'auth/authenticate') return { token: 't' };
