@@ -168,6 +168,19 @@ describe('an open key', () => {
     await session.press('in ', 'ctrl-s');
     expect(session.store.rows.get('k')?.value).toBe(stored.replace('Lhasa', 'in Lhasa'));
   });
+
+  it.each([
+    ['after escapes', String.raw`["\u62c9\ud83d\ude00 \\u00e9 \u202e ‸Lhasa"]`, 'lhasa'],
+    ['at an escape', String.raw`{"a": "\u00e9",  "b": "‸\u62c9"}`, '拉'],
+    ['in JSON that it does not indent', `{"a":"${'x'.repeat(70_000)}",‸"b":7}`, '"b": 7'],
+    ['in JSON with other indentation', '{\r\n\t"a" : 1,\r\n\t‸"b" : 7\r\n}', '"b": 7'],
+    ['after control characters', 'a\tb\x1b\u{e0001}\r\n\n ‸ \tc', ' \\tc'],
+  ])('opens the editor at a match %s', async (_, marked, search) => {
+    const session = await opened([marked.replace('‸', '')]);
+    await session.press('/', search, 'enter', 'e');
+    await session.press('‸', 'ctrl-s', 'enter');
+    expect(session.store.rows.get('k')?.value).toBe(marked);
+  });
 });
 
 describe('get', () => {

@@ -2,7 +2,6 @@
 
 import { isNonUtf8ByteText } from '../../../base/byte-text.ts';
 import { escapeForTerminal } from '../../../base/safe.ts';
-import { toReadableText } from '../../../base/text/json-escapes.ts';
 import { quoteWordIfNeeded } from '../../../base/text/quote.ts';
 import { clusterFlagsOf } from '../../../ops/commands/advised-command.ts';
 import {
@@ -27,7 +26,6 @@ import type { KeyValue } from '../../../store/kv/commands.ts';
 import { addEntry, changeEntry, recordChange } from '../../actions/commands.ts';
 import { moveByKey } from '../../actions/list.ts';
 import { type OpenPager, scrollList, searchKey } from '../../actions/pager.ts';
-import { findMatches } from '../../drawing/text-search.ts';
 import { keyName } from '../../input/key-input.ts';
 import { keyFor } from '../../input/keymap.ts';
 import { findDraft, setDraft } from '../../state/drafts.ts';
@@ -56,6 +54,7 @@ import {
   type KeyEdit,
   valueOfEdit,
 } from './edit-state.ts';
+import { findMatchOffset } from './match-offset.ts';
 import { listEditHints, readPreview, renderEditLine, renderEditPanel } from './view.ts';
 
 export const valueEditor: Overlay<KeyEdit> = {
@@ -197,23 +196,6 @@ function beginEdit(
   return inEditor
     ? openEditor(state, edit)
     : atStage(state, edit, 'typing', draft === undefined ? '' : 'This is your unsaved draft.');
-}
-
-/**
- * The search has seen the text with its escapes decoded. In a line that has some, the cursor goes
- * to the start.
- */
-function findMatchOffset(
-  text: string,
-  { search, index }: NonNullable<Requests['edit']['match']>,
-): number | undefined {
-  const stored = text.split('\n');
-  const lines = toReadableText(text).split('\n');
-  const match = findMatches({ lines, wrapping: 'value' }, search)[index];
-  if (match === undefined) return undefined;
-
-  const start = stored.slice(0, match.line).reduce((sum, line) => sum + line.length + 1, 0);
-  return stored[match.line] === lines[match.line] ? start + match.offset : start;
 }
 
 const dropDraft = (state: State, { key, purpose }: KeyEdit): State =>
