@@ -95,6 +95,11 @@ describe('an open key', () => {
     expect(session.store.rows.get('k')?.value).toBe(settings('old'));
   });
 
+  it('names the two sides in the preview of a restore', async () => {
+    const session = await opened(['old', 'new']);
+    expect(await session.press('j', 'r')).toContain('- stored  + after the restore');
+  });
+
   it('restores the exact value after letters were typed in the preview', async () => {
     const session = await opened(['old', 'new']);
     await session.press('j', 'r');

@@ -53,7 +53,8 @@ export function renderEditPanel(
   }
   if (stage === 'busy') return [title, ...words];
 
-  return [title, ...words, ...renderValueChange(readPreview(edit, { width, height }), 'yours')];
+  const label = purpose === 'restore' ? 'after the restore' : 'yours';
+  return [title, ...words, ...renderValueChange(readPreview(edit, { width, height }), label)];
 }
 
 function noticeRows({ stage, notice }: KeyEdit, width: number, glyphs: Glyphs): readonly Row[] {
