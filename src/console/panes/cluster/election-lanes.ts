@@ -4,6 +4,7 @@
  */
 
 import type { NodeId } from '../../../base/brand.ts';
+import { truncateTextToWidth } from '../../../base/text/cell-width.ts';
 import type { ClusterStatus } from '../../../ops/cluster/driver.ts';
 import { type Row, type Style, span } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
@@ -86,14 +87,14 @@ export function drawLaneRow(
   if (isCurrent) write(cells, first - MARGIN, glyphs.cursor, 'key');
 
   for (const figure of figures) {
-    if (figure.node === null) writeOverLanes(cells, first - 1, figure);
+    if (figure.node === null) writeOverLanes(cells, first - 1, figure, glyphs);
     const x = figure.node === null ? undefined : lanes.get(figure.node);
     if (x === undefined) continue;
 
     const hasArrows = drawArrows(cells, x, figure, layout, walls);
     const isWritten =
       writeOnArrow(cells, x, figure, glyphs.horizontal) || writeBeside(cells, x, figure);
-    if (!isWritten && !hasArrows && figures.length === 1) writeOverLanes(cells, x, figure);
+    if (!isWritten && !hasArrows && figures.length === 1) writeOverLanes(cells, x, figure, glyphs);
   }
 
   return joinCells(cells);
@@ -174,14 +175,22 @@ function measureRoom(cells: readonly Cell[], x: number, direction: 1 | -1, char:
 }
 
 /** Writes the shortest caption on the side of `x` where it fits, or else where more of it does. */
-function writeOverLanes(cells: Cell[], x: number, { captions, style }: Figure): void {
-  const text = ` ${captions.at(-1) ?? ''} `;
+function writeOverLanes(
+  cells: Cell[],
+  x: number,
+  { captions, style }: Figure,
+  { ellipsis }: Glyphs,
+): void {
+  const caption = ` ${captions.at(-1) ?? ''}`;
+  const cutTo = (room: number): string =>
+    `${truncateTextToWidth(caption, room, ellipsis)} `.slice(0, Math.max(0, room));
+
   const roomOnRight = cells.length - x - 1;
-  if (text.length <= roomOnRight || roomOnRight >= x - MARGIN) {
-    write(cells, x + 1, text, style);
+  if (caption.length < roomOnRight || roomOnRight >= x - MARGIN) {
+    write(cells, x + 1, cutTo(roomOnRight), style);
   } else {
-    const shown = text.slice(0, x - MARGIN);
-    write(cells, x - shown.length, shown, style);
+    const text = cutTo(x - MARGIN);
+    write(cells, x - text.length, text, style);
   }
 }
 

@@ -6,12 +6,14 @@ import type { Size } from '../../../../src/console/drawing/layout.ts';
 import { plainText } from '../../../../src/console/drawing/rows.ts';
 import { ASCII_GLYPHS, UTF8_GLYPHS } from '../../../../src/console/drawing/theme.ts';
 import { renderFrame } from '../../../../src/console/frame/frame.ts';
+import { drawLaneRow } from '../../../../src/console/panes/cluster/election-lanes.ts';
 import {
   type Moment,
   RecordingNavigator,
 } from '../../../../src/console/state/recording-navigator.ts';
 import type { State } from '../../../../src/console/state/state.ts';
 import { screenText } from '../../../support/console-state.ts';
+import { fakeClusterStatus } from '../../../support/fake-picture.ts';
 import { checkLanes, stateAt } from '../../../support/lane-rules.ts';
 import { listMoments, WatchedSimulation } from '../../../support/watched-simulation.ts';
 
@@ -143,6 +145,18 @@ it('shows the refusal of an older log whose node was cut off before the leader d
   expect([...checkLanes(played.simulation, played.moments, { columns: 120, rows: 48 })]).toEqual(
     [],
   );
+});
+
+it.each([
+  ['all lanes', null, /^ +healed: partition.*…$/],
+  ['the lanes on its left', 'n1', /^ +healed: partition.*… ?● +$/],
+])('marks where it cuts a caption that is written over %s', (_, node, picture) => {
+  const lanes = new Map([['n1' as NodeId, node === null ? 2 : 60]]);
+  const layout = { width: 80, glyphs: UTF8_GLYPHS, lanes, walls: [] };
+  const captions = [`healed: ${Array(4).fill('partition n1 / n2,n3').join(', ')}`];
+  const figure = { node: node as NodeId | null, captions, style: 'good', deliveries: [] } as const;
+
+  expect(plainText(drawLaneRow(layout, fakeClusterStatus(), [figure]))).toMatch(picture);
 });
 
 it('fits a split vote into 120x40', async () => {
