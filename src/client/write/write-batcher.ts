@@ -24,12 +24,21 @@ interface WriteParams {
   readonly deadlineMs?: number;
 }
 
-interface WaitingWrite {
+/** It is a class for the same reason as `Spot`. */
+class WaitingWrite {
   readonly method: BatchedMethod;
   readonly params: WriteParams;
   readonly timeoutMs: number;
   readonly resolve: (result: unknown) => void;
   readonly reject: (error: unknown) => void;
+
+  constructor({ method, params, timeoutMs, resolve, reject }: WaitingWrite) {
+    this.method = method;
+    this.params = params;
+    this.timeoutMs = timeoutMs;
+    this.resolve = resolve;
+    this.reject = reject;
+  }
 }
 
 /**
@@ -70,7 +79,8 @@ export class WriteBatcher {
           }
           fail(error);
         };
-        this.#add({ method, params: params as WriteParams, timeoutMs, resolve, reject });
+        const write = { method, params: params as WriteParams, timeoutMs, resolve, reject };
+        this.#add(new WaitingWrite(write));
       });
     }
     if (method === 'kv.batch' && (this.#maxWrites === 1 || this.#clock.now() < this.#batchesFrom)) {
