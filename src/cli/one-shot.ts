@@ -94,6 +94,10 @@ export async function runOneShot(
       io.err.write('nothing was done\n');
       return 1;
     }
+
+    const warning = asks ? undefined : prepared.consequence?.warning;
+    if (warning !== undefined) io.err.write(`warning: ${escapeForTerminal(warning)}\n`);
+
     const announce = (): void => {
       if (prepared.action !== null && isMembershipChangeAction(prepared.action) && !globals.quiet) {
         io.err.write(`${escapeForTerminal(prepared.consequence?.text ?? '')}\n`);

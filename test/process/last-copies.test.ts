@@ -164,6 +164,15 @@ it('lets doctor advise recover for stopped nodes of which most have lost their l
   );
 });
 
+it('warns a script that kills the last copy', async () => {
+  const cluster = await nodeWithoutLog();
+  await until(async () => (await cli(cluster, 'status')).out.includes('halted'));
+
+  const { err, exit, out } = await cli(cluster, 'fault kill n1 --json');
+  expect(err).toMatch(/^warning: this discards the memory of n1/);
+  expect([exit, Object.keys(JSON.parse(out))]).toEqual([0, ['done', 'fault']]);
+});
+
 it('lets doctor find a damaged log after a stop, as a start does', async () => {
   const cluster = await testCluster({ nodes: 1 });
   await cli(cluster, 'put key find-me');

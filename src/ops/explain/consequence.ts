@@ -22,6 +22,7 @@ import {
   newestActiveFault,
 } from './connectivity.ts';
 import { predictEtcdDatabaseAction } from './database-consequence.ts';
+import { listLastCopies } from './diagnosis/lost-files.ts';
 import { withObservedTroubles } from './diagnosis/margin.ts';
 import { electionMsOf, forecastImpact, formatElectionForecast, noticeOf } from './forecast.ts';
 import { describeLinkFaultAfterUndo, findNewestLinkFault } from './link-rule.ts';
@@ -30,7 +31,8 @@ import { predictMemberChange } from './member-consequence.ts';
 /**
  * Predicted effect of an action on the cluster.
  * - Level 0: it is reversible and writes continue, so it runs immediately.
- * - Level 1: writes would stop or several nodes are affected, so the user is asked (y/N).
+ * - Level 1: writes would stop, several nodes are affected or unsaved memory is discarded, so the
+ *   user is asked (y/N).
  * - Level 2: data or the cluster itself would be lost, so the user must type its name.
  */
 export interface ActionConsequence {
@@ -43,6 +45,8 @@ export interface ActionConsequence {
    * write.
    */
   readonly harm?: string;
+  /** The part of `text` that is printed even if the user is not asked. */
+  readonly warning?: string;
 }
 
 /** The status may be outdated, so the prediction is not a guarantee. */
@@ -52,9 +56,10 @@ export function predictActionConsequence(
 ): ActionConsequence {
   switch (action.type) {
     case 'kill':
+    case 'power-loss':
+      return withLastCopies(status, action.nodes, ofStoppedNodes(status, action));
     case 'pause':
     case 'isolate':
-    case 'power-loss':
       return ofStoppedNodes(status, action);
     case 'rot':
       return predictRot(action);
@@ -131,6 +136,23 @@ function ofStoppedNodes(
   const warning = findFaultDescriptor(action.type)?.warning;
   const consequence = predictLoss(status, action, action.nodes);
   return warning === undefined ? consequence : withWords(warning, consequence);
+}
+
+/** A crash saves no memory, unlike a stop or a restart. */
+function withLastCopies(
+  status: ClusterStatus,
+  nodes: readonly NodeId[],
+  consequence: ActionConsequence,
+): ActionConsequence {
+  const holders = listLastCopies(status).filter((id) => nodes.includes(id));
+  if (holders.length === 0) return consequence;
+
+  const warning = `this discards the memory of ${list(holders)}, which may be the last copy of the keys`;
+  return {
+    level: 1,
+    text: `${warning} (doctor shows how to keep it); ${consequence.text}`,
+    warning,
+  };
 }
 
 function predictLoss(

@@ -2,7 +2,10 @@
  * Advises on nodes whose files were removed or replaced, and whose data are therefore only in
  * memory.
  */
+import type { NodeId } from '../../../base/brand.ts';
 import { joinWithConjunction as list } from '../../../base/text/wording.ts';
+import { hasLostFiles } from '../../../store/replica/halt.ts';
+import { hasHarmfulDamage } from '../../../store/replica/status.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
 import { backUp, canRecoverLive, isLocal, recoverFromLostDisks, refillNodes } from './remedies.ts';
@@ -10,6 +13,19 @@ import { hasWholeMajority, type ReportingNode } from './reports.ts';
 
 /** A refill needs a leader, and a node that is down may turn out to have lost its data too. */
 const AWAIT_LEADER: RemedyStep = { ...runCommand('doctor'), when: 'once the other nodes run' };
+
+const servesFromIntactFiles = (cluster: ClusterStatus): boolean =>
+  hasWholeMajority(cluster) && cluster.leader !== null;
+
+/** The nodes whose memory may have acknowledged writes that no disk has. */
+export function listLastCopies(cluster: ClusterStatus): readonly NodeId[] {
+  if (servesFromIntactFiles(cluster)) return [];
+
+  return cluster.nodes
+    .filter(({ state }) => state !== 'down')
+    .filter(({ status }) => hasLostFiles(status?.halted ?? null) || hasHarmfulDamage(status))
+    .map(({ id }) => id);
+}
 
 /**
  * One finding for all such nodes, so that no step restarts one of them while its memory is needed.
@@ -30,7 +46,7 @@ export function findLostFiles(
   );
   const finding = { kind: 'halted', severity: 'error', nodes: ids, text } as const;
 
-  if (hasWholeMajority(cluster) && cluster.leader !== null) {
+  if (servesFromIntactFiles(cluster)) {
     const remedy = refillNodes(cluster, ids);
     return [
       {

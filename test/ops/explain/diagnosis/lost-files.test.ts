@@ -4,7 +4,9 @@
  */
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
+import type { ClusterAction } from '../../../../src/ops/cluster/actions.ts';
 import type { ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
+import { predictActionConsequence } from '../../../../src/ops/explain/consequence.ts';
 import type { MemberStatus } from '../../../../src/store/replica/status.ts';
 import { fakeClusterStatus, fakeLog, withNode } from '../../../support/fake-picture.ts';
 import { examine } from '../../../support/findings.ts';
@@ -124,4 +126,39 @@ it('leads to doctor, and not to a start, once a stop has advised a recovery', ()
   const stopped = withNode(running, 'n1', { state: 'down', isStopped: true });
   expect(adviceOf(stopped)).toBe('start --detach');
   expect(adviceOf({ ...stopped, mayNeedRecovery: true })).toBe('doctor');
+});
+
+describe('a fault on a node whose disk lacks its data', () => {
+  const fileCheck = { damaged: [{ file: '/data/wal/00000001.log', detail: 'it is damaged' }] };
+  const predict = (cluster: ClusterStatus, type: string, id: string) =>
+    predictActionConsequence(cluster, {
+      type,
+      nodes: [asNodeId(id)],
+      forMs: null,
+    } as ClusterAction);
+
+  it.each(['kill', 'power-loss'])('is confirmed first if it is %s', (type) => {
+    const cluster = withHaltedMajority(LOCAL, { fileCheck });
+    for (const id of ['n1', 'n2']) {
+      expect(predict(cluster, type, id)).toMatchObject({
+        level: 1,
+        text: expect.stringContaining(`discards the memory of ${id}, which may be the last copy`),
+      });
+    }
+  });
+
+  it('needs no question if the memory is kept, saved or not needed', () => {
+    const lost = withHaltedMajority(LOCAL);
+    const serving = withStatuses(
+      { ...LOCAL, leader: asNodeId('n1') },
+      { n3: { ...alone, halted } },
+    );
+    const consequences = [
+      predict(lost, 'pause', 'n2'),
+      predict(lost, 'restart', 'n2'),
+      predict(lost, 'kill', 'n1'),
+      predict(serving, 'kill', 'n3'),
+    ];
+    expect(consequences.map(({ level }) => level)).toEqual([0, 0, 0, 0]);
+  });
 });
