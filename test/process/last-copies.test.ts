@@ -164,13 +164,17 @@ it('lets doctor advise recover for stopped nodes of which most have lost their l
   );
 });
 
-it('warns a script that kills the last copy', async () => {
+it('warns a script that kills the last copy, after which doctor advises a restore', async () => {
   const cluster = await nodeWithoutLog();
   await until(async () => (await cli(cluster, 'status')).out.includes('halted'));
 
   const { err, exit, out } = await cli(cluster, 'fault kill n1 --json');
   expect(err).toMatch(/^warning: this discards the memory of n1/);
   expect([exit, Object.keys(JSON.parse(out))]).toEqual([0, ['done', 'fault']]);
+
+  const { out: advice } = await cli(cluster, 'doctor');
+  expect(advice).toContain('-> raftkv-tui restore FILE 1 --replace');
+  expect(advice).not.toContain('raftkv-tui recover');
 });
 
 it('lets doctor find a damaged log after a stop, as a start does', async () => {

@@ -27,9 +27,10 @@ export interface ClusterAudit {
    */
   readonly replacedNodes?: readonly ReplacedNode[] | undefined;
   /**
-   * Whether no node of this local cluster runs, and too few disks are intact for a start.
+   * Present if no node of this local cluster runs, and too few disks are intact for a start. It is
+   * `restore` if neither a disk nor saved memory has any data.
    */
-  readonly needsRecovery?: boolean;
+  readonly needs?: 'recover' | 'restore';
   /** The nodes whose own port this machine reaches, but not their port for etcd's API. */
   readonly blockedEtcdPorts?: readonly BlockedPort[];
   /**

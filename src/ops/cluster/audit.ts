@@ -26,6 +26,7 @@ import {
 } from './files/operator-folder.ts';
 import { loadTokenFile, TOKEN_KINDS } from './files/token-files.ts';
 import { findMissingConfig } from './launch/lost-files.ts';
+import type { NextStep } from './saving/next-steps.ts';
 
 /** On a busy machine, the first connection with the admin token may not open in time. */
 const MAX_ATTEMPTS = 4;
@@ -86,7 +87,8 @@ export async function auditCluster(
     names: await resolving,
     blockedEtcdPorts: (await dialling).flat(),
   };
-  if (await awaitsRecovery(cluster, onProgress)) return { ...found, needsRecovery: true };
+  const nextStep = await judgeStoppedCluster(cluster, onProgress);
+  if (nextStep !== 'start') return { ...found, needs: nextStep };
 
   const dir = cluster.operatorDir;
   if (dir === undefined) return found;
@@ -108,13 +110,13 @@ export async function auditCluster(
   return { ...found, hostNames, folder };
 }
 
-async function awaitsRecovery(
+async function judgeStoppedCluster(
   { dir, nodes }: ClusterStatus,
   onProgress?: (line: string) => void,
-): Promise<boolean> {
-  if (dir === null || nodes.some(({ state }) => state !== 'down')) return false;
+): Promise<NextStep> {
+  if (dir === null || nodes.some(({ state }) => state !== 'down')) return 'start';
 
-  const { needsRecovery } = await import('./saving/next-steps.ts');
+  const { findNextStep } = await import('./saving/next-steps.ts');
   const quietUntil = performance.now() + QUIET_MS;
   let timer: NodeJS.Timeout | undefined;
   const announce = (id: string): void => {
@@ -122,8 +124,8 @@ async function awaitsRecovery(
     const delayMs = Math.max(0, quietUntil - performance.now());
     timer = setTimeout(() => onProgress?.(`reading the log of ${id}`), delayMs);
   };
-  return needsRecovery(dir, announce)
-    .catch(() => false)
+  return findNextStep(dir, announce)
+    .catch((): NextStep => 'start')
     .finally(() => clearTimeout(timer));
 }
 

@@ -63,8 +63,8 @@ export async function endFailedStart(
 async function isRecoveryPending(dir: string): Promise<boolean> {
   if (!hasMemoryList(dir)) return false;
 
-  const { needsRecovery } = await import('../saving/next-steps.ts');
-  return needsRecovery(dir).catch(() => false);
+  const { findNextStep } = await import('../saving/next-steps.ts');
+  return (await findNextStep(dir).catch(() => 'start')) !== 'start';
 }
 
 function hasLostMajority(dir: string, { nodes }: ClusterConfig, error: ClusterError): boolean {

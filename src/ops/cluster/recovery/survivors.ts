@@ -121,20 +121,24 @@ export async function planFromFolders(
 
 /**
  * Judges a stopped cluster as `recover` would. With an `intact` majority, it only needs a start. An
- * `unreadable` folder may be intact, and so may not need a recovery either.
+ * `unreadable` folder may be intact, and so may not need a recovery either. If all is `empty`,
+ * a recovery has nothing to use.
  */
 export async function judgeMajority(
   dirs: ReadonlyMap<string, string>,
   memory: readonly SavedMemory[],
   onRead?: (id: string) => void,
-): Promise<'intact' | 'unreadable' | 'lost'> {
+): Promise<'intact' | 'unreadable' | 'lost' | 'empty'> {
   const { readings } = await readSources(dirs, [...dirs.keys()], memory, onRead);
   try {
     if (hasIntactQuorum(planUpToDamage(readings))) return 'intact';
   } catch (error) {
     if (!(error instanceof Obstacle)) throw error;
   }
-  return readings.some(({ remains }) => remains.unreadable) ? 'unreadable' : 'lost';
+  if (readings.some(({ remains }) => remains.unreadable)) return 'unreadable';
+
+  const hasData = readings.some(({ remains }) => ['whole', 'damaged'].includes(remains.state));
+  return hasData || memory.length > 0 ? 'lost' : 'empty';
 }
 
 /** `plan` is null if no disk has a usable log. */

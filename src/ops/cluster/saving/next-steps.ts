@@ -98,23 +98,29 @@ async function handOver(
 const listDataDirs = (dir: string, { nodes }: ClusterConfig): ReadonlyMap<string, string> =>
   new Map(nodes.map(({ id }) => [id, clusterFilePaths.data(dir, id)]));
 
+export type NextStep = 'start' | 'recover' | 'restore';
+
 /**
  * Call it while no node runs. Reading the logs takes as long as a start, so `onRead` gets each node
  * before its files are read.
  */
-export async function needsRecovery(dir: string, onRead?: (id: string) => void): Promise<boolean> {
+export async function findNextStep(dir: string, onRead?: (id: string) => void): Promise<NextStep> {
   const config = await readClusterConfig(dir);
-  if (config === null || config.engine !== undefined) return false;
+  if (config === null || config.engine !== undefined) return 'start';
 
   const memory = await readSavedMemory(dir, config);
   const dataDirs = listDataDirs(dir, config);
   // Nodes without any data start an empty store, unless their own folders are gone too.
   if (memory.length === 0 && [...dataDirs.values()].every(isBlank)) {
-    return config.nodes.every(({ id }) => !existsSync(clusterFilePaths.node(dir, id)));
+    const hasFolder = config.nodes.some(({ id }) => existsSync(clusterFilePaths.node(dir, id)));
+    return hasFolder ? 'start' : 'restore';
   }
 
   const verdict = await judgeMajority(dataDirs, memory, onRead);
-  return verdict === 'lost' || (verdict === 'unreadable' && memory.length > 0);
+  if (verdict === 'empty') return 'restore';
+  return verdict === 'lost' || (verdict === 'unreadable' && memory.length > 0)
+    ? 'recover'
+    : 'start';
 }
 
 /** A node that still has its term knows that it has had a log, and does not start empty. */

@@ -79,9 +79,20 @@ const MAY_NEED_RECOVERY: Symptom = {
   remedy: [runCommand('doctor')],
 };
 
+const describeTotalLoss = ({ nodes }: ClusterStatus): Symptom => ({
+  ...AWAITS_RECOVERY,
+  evidence: ['No disk has any data left, and there is no saved memory that recover can use.'],
+  remedy: [
+    runCommand('restore', 'FILE', String(nodes.length), '--replace'),
+    runCommand('start', '--detach'),
+    { ...runCommand('rm'), when: 'if you have no backup, and want to begin again without keys' },
+  ],
+});
+
 /** Only an audit reads the logs, and so knows whether a start is enough. */
 function findRecoverySymptom(cluster: ClusterStatus, audit?: ClusterAudit): Symptom | null {
-  if (audit !== undefined) return audit.needsRecovery === true ? AWAITS_RECOVERY : null;
+  if (audit?.needs === 'restore') return describeTotalLoss(cluster);
+  if (audit !== undefined) return audit.needs === 'recover' ? AWAITS_RECOVERY : null;
   return cluster.mayNeedRecovery === true ? MAY_NEED_RECOVERY : null;
 }
 

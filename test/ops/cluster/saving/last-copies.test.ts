@@ -16,7 +16,7 @@ import { findFreePorts } from '../../../../src/ops/cluster/files/ports.ts';
 import { createLocalClusterClient } from '../../../../src/ops/cluster/local-client.ts';
 import { findNodeProcess } from '../../../../src/ops/cluster/processes/processes.ts';
 import { saveLastCopies } from '../../../../src/ops/cluster/saving/last-copies.ts';
-import { needsRecovery, prepareNextSteps } from '../../../../src/ops/cluster/saving/next-steps.ts';
+import { findNextStep, prepareNextSteps } from '../../../../src/ops/cluster/saving/next-steps.ts';
 import { saveNodeAnywhere } from '../../../../src/ops/cluster/saving/node-backup.ts';
 import { WriteHold } from '../../../../src/ops/cluster/saving/write-hold.ts';
 import { embeddedCluster } from '../../../process/embedded-cluster.ts';
@@ -105,8 +105,8 @@ it('advises no start if the logs are gone but the terms are not, since it would 
   await cluster.stopNode('n1');
 
   rmSync(join(data, 'wal', '00000001.log'));
-  expect(await needsRecovery(cluster.dir)).toBe(true);
+  expect(await findNextStep(cluster.dir)).toBe('restore');
 
   rmSync(data, { recursive: true });
-  expect(await needsRecovery(cluster.dir)).toBe(false);
+  expect(await findNextStep(cluster.dir)).toBe('start');
 });
