@@ -7,6 +7,7 @@ import {
   openSync,
   readdirSync,
   readFileSync,
+  renameSync,
   rmSync,
   statSync,
   writeFileSync,
@@ -175,6 +176,23 @@ it('warns a script that kills the last copy, after which doctor advises a restor
   const { out: advice } = await cli(cluster, 'doctor');
   expect(advice).toContain('-> raftkv-tui restore FILE 1 --replace');
   expect(advice).not.toContain('raftkv-tui recover');
+});
+
+it('lets doctor tell a cluster that was moved while it ran from one that has lost its files', async () => {
+  const cluster = await testCluster({ nodes: 1 });
+  const moved = join(cluster.home, 'moved');
+  renameSync(cluster.dir, moved);
+  try {
+    await until(async () => (await cli(cluster, 'status --cluster moved')).out.includes('halted'));
+    const { out } = await cli(cluster, 'doctor --cluster moved');
+    expect(out).toContain("The cluster's folder was moved while n1 ran");
+    expect(out).not.toMatch(/raftkv-tui recover|could not reload|would fail/);
+
+    deleteLog({ ...cluster, dir: moved }, 'n1');
+    expect((await cli(cluster, 'doctor --cluster moved')).out).toContain('-> raftkv-tui recover');
+  } finally {
+    renameSync(moved, cluster.dir);
+  }
 });
 
 it('lets doctor find a damaged log after a stop, as a start does', async () => {

@@ -31,6 +31,8 @@ export interface ClusterAudit {
    * `restore` if neither a disk nor saved memory has any data.
    */
   readonly needs?: 'recover' | 'restore';
+  /** The local nodes that have halted because their folder was moved while they ran. */
+  readonly movedNodes?: readonly NodeId[];
   /** The nodes whose own port this machine reaches, but not their port for etcd's API. */
   readonly blockedEtcdPorts?: readonly BlockedPort[];
   /**

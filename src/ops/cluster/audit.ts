@@ -2,6 +2,8 @@
  * Collects what only `doctor` reads: each node's own check, the credentials that it accepts, and
  * what the operator's folder expects.
  */
+import { existsSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import type { NodeId } from '../../base/brand.ts';
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
@@ -75,6 +77,13 @@ export async function auditCluster(
     }
   }
 
+  // A moved node has checked the place that it has left.
+  const movedNodes = answering.filter((node) => hasMoved(cluster, node)).map(({ id }) => id);
+  for (const id of movedNodes) {
+    const check = checks.get(id);
+    if (check !== undefined) checks.set(id, { ...check, problems: [] });
+  }
+
   for (const [id, check] of checks) {
     const missing = cluster.dir === null ? null : findMissingConfig(cluster.dir, id);
     if (missing !== null) checks.set(id, { ...check, problems: [missing] });
@@ -84,6 +93,7 @@ export async function auditCluster(
     checks,
     credentials,
     errors,
+    movedNodes,
     names: await resolving,
     blockedEtcdPorts: (await dialling).flat(),
   };
@@ -108,6 +118,14 @@ export async function auditCluster(
   };
 
   return { ...found, hostNames, folder };
+}
+
+/** Whether the file that the node misses is gone from its path, but lies in the node's folder. */
+function hasMoved({ dir }: ClusterStatus, { id, status }: ObservedNode): boolean {
+  const file = status?.halted?.cause === 'files-removed' ? status.halted.file : undefined;
+  if (dir === null || file === undefined || existsSync(file)) return false;
+
+  return existsSync(join(clusterFilePaths.data(dir, id), basename(dirname(file)), basename(file)));
 }
 
 async function judgeStoppedCluster(

@@ -48,7 +48,7 @@ export function findHalts(cluster: ClusterStatus, audit?: ClusterAudit): readonl
   );
 
   return [
-    ...findLostFiles(cluster, haltedBy('files-removed', 'files-replaced')),
+    ...findLostFiles(cluster, haltedBy('files-removed', 'files-replaced'), audit?.movedNodes),
     ...findUnfinishedRecovery(cluster, haltedBy('left-cluster')),
     ...haltedBy('replaced-cluster').map(describeReplaced),
     ...findOldCluster(cluster, audit),

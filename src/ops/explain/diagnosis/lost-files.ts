@@ -33,10 +33,13 @@ export function listLastCopies(cluster: ClusterStatus): readonly NodeId[] {
 export function findLostFiles(
   cluster: ClusterStatus,
   nodes: readonly ReportingNode[],
+  moved: readonly NodeId[] = [],
 ): readonly Finding[] {
   if (nodes.length === 0) return [];
 
   const ids = nodes.map(({ id }) => id);
+  if (ids.every((id) => moved.includes(id))) return [describeMove(ids)];
+
   const verbOf = ({ status }: ReportingNode): string =>
     status.halted?.cause === 'files-removed' ? 'removed' : 'replaced';
   const text = `Data files of ${list(ids)} were ${list([...new Set(nodes.map(verbOf))], 'or')}: ${ids.length === 1 ? 'it does' : 'they do'} not serve.`;
@@ -61,6 +64,19 @@ export function findLostFiles(
   const remedy = hasWholeMajority(cluster) ? [AWAIT_LEADER] : recoverWithMemory(cluster, ids);
   return [{ ...finding, evidence: [...evidence, caution], remedy }];
 }
+
+/** The stop saves the memory and reads the logs, in case the move has not kept them whole. */
+const describeMove = (ids: readonly NodeId[]): Finding => ({
+  kind: 'halted',
+  severity: 'error',
+  nodes: ids,
+  text: `The cluster's folder was moved while ${list(ids)} ran: ${ids.length === 1 ? 'it does' : 'they do'} not serve.`,
+  evidence: ['A node uses the new place from its next start.'],
+  remedy: [
+    runCommand('stop'),
+    { ...runCommand('start', '--detach'), when: 'unless stop advises a recovery' },
+  ],
+});
 
 /**
  * `recover` chooses between the logs and the memory. On other machines, nodes before release 0.6.0

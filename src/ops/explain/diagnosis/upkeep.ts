@@ -286,11 +286,11 @@ function findUnevenVersions(
 }
 
 function findFailedReloads(
-  { status: cluster }: DiagnosisContext,
+  { audit, status: cluster }: DiagnosisContext,
   nodes: readonly ReportingNode[],
 ): readonly Finding[] {
   return nodes.flatMap(({ id, status: { reloadFailure } }) => {
-    if (reloadFailure === undefined) return [];
+    if (reloadFailure === undefined || audit?.movedNodes?.includes(id)) return [];
     const text = `${id} could not reload its tokens or certificates, and still uses the old ones.`;
     const remedy = [onMachines(cluster, [id], `correct that file of ${id}; ${RELOAD_NOTE}`)];
     return [{ ...WARNING, kind: 'reload', nodes: [id], text, evidence: [reloadFailure], remedy }];
