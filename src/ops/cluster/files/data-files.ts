@@ -8,6 +8,9 @@ export const mayHoldLog = (dataDir: string): boolean => mayHoldFiles(join(dataDi
 export const mayHoldData = (dataDir: string): boolean =>
   mayHoldLog(dataDir) || mayHoldFiles(join(dataDir, 'snap'));
 
+export const mayHoldQuarantine = (dataDir: string): boolean =>
+  mayHoldFiles(join(dataDir, 'quarantine'));
+
 /** A folder that cannot be listed may hold anything. */
 function mayHoldFiles(folder: string): boolean {
   try {

@@ -53,10 +53,23 @@ export async function endFailedStart(
     hasLostMajority(dir, config, error) ||
     (isDown && advice.length === 0 && (await isRecoveryPending(dir)));
   const choices = error instanceof LostDataError ? error.otherChoices : [];
-  const lines = [...notes, ...(isLost ? adviseRecovery(dir, !isDown) : advice), ...choices];
+  const steps = isLost ? await adviseAfterLoss(dir, config, isDown) : advice;
+  const lines = [...notes, ...steps, ...choices];
   return lines.length === 0
     ? error
     : new ClusterError([error.message, ...lines].join('\n'), { cause: error });
+}
+
+async function adviseAfterLoss(
+  dir: string,
+  config: ClusterConfig,
+  isDown: boolean,
+): Promise<readonly string[]> {
+  if (!isDown) return adviseRecovery(dir, true);
+
+  const { adviseRestore, findNextStep } = await import('../saving/next-steps.ts');
+  const step = await findNextStep(dir).catch(() => 'recover');
+  return step === 'restore' ? adviseRestore(dir, config) : adviseRecovery(dir);
 }
 
 /** A start that has failed for another reason does not wait for the logs to be read. */

@@ -7,6 +7,7 @@ import { ClusterError } from '../../../base/cluster-error.ts';
 import { formatLine, type TypedFlags } from '../../../base/text/advised-line.ts';
 import { joinWithConjunction } from '../../../base/text/wording.ts';
 import type { KvMachine } from '../../../store/kv/machine.ts';
+import { mayHoldQuarantine } from '../files/data-files.ts';
 import type { SavedMemory } from '../saving/saved-memory.ts';
 import {
   type FolderReading,
@@ -137,8 +138,15 @@ export async function judgeMajority(
   }
   if (readings.some(({ remains }) => remains.unreadable)) return 'unreadable';
 
-  const hasData = readings.some(({ remains }) => ['whole', 'damaged'].includes(remains.state));
-  return hasData || memory.length > 0 ? 'lost' : 'empty';
+  return memory.length > 0 || readings.some(mayHoldEntries) ? 'lost' : 'empty';
+}
+
+/** A start marks a lost log for repair, and moves whatever is left of it into quarantine. */
+function mayHoldEntries({ folder }: FolderReading): boolean {
+  if (folder === null) return false;
+
+  const { dir, facts, hasLostEntries, repairFrom } = folder;
+  return facts.last.index > 0 || mayHoldQuarantine(dir) || (hasLostEntries && repairFrom === null);
 }
 
 /** `plan` is null if no disk has a usable log. */
@@ -243,7 +251,10 @@ function explainMissingLog(
 export const listUnreadable = (nodes: readonly SurvivingNodeData[]): readonly string[] =>
   nodes.flatMap(({ id, unreadable }) => (unreadable === true ? id : []));
 
-function adviseWithoutData(nodeCount: number, local: LocalSources | undefined): string {
+export function adviseWithoutData(
+  nodeCount: number,
+  local: Omit<LocalSources, 'memory'> | undefined,
+): string {
   if (local === undefined) return `Restore a backup: ${formatLine('argv', 'restore FILE')}`;
 
   const { clusterFlags, savedFiles } = local;

@@ -12,10 +12,10 @@ import { mayHoldData } from '../files/data-files.ts';
 import { clusterFilePaths, readClusterConfig } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { isClusterDown } from '../files/find-cluster.ts';
-import { cliCommandForCluster, findUnusedClusterDir } from '../files/home.ts';
-import { judgeMajority } from '../recovery/survivors.ts';
+import { cliCommandForCluster, clusterFlagsOfFolder, findUnusedClusterDir } from '../files/home.ts';
+import { adviseWithoutData, judgeMajority } from '../recovery/survivors.ts';
 import { endMemoryList } from './memory-list.ts';
-import { adviseRecovery, listRestoreSteps } from './saved-files.ts';
+import { adviseRecovery, listRestoreSteps, listSavedFiles } from './saved-files.ts';
 import {
   hasStartedSince,
   markRunSince,
@@ -83,7 +83,8 @@ async function handOver(
   // A restarted node may have ended again.
   const added = hasStartedSince(dir, config, lastRuns) ? latest.map(markRunSince) : latest;
   const memory = [...(await readSavedMemory(dir, config)), ...added];
-  if ((await judgeMajority(listDataDirs(dir, config), memory)) === 'intact') {
+  const verdict = await judgeMajority(listDataDirs(dir, config), memory);
+  if (verdict === 'intact') {
     await endMemoryList(dir);
     return saved.length === 0 ? [] : adviseStart(dir);
   }
@@ -92,7 +93,7 @@ async function handOver(
   await writeSavedMemory(dir, config, memory).catch((error: unknown) => {
     if (added.length > 0) throw error;
   });
-  return [...warnings, ...adviseRecovery(dir)];
+  return [...warnings, ...(verdict === 'empty' ? adviseRestore(dir, config) : adviseRecovery(dir))];
 }
 
 const listDataDirs = (dir: string, { nodes }: ClusterConfig): ReadonlyMap<string, string> =>
@@ -126,6 +127,14 @@ export async function findNextStep(dir: string, onRead?: (id: string) => void): 
 /** A node that still has its term knows that it has had a log, and does not start empty. */
 const isBlank = (dataDir: string): boolean =>
   !mayHoldData(dataDir) && !HARD_STATE_FILE_NAMES.some((name) => existsSync(join(dataDir, name)));
+
+export function adviseRestore(dir: string, { createdAt, nodes }: ClusterConfig): readonly string[] {
+  const local = {
+    clusterFlags: clusterFlagsOfFolder(dir),
+    savedFiles: listSavedFiles(dir, createdAt),
+  };
+  return `No disk has any data left. ${adviseWithoutData(nodes.length, local)}`.split('\n');
+}
 
 const adviseDoctor = (dir: string): string =>
   `If the cluster does not serve again, run: ${cliCommandForCluster(dir, 'doctor')}`;
