@@ -165,7 +165,7 @@ it('lets doctor advise recover for stopped nodes of which most have lost their l
   );
 });
 
-it('warns a script that kills the last copy, after which doctor advises a restore', async () => {
+it('warns a script that kills the last copy, after which doctor and start advise a restore', async () => {
   const cluster = await nodeWithoutLog();
   await until(async () => (await cli(cluster, 'status')).out.includes('halted'));
 
@@ -176,22 +176,29 @@ it('warns a script that kills the last copy, after which doctor advises a restor
   const { out: advice } = await cli(cluster, 'doctor');
   expect(advice).toContain('-> raftkv-tui restore FILE 1 --replace');
   expect(advice).not.toContain('raftkv-tui recover');
+
+  const { err: refusal } = await cli(cluster, 'start --detach');
+  expect(refusal).toContain('No disk has any data left. Restore a backup');
+  expect(refusal).not.toContain('Let recover choose');
 });
 
 it('lets doctor tell a cluster that was moved while it ran from one that has lost its files', async () => {
   const cluster = await testCluster({ nodes: 1 });
-  const moved = join(cluster.home, 'moved');
-  renameSync(cluster.dir, moved);
+  const home = join(cluster.home, '.moved');
+  const moved = { home, dir: join(home, 'default') };
+  mkdirSync(home);
+  renameSync(cluster.dir, moved.dir);
+
   try {
-    await until(async () => (await cli(cluster, 'status --cluster moved')).out.includes('halted'));
-    const { out } = await cli(cluster, 'doctor --cluster moved');
+    await until(async () => (await cli(moved, 'status')).out.includes('halted'));
+    const { out } = await cli(moved, 'doctor');
     expect(out).toContain("The cluster's folder was moved while n1 ran");
     expect(out).not.toMatch(/raftkv-tui recover|could not reload|would fail/);
 
-    deleteLog({ ...cluster, dir: moved }, 'n1');
-    expect((await cli(cluster, 'doctor --cluster moved')).out).toContain('-> raftkv-tui recover');
+    deleteLog(moved, 'n1');
+    expect((await cli(moved, 'doctor')).out).toContain('-> raftkv-tui recover');
   } finally {
-    renameSync(moved, cluster.dir);
+    renameSync(moved.dir, cluster.dir);
   }
 });
 
