@@ -117,6 +117,7 @@ class Operator {
     if (command === 'stop') return cluster.stop();
     if (command === 'start' || args[0] === 'restart') return cluster.start();
     if (command === 'recover') return this.#recover();
+    if (command === 'restore') return this.#expectNoRecovery();
     if (command !== 'refill') {
       return expect(await cluster.run(command, ...args)).toMatchObject({ exit: 0 });
     }
@@ -126,6 +127,12 @@ class Operator {
     await cluster.stopNode(id);
     await moveDataAside(cluster.data(id));
     await cluster.start();
+  }
+
+  /** `doctor` may advise a restore only if `recover` has nothing to use. */
+  async #expectNoRecovery() {
+    await this.#recover();
+    expect(this.needsBackup, this.announcement).toBe(true);
   }
 
   async #recover() {
