@@ -69,7 +69,10 @@ export async function runCli(
     try {
       const own = isTranslated ? null : await translate(argv);
       if (own !== null) return await runCli(own, io, true);
-      return refuse(explainArgvMistake(error.message.replace(/^error: /, ''), argv));
+
+      // Commander wants to print the help if there are only global flags.
+      const message = error.code === 'commander.help' ? 'a command is missing' : error.message;
+      return refuse(explainArgvMistake(message.replace(/^error: /, ''), argv));
     } catch (refusal) {
       return refuse(refusal);
     }

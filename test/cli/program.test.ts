@@ -219,6 +219,7 @@ describe('invalid arguments', () => {
     [['kill', 'n1'], /unknown command 'kill'\n {2}raftkv-tui fault kill n1/],
     [['restart', '--cluster', 'demo'], /see raftkv-tui fault restart --help/],
     [['heal'], /\n {2}raftkv-tui fault heal\n/],
+    [['--cluster', 'demo'], /a command is missing\n {2}see raftkv-tui --help/],
     [['logs', 'n1'], /NODE\/node\.log/],
     [['backup', 'verify', 'x'], /did you mean --verify\?/],
     [['member', 'delete', 'n1'], /did you mean remove\?/],

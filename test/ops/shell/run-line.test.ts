@@ -216,6 +216,7 @@ describe('runLine', () => {
     ['fault put', /no command "put"/],
     ['fault', /which fault/],
     ['heal 9', /there is no fault 9/],
+    ['heal partition', /"partition" is not the number of a fault/],
     ['link n1 n1 --drop 1', /two different nodes/],
     ['link n1 n2', /what should happen/],
     ['link n1 n2 --drop 2', /cannot be "2"/],

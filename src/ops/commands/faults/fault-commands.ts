@@ -505,16 +505,17 @@ function describeActiveFault({ action, label, lostReplies, hits = [] }: ActiveFa
 
 function faultId(status: ClusterStatus, text: string | undefined): number | null {
   if (text === undefined || text === 'all') return null;
-  const id = parseIntegerInRange(
-    text.replace(/^#/, ''),
-    'the fault number',
-    0,
-    Number.MAX_SAFE_INTEGER,
-  );
-  if (status.faults.some((active) => active.id === id)) return id;
 
   const known = status.faults.map((active) => active.id).join(', ');
-  throw new UsageError(`there is no fault ${id}`, {
-    next: known === '' ? 'no faults are active' : `active faults: ${known}`,
-  });
+  const faults = known === '' ? 'no faults are active' : `active faults: ${known}`;
+  if (/^\p{L}/u.test(text)) {
+    throw new UsageError(`"${text}" is not the number of a fault`, {
+      next: `leave it out to end all faults; ${faults}`,
+    });
+  }
+
+  const digits = text.replace(/^#/, '');
+  const id = parseIntegerInRange(digits, 'the fault number', 0, Number.MAX_SAFE_INTEGER);
+  if (status.faults.some((active) => active.id === id)) return id;
+  throw new UsageError(`there is no fault ${id}`, { next: faults });
 }
