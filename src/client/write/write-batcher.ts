@@ -79,8 +79,9 @@ export class WriteBatcher {
           }
           fail(error);
         };
-        const write = { method, params: params as WriteParams, timeoutMs, resolve, reject };
-        this.#add(new WaitingWrite(write));
+        this.#add(
+          new WaitingWrite({ method, params: params as WriteParams, timeoutMs, resolve, reject }),
+        );
       });
     }
     if (method === 'kv.batch' && (this.#maxWrites === 1 || this.#clock.now() < this.#batchesFrom)) {
