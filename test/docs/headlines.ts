@@ -60,7 +60,13 @@ function headlinesOf(results: string): readonly Headline[] {
       { ...rate('throughput', 'put', 64), own: { unit: 'perSecond', figure: putsPerSecond } },
     ],
     ['puts, 256 clients', '写入，256 个客户端', rate('throughput', 'put', 256)],
+    ['10,000 puts at once, against etcd3', '一次发出 10,000 个写入，对比 etcd3', burstOf(results)],
     ["puts, 64 clients of etcd's API", '写入，64 个 etcd API 客户端', rate('etcd-api', 'put', 64)],
+    [
+      "puts of 2 KiB through etcd's API",
+      '经 etcd API 写入 2 KiB 的值',
+      rate('etcd-api', '50,000 puts of 2 KiB of random bytes', 64),
+    ],
     ['lease renewals, 64 clients', '续租，64 个客户端', rate('leases', 'keep-alive', 64)],
     ['imports', '导入', goal('import', 'import of')],
     [
@@ -82,20 +88,26 @@ function headlinesOf(results: string): readonly Headline[] {
 }
 
 /**
- * These trials are not paired, so the ratio is that of the medians, and the noise comes from the
- * ranges.
+ * Compares two times with their ranges. They are not paired, so the ratio is that of the medians,
+ * and the noise comes from the ranges.
  */
-function failoverOf(results: string, signal: 'SIGKILL' | 'SIGSTOP'): Comparison {
-  const cells = ['this store', 'etcd'].map((store) => cellOf(results, 'outages', signal, store));
+function compareTimes(cells: readonly string[]): Comparison {
   const [
     [own = 0, ownLeast = own, ownMost = own] = [],
     [etcd = 0, least = etcd, most = etcd] = [],
   ] = cells.map(numbersIn);
-  return {
-    kind: 'rate',
-    ratios: [etcd / own, least / ownMost, most / ownLeast],
-    own: { unit: 'ms', figure: firstFigureIn(cells[0] ?? '') },
-  };
+  return { kind: 'rate', ratios: [etcd / own, least / ownMost, most / ownLeast] };
+}
+
+function failoverOf(results: string, signal: 'SIGKILL' | 'SIGSTOP'): Comparison {
+  const cells = ['this store', 'etcd'].map((store) => cellOf(results, 'outages', signal, store));
+  return { ...compareTimes(cells), own: { unit: 'ms', figure: firstFigureIn(cells[0] ?? '') } };
+}
+
+function burstOf(results: string): Comparison {
+  const secondsOf = (client: string) =>
+    cellOf(results, 'bursts', `10,000 puts | ${client}`, 'seconds');
+  return compareTimes(['this store', 'etcd3'].map(secondsOf));
 }
 
 const WORDS = {

@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 
 const FIRST_RELEASE = 'c33900a';
-export const PREVIOUS_RELEASE = '31fbc37f';
+export const PREVIOUS_RELEASE = '18d239af';
 const REPOSITORY = resolve(import.meta.dirname, '../..');
 
 /**
