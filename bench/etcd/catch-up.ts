@@ -3,7 +3,7 @@
  * and in etcd. Run with:
  *
  *     npm run bench -- catch-up [OTHER_CLONE] [--from snapshot|log] [--megabytes 24]
- *       [--round-trip-ms 80] [--mbits 100] [--writers 0] [--value-bytes 256]
+ *       [--round-trip-ms 80] [--mbits 100] [--writers 0] [--value-bytes 256] [--trials 1]
  *
  * A built OTHER_CLONE takes the place of etcd. With --mbits, all peer traffic shares one link; use
  * it with OTHER_CLONE, since etcd's traffic crosses the link twice because of its proxy. Writers
@@ -18,7 +18,7 @@ import { promisify } from 'node:util';
 import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
 import { argumentsOf } from '../arguments.ts';
 import { Cleanup } from '../cleanup.ts';
-import { formatFigure, printMarkdown, tableHead, tableRow } from '../samples.ts';
+import { formatSamples, printMarkdown, tableHead, tableRow } from '../samples.ts';
 import { EtcdClient } from './etcd-client.ts';
 import { lengthen } from './long-link.ts';
 import { narrow, runInNamespace } from './namespace.ts';
@@ -30,6 +30,7 @@ const { values, positionals } = argumentsOf(import.meta.filename, {
   mbits: { type: 'string' },
   writers: { type: 'string', default: '0' },
   'value-bytes': { type: 'string', default: '256' },
+  trials: { type: 'string', default: '1' },
 });
 const HERE = resolve(import.meta.dirname, '../..');
 /**
@@ -75,8 +76,8 @@ function keepWriting(client: EtcdClient): { completed: number; isOver: boolean }
   return writes;
 }
 
-/** Returns the cells of a row. */
-async function measure(build: string, flags: readonly string[]): Promise<readonly string[]> {
+/** Returns the figures of one trial, in the order of the columns. */
+async function measure(build: string, flags: readonly string[]): Promise<readonly number[]> {
   const env = { ...process.env, RAFTKV_HOME: cleanup.home('raftkv-catch-up-') };
   const run = async (line: string): Promise<string> =>
     (
@@ -128,17 +129,19 @@ async function measure(build: string, flags: readonly string[]): Promise<readonl
   const elections = (await status()).term - term;
   for (const each of [client, reader]) each.close();
   await run('stop');
-  return [seconds, rate, elections].map(formatFigure);
+  return [seconds, rate, elections];
 }
 
 async function compare(): Promise<void> {
   const [clone] = positionals;
   const ownFlags = ['--etcd-api', '--etcd-no-login'];
-  const ours = await measure(HERE, ownFlags);
-  const theirs = await measure(
-    clone ?? HERE,
-    clone === undefined ? ['--engine', 'etcd'] : ownFlags,
-  );
+  const otherFlags = clone === undefined ? ['--engine', 'etcd'] : ownFlags;
+  const ours: (readonly number[])[] = [];
+  const theirs: (readonly number[])[] = [];
+  for (let trial = 0; trial < Number(values.trials); trial += 1) {
+    ours.push(await measure(HERE, ownFlags));
+    theirs.push(await measure(clone ?? HERE, otherFlags));
+  }
 
   const columns = ['seconds', 'puts/s', 'elections'].slice(0, values.writers === '0' ? 1 : 3);
   const otherName = clone === undefined ? 'etcd' : 'other build';
@@ -151,7 +154,9 @@ async function compare(): Promise<void> {
     ]),
   );
 
-  const cells = columns.flatMap((_, at) => [ours[at] ?? '', theirs[at] ?? '']);
+  const cells = columns.flatMap((_, at) =>
+    [ours, theirs].map((trials) => formatSamples(trials.map((figures) => figures[at] ?? 0))),
+  );
   printMarkdown(tableRow([values.from, values.megabytes, values['round-trip-ms'], ...cells]));
 }
 

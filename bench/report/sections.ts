@@ -74,7 +74,7 @@ export function sectionsFor({
     ],
     overload: [{ command: 'overload', times: rounds, seconds: 95 }],
     'narrow-links': [{ command: 'narrow-links', seconds: 210 }],
-    'catch-up': [{ command: 'catch-up', seconds: 60 }],
+    'catch-up': [{ command: `catch-up ${trials}`, seconds: 45 * rounds }],
     restart: [
       {
         command: `etcd-outages --only restart --keys ${keys} ${trials}`,
