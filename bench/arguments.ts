@@ -18,15 +18,27 @@ export function argumentsOf<Options extends ParseArgsOptionsConfig>(
   }
 
   try {
-    return parseArgs<{ options: Options; allowPositionals: true }>({
+    const parsed = parseArgs<{ options: Options; allowPositionals: true }>({
       options,
       allowPositionals: true,
     });
+    checkSampleCounts(parsed.values);
+    return parsed;
   } catch (error) {
     console.error(
       `${error instanceof Error ? error.message : String(error)}\n\n${describedAtTop(file)}`,
     );
     process.exit(2);
+  }
+}
+
+/** A benchmark without samples would print zeros as its results. */
+function checkSampleCounts(values: Readonly<Record<string, unknown>>): void {
+  for (const name of ['rounds', 'trials']) {
+    const value = values[name];
+    if (typeof value === 'string' && !/^[1-9]\d*$/.test(value)) {
+      throw new Error(`--${name} must be a whole number of at least 1, not "${value}".`);
+    }
   }
 }
 
