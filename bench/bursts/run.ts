@@ -1,11 +1,12 @@
 /**
- * How long `Promise.all` over many puts or gets takes on three nodes, and the client's peak memory.
- * The smaller burst is also made with npm's etcd3 on etcd. Needs etcd and `npm run build`. Run with:
+ * How long `Promise.all` over many puts, gets or updates takes on three nodes, and the client's
+ * processor time and peak memory. The smaller burst is also made with npm's etcd3 on etcd. Needs
+ * etcd and `npm run build`. Run with:
  *
  *     npm run bench -- bursts [--calls 10000] [--rounds 3]
  *
  * The larger burst has ten times the calls. It may take at most twelve times as long, and its
- * client at most 0.7 GB.
+ * client at most 0.7 GB, or 1 GiB for updates.
  */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
@@ -29,7 +30,7 @@ import type { Burst, BurstResult } from './program.ts';
 const NODES = 3;
 const GROWTH = 10;
 const MAX_TIME_GROWTH = 12;
-const MAX_PEAK_MIB = 0.7e9 / 2 ** 20;
+const MAX_PEAK_MIB = { put: 0.7e9 / 2 ** 20, get: 0.7e9 / 2 ** 20, update: 1_024 };
 
 interface Row {
   readonly burst: Burst;
@@ -53,6 +54,7 @@ function printRow(row: Row): void {
       'etcd' in store ? 'etcd3 on etcd' : 'this store',
       formatSamples(secondsOf(row)),
       formatFigure(calls / median(secondsOf(row))),
+      formatSamples(row.results.map(({ processorSeconds }) => processorSeconds)),
       formatSamples(peaksOf(row)),
     ]),
   );
@@ -61,7 +63,7 @@ function printRow(row: Row): void {
 function checkBounds(small: Row, large: Row): void {
   const growth = median(secondsOf(large)) / median(secondsOf(small));
   const peakMiB = median(peaksOf(large));
-  if (growth <= MAX_TIME_GROWTH && peakMiB <= MAX_PEAK_MIB) return;
+  if (growth <= MAX_TIME_GROWTH && peakMiB <= MAX_PEAK_MIB[large.burst.operation]) return;
 
   console.error(
     `The larger burst of ${large.burst.operation}s missed a bound: it took ${formatFigure(growth)} times as long, and ${formatFigure(peakMiB)} MiB.`,
@@ -87,7 +89,7 @@ try {
   const ours = { home, cluster: 'ours' };
   const etcd = { etcd: (await members.leader()).url };
   const calls = Number(values.calls);
-  const groups = (['put', 'get'] as const).map((operation) => {
+  const groups = (['put', 'get', 'update'] as const).map((operation) => {
     const row = (store: Burst['store'], count: number): Row => ({
       burst: { store, operation, calls: count },
       results: [],
@@ -104,7 +106,16 @@ try {
     for (const { burst, results } of rows) results.push(await measure(burst));
   }
 
-  printMarkdown(tableHead(['burst', 'client', 'seconds', 'calls/s', "client's peak MiB"]));
+  printMarkdown(
+    tableHead([
+      'burst',
+      'client',
+      'seconds',
+      'calls/s',
+      "client's processor seconds",
+      "client's peak MiB",
+    ]),
+  );
   for (const row of groups.flat()) printRow(row);
   for (const [small, , large] of groups) checkBounds(small, large);
 } finally {

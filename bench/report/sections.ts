@@ -42,7 +42,7 @@ export function sectionsFor({
     cold: [
       { command: `etcd --nodes 3 --rounds ${rounds + 1} --only cold`, seconds: 20 * (rounds + 1) },
     ],
-    bursts: [{ command: `bursts --rounds ${rounds}`, seconds: 30 + 30 * rounds }],
+    bursts: [{ command: `bursts --rounds ${rounds}`, seconds: 40 + 60 * rounds }],
     'etcd-api': [
       {
         command: `${etcd('put-2k:64,put:64,get:64')} --etcd-api --large-puts ${Math.ceil(keys / 20)}`,
