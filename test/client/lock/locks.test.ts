@@ -6,6 +6,7 @@ import { createSeededRandom } from '../../../src/base/random.ts';
 import type { ClusterClient } from '../../../src/client/cluster-client.ts';
 import { dialNode } from '../../../src/client/dial.ts';
 import { LeaseLostError } from '../../../src/client/kept-leases.ts';
+import { REAL_RUNTIME } from '../../../src/client/runtime.ts';
 import { ClientMachine } from '../../../src/lab/sim/clients/client-machine.ts';
 import type { FakeService } from '../../support/fake-service.ts';
 import { inCluster } from '../../support/in-cluster.ts';
@@ -31,6 +32,21 @@ async function untilClaims(service: FakeService, name: string, count: number): P
 }
 
 describe('a lock', () => {
+  it('names a busy program as the cause, although its watch reports the loss first', async () => {
+    const { connect } = await startStore();
+    let busyMs = 0;
+    const { clock } = REAL_RUNTIME;
+    const now = () => (clock.now() + busyMs) as ReturnType<typeof clock.now>;
+    const holder = connect({ runtime: { ...REAL_RUNTIME, clock: { ...clock, now } } });
+    const lock = await holder.lock('job', { ttlMs: 600_000 });
+    const lost = once(lock.signal, 'abort');
+
+    busyMs = 700_000;
+    await connect().delete(lock.key);
+    await lost;
+    expect(lock.signal.reason.message).toContain('this program was busy or paused');
+  });
+
   it('fails after one write if the store does not show the lease of its claim', async () => {
     const client = (await startStore()).connect();
     const transaction = client.transaction.bind(client);

@@ -1,0 +1,147 @@
+/**
+ * What ordinary programs achieve with the client, in virtual time. A released client has served
+ * each of them, so every later one must. test/programs runs such programs on real nodes.
+ */
+import { describe, expect, it, vi } from 'vitest';
+import { pause } from '../../src/base/wait.ts';
+import { REAL_RUNTIME } from '../../src/client/runtime.ts';
+import { kindOf, memoryFor, silent, times } from '../support/many-calls.ts';
+import { connect, type Network, outcomeOf, settle, slow } from '../support/one-node-client.ts';
+
+const ALL_OK = new Set(['ok']);
+const increment = (count: string | null): string => String(Number(count) + 1);
+
+/** Makes `count` calls every `stepMs`, as the requests of a server do. */
+async function offer<T>(steps: number, stepMs: number, count: number, call: (id: number) => T) {
+  const calls: T[] = [];
+  for (let step = 0; step < steps; step += 1) {
+    calls.push(...times(count, (id) => call(step * count + id)));
+    await vi.advanceTimersByTimeAsync(stepMs);
+  }
+  return calls;
+}
+
+/** Like `AbortSignal.timeout`, which fake timers do not control. */
+function timeoutSignal(ms: number): AbortSignal {
+  const stop = new AbortController();
+  setTimeout(() => stop.abort(new DOMException('', 'TimeoutError')), ms);
+  return stop.signal;
+}
+
+describe('a server', () => {
+  it('loses no read while its leader hangs for less than the deadline', async () => {
+    const hang = Promise.withResolvers<void>();
+    const reads: Network = (serve, params) => hang.promise.then(() => slow(2)(serve, params));
+    const { kv } = connect(slow(2), { defaultDeadlineMs: 2_000 }, reads);
+    setTimeout(hang.resolve, 1_200);
+
+    const gets = await offer(200, 10, 10, (id) => kindOf(kv.get(`k${id}`)));
+    expect(new Set(await settle(gets))).toEqual(ALL_OK);
+  });
+
+  it('keeps most of its throughput under overload if each put has a timeout signal', async () => {
+    const { kv } = connect(slow(50), { maxRunningCalls: 8, sessionWindow: 4 });
+    const shutdown = new AbortController().signal;
+    const patient: Promise<string>[] = [];
+    const puts = await offer(200, 50, 8, (id) => {
+      if (id % 80 === 0) patient.push(outcomeOf(kv.put(`p${id}`, '', { signal: shutdown })));
+      return outcomeOf(kv.put(`k${id}`, '', { signal: timeoutSignal(1_000) }));
+    });
+
+    // The cluster completes four of the eight puts of each step.
+    const secondHalf = (await settle(puts)).slice(100 * 8);
+    expect(secondHalf.filter((each) => each === 'applied').length).toBeGreaterThan(100 * 3);
+    expect(new Set(await settle(patient))).toEqual(new Set(['applied']));
+  });
+
+  it('gets no error without a deadline or a signal, whatever its other calls have', async () => {
+    const { kv } = connect(slow(50), { maxRunningCalls: 8, sessionWindow: 4 });
+    const plain: Promise<string>[] = [];
+    const impatient = await offer(200, 50, 5, (id) => {
+      plain.push(kindOf(kv.put(`p${id}`, '')));
+      const options = id % 2 === 0 ? { signal: timeoutSignal(1_000) } : { deadlineMs: 1_000 };
+      return kindOf(kv.put(`k${id}`, '', options));
+    });
+
+    expect(await settle(impatient)).toContain('OVERLOADED');
+    expect(new Set(await settle(plain))).toEqual(ALL_OK);
+  });
+
+  it('completes writes with generous signals again once an overload has ended', async () => {
+    const { kv } = connect(slow(50), { maxRunningCalls: 8, sessionWindow: 4 });
+    const put = (id: number, ms: number) =>
+      kindOf(kv.put(`k${id}`, '', { signal: timeoutSignal(ms) }));
+    await settle(await offer(100, 50, 8, (id) => put(id, 1_000)));
+
+    expect(new Set(await settle(await offer(40, 50, 8, (id) => put(id, 30_000))))).toEqual(ALL_OK);
+  });
+});
+
+describe('a program on a small heap', () => {
+  it('completes more updates at once than its memory for calls holds', async () => {
+    const { kv } = connect(slow(1), memoryFor(1_000));
+    const updates = times(5_000, (id) => kindOf(kv.update(`count/${id % 100}`, increment)));
+
+    expect(new Set(await settle(updates))).toEqual(ALL_OK);
+    expect((await settle([kv.get('count/0')]))[0]?.kv?.value).toBe('50');
+  });
+
+  it('is served by a healthy cluster while another one is silent', async () => {
+    const memory = memoryFor(100);
+    const { kv: stuck } = connect(silent, memory);
+    const { kv: healthy } = connect(slow(1), memory, slow(1));
+    const lost = times(200, (id) => kindOf(stuck.put(`k${id}`, '#0')));
+
+    const gets = times(1_000, (id) => kindOf(healthy.get(`k${id}`)));
+    const updates = times(5, () => kindOf(healthy.update('count', increment)));
+    expect(new Set(await settle([...gets, ...updates]))).toEqual(ALL_OK);
+    expect(await Promise.all(lost)).not.toContain('ok');
+  });
+});
+
+describe('the holder of a lock', () => {
+  it('writes and releases it while its other tasks keep trying to take it', async () => {
+    const { kv } = connect(slow(100), { sessionWindow: 4 });
+    const [lock] = await settle([kv.lock('job', { ttlMs: 600_000 })], 1_000);
+    let isOver = false;
+    const tasks = times(30, async () => {
+      while (!isOver) {
+        await kindOf(kv.tryLock('job', { ttlMs: 600_000 }));
+        await pause(1);
+      }
+    });
+    await vi.advanceTimersByTimeAsync(2_000);
+
+    const steps: string[] = [];
+    void kv
+      .put('result', '#0')
+      .then(() => steps.push('put'))
+      .then(() => lock?.release())
+      .then(() => steps.push('release'));
+    await vi.advanceTimersByTimeAsync(2_000);
+    expect(steps).toEqual(['put', 'release']);
+
+    isOver = true;
+    await settle(tasks);
+  });
+
+  /** The program is busy for 4 s from `fromMs`, and holds a lock of 3 s. */
+  it.each([
+    ['before its renewal is due', 100],
+    ['while its renewal is in flight', 1_000],
+  ])('learns that it was too busy to keep it, from %s', async (_, fromMs) => {
+    let busyMs = 0;
+    const { clock } = REAL_RUNTIME;
+    const now = () => (clock.now() + busyMs) as ReturnType<typeof clock.now>;
+    const { kv } = connect(slow(1), { runtime: { ...REAL_RUNTIME, clock: { ...clock, now } } });
+    const [lease] = await settle([kv.lease({ ttlMs: 3_000 })], 10);
+    const reply = Promise.withResolvers<null[]>();
+    vi.spyOn(kv, 'keepLeasesAlive').mockReturnValue(reply.promise);
+
+    await vi.advanceTimersByTimeAsync(fromMs);
+    busyMs = 4_000;
+    reply.resolve([null]);
+    await vi.advanceTimersByTimeAsync(1_000);
+    expect(lease?.signal.reason.message).toContain('this program was busy or paused');
+  });
+});

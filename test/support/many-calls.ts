@@ -1,0 +1,22 @@
+/** Small tools for the tests of calls that wait in the client. */
+import type { RpcError } from '../../src/base/errors.ts';
+import { BYTES_PER_CALL, CallMemory } from '../../src/client/call-memory.ts';
+import { REAL_RUNTIME } from '../../src/client/runtime.ts';
+import type { Network } from './one-node-client.ts';
+
+export const times = <T>(length: number, make: (id: number) => T): T[] =>
+  Array.from({ length }, (_, id) => make(id));
+
+export const kindOf = (call: Promise<unknown>): Promise<string> =>
+  call.then(
+    () => 'ok',
+    (error: RpcError) => error.kind,
+  );
+
+export const silent: Network = () => new Promise(() => {});
+
+/** The options of a client whose process has room for this many small calls, and not one more. */
+export function memoryFor(calls: number) {
+  const callMemory = new CallMemory(() => (calls + 0.9) * BYTES_PER_CALL);
+  return { runtime: { ...REAL_RUNTIME, callMemory } };
+}
