@@ -98,7 +98,8 @@ export class Cast {
       },
       // Virtual nodes have the names of their parts.
       ...(env.virtual === undefined ? {} : { virtual: env.virtual }),
-      at: (node) => env.at(this.toNodes(node)),
+      at: (node, onFrame) =>
+        env.at(this.toNodes(node), onFrame && ((frame) => onFrame(toParts(frame)))),
       run: (work) => env.run(work),
       pass: (ms) => env.pass(ms),
       until: (condition, timeoutMs) => env.until(condition, timeoutMs),

@@ -9,6 +9,7 @@ import type { KvClient } from '../../client/kv-client.ts';
 import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import { parseNodeSet, parseSingleNodeId } from '../../ops/commands/node-set.ts';
 import { listLoggedCommands } from '../../ops/explain/node-texts.ts';
+import type { FrameListener } from '../../store/net/frame-tap.ts';
 import type { LogRow } from '../../store/replica/status.ts';
 import type { ScenarioEnvironment } from './environment.ts';
 import type { ScenarioNames } from './names.ts';
@@ -46,8 +47,11 @@ export class ScenarioContext {
   readonly #before: LogIndex;
   /** The terms in which some node led when a statement began. */
   readonly #ledTerms = new Set<number>();
+  readonly #onFrame: FrameListener | undefined;
 
-  constructor(env: ScenarioEnvironment, names: ScenarioNames) {
+  /** `onFrame` gets the frames of the calls through `kvAt`. */
+  constructor(env: ScenarioEnvironment, names: ScenarioNames, onFrame?: FrameListener) {
+    this.#onFrame = onFrame;
     this.env = env;
     this.names = names;
     const { nodes, term } = env.driver.status();
@@ -68,7 +72,7 @@ export class ScenarioContext {
   }
 
   kvAt(node: NodeId): KvClient {
-    return this.env.driver.kv.wrap(() => this.env.at(node));
+    return this.env.driver.kv.wrap(() => this.env.at(node, this.#onFrame));
   }
 
   views(text: string): readonly ObservedNode[] {

@@ -7,6 +7,7 @@ import type { NodeId } from '../../base/brand.ts';
 import type { Call } from '../../client/call.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import type { FlightVerb, InFlightMessage } from '../../ops/cluster/trace/debugger.ts';
+import type { FrameListener } from '../../store/net/frame-tap.ts';
 import type { FlightGate } from '../sim/machine/flights.ts';
 
 export interface VirtualControls {
@@ -29,8 +30,11 @@ export interface ScenarioEnvironment {
   /** Absent on real processes. */
   readonly virtual?: VirtualControls;
   readonly driver: ClusterDriver;
-  /** Calls one node, once. The node does not forward to the leader. */
-  at(node: NodeId): Call;
+  /**
+   * Calls one node, once. The node does not forward to the leader. `onFrame` gets the text of the
+   * request and of its reply.
+   */
+  at(node: NodeId, onFrame?: FrameListener): Call;
   /** Lets real or virtual time pass until the promise `work` settles, and returns its result. */
   run<T>(work: Promise<T>): Promise<T>;
   pass(ms: number): Promise<void>;
@@ -54,6 +58,11 @@ export interface ScenarioClusterSpec {
    * entry, as in the paper.
    */
   readonly isBare?: boolean;
+  /**
+   * In virtual time: faults of clients can be injected, and they affect the calls of `at`, as on
+   * real processes. Each node counts the lost replies by itself, so scenarios do not offer this.
+   */
+  readonly hasClientFaults?: boolean;
 }
 
 export type ScenarioEnvironmentFactory = (

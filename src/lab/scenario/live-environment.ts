@@ -4,9 +4,11 @@ import type { NodeId } from '../../base/brand.ts';
 import { realClock } from '../../base/clock.ts';
 import { RpcError } from '../../base/errors.ts';
 import type { Call } from '../../client/call.ts';
-import { dialNode } from '../../client/dial.ts';
+import { createNodeDialer, dialNode } from '../../client/dial.ts';
 import { callOnce } from '../../ops/cluster/call-once.ts';
 import type { ClusterDriver, ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
+import { REAL_DIAL_HOST } from '../../store/net/connect.ts';
+import { type FrameListener, tapFrames } from '../../store/net/frame-tap.ts';
 import type { ScenarioEnvironment } from './environment.ts';
 
 const POLL_MS = 20;
@@ -29,13 +31,14 @@ export class LiveEnvironment implements ScenarioEnvironment {
     this.#options = options;
   }
 
-  at(node: NodeId): Call {
+  at(node: NodeId, onFrame?: FrameListener): Call {
+    const dial = onFrame ? createNodeDialer(tapFrames(REAL_DIAL_HOST, onFrame)) : dialNode;
     return async (method, params, options) => {
       const url = this.driver.status().nodes.find(({ id }) => id === node)?.url;
       if (url === undefined) {
         throw new RpcError('NO_QUORUM', { detail: `There is no node ${node}.` });
       }
-      return callOnce(dialNode, realClock, { url, token: this.#options.token })(
+      return callOnce(dial, realClock, { url, token: this.#options.token })(
         method,
         params,
         options,

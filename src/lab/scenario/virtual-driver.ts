@@ -60,6 +60,11 @@ const KINDS: Readonly<Record<RaftEvent['type'], ClusterEventKind>> = {
   repair: 'log',
 };
 
+interface VirtualDriverOptions {
+  readonly cutsInFlight: boolean;
+  readonly hasClientFaults: boolean;
+}
+
 export class VirtualDriver implements ClusterDriver {
   readonly kv: KvClient;
   readonly #handlers: ActionHandlers = {
@@ -71,7 +76,7 @@ export class VirtualDriver implements ClusterDriver {
     elections: ({ node }) => this.#campaign(node),
     'member-changes': (action) => this.#changeMembers(action),
   };
-  readonly actionGroups: readonly ActionGroup[] = groupsOf(this.#handlers);
+  readonly actionGroups: readonly ActionGroup[];
   readonly #cluster: SimCluster;
   readonly #host: VirtualFaultHost;
   readonly #faults: FaultController;
@@ -87,9 +92,14 @@ export class VirtualDriver implements ClusterDriver {
   constructor(
     cluster: SimCluster,
     kv: KvClient,
-    onChange: () => void = () => {},
-    cutsInFlight = false,
+    onChange: () => void,
+    { cutsInFlight, hasClientFaults }: VirtualDriverOptions,
   ) {
+    if (hasClientFaults) {
+      this.#handlers = { ...this.#handlers, 'client-faults': (action) => this.#runFault(action) };
+    }
+
+    this.actionGroups = groupsOf(this.#handlers);
     this.#onChange = onChange;
     this.kv = kv;
     this.#cluster = cluster;

@@ -15,6 +15,7 @@ import type { ClusterClient } from '../../client/cluster-client.ts';
 import { callOnce } from '../../ops/cluster/call-once.ts';
 import { type FlightVerb, isAuxiliary } from '../../ops/cluster/trace/debugger.ts';
 import { StateHasher } from '../../store/kv/state-hash.ts';
+import type { FrameListener } from '../../store/net/frame-tap.ts';
 import type { Replica } from '../../store/replica/replica.ts';
 import { frequentSnapshotPolicy } from '../../store/replica/snapshotter.ts';
 import type { TraceRecord } from '../../store/replica/trace.ts';
@@ -68,6 +69,8 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
   readonly #cluster: SimCluster;
   readonly #machine: ClientMachine;
   readonly #client: ClusterClient;
+  /** The token of `at`. Faults of clients do not affect the admin token. */
+  readonly #directToken: string;
   /**
    * Counts the events that a command may be waiting for. After each, virtual time pauses so that it
    * can continue.
@@ -75,7 +78,9 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
   #changes = 0;
   readonly #servers = new WeakMap<Replica, VirtualServer>();
 
-  constructor({ nodes, snapshotEntries, isBare = false }: ScenarioClusterSpec, seed = SEED) {
+  constructor(shape: ScenarioClusterSpec, seed = SEED) {
+    const { nodes, snapshotEntries, isBare = false, hasClientFaults = false } = shape;
+    this.#directToken = hasClientFaults ? SIM_TOKENS.client : SIM_TOKENS.admin;
     this.hasSessions = !isBare;
     this.#cluster = new SimCluster({
       random: createSeededRandom(seed),
@@ -126,7 +131,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
       () => {
         this.#changes += 1;
       },
-      isBare,
+      { cutsInFlight: isBare, hasClientFaults },
     );
   }
 
@@ -312,9 +317,10 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
     return this.now;
   }
 
-  at(node: NodeId): Call {
-    const { dial, runtime } = this.#machine;
-    const call = callOnce(dial, runtime.clock, { url: simUrlOf(node), token: SIM_TOKENS.admin });
+  at(node: NodeId, onFrame?: FrameListener): Call {
+    const dial = onFrame ? this.#machine.tappedDialer(onFrame) : this.#machine.dial;
+    const target = { url: simUrlOf(node), token: this.#directToken };
+    const call = callOnce(dial, this.#machine.runtime.clock, target);
     return (method, params, options) => this.#withLatency(() => call(method, params, options));
   }
 

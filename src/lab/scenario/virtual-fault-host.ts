@@ -2,7 +2,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { EndedFault, NodeProcessState } from '../../ops/cluster/driver.ts';
 import { addEndedFaults, findEndedFaults } from '../../ops/cluster/faults/ended-faults.ts';
-import type { FaultHost } from '../../ops/cluster/faults/fault-controller.ts';
+import type { ClientFaultSupport, FaultHost } from '../../ops/cluster/faults/fault-controller.ts';
 import {
   combineActiveFaultRules,
   EMPTY_LEDGER,
@@ -67,6 +67,10 @@ export class VirtualFaultHost implements FaultHost {
     return 'in the middle of its log';
   }
 
+  async clientFaultSupport(): Promise<ClientFaultSupport> {
+    return 'selective';
+  }
+
   async read(): Promise<FaultLedger> {
     return this.ledger;
   }
@@ -92,6 +96,7 @@ export class VirtualFaultHost implements FaultHost {
     );
 
     for (const node of this.#cluster.nodes.values()) {
+      node.setClientRules((rules.clients ?? []).map((rule) => ({ ...rule, until: null })));
       const mine = ({ node: id }: { readonly node: NodeId | '*' }): boolean => id === node.id;
       const disks = rules.disks.filter(mine);
       const slow = disks.map(({ slowMs }) => slowMs).filter(([, max]) => max > 0);

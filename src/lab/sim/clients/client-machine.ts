@@ -10,6 +10,7 @@ import { MemberRoutes } from '../../../ops/cluster/member-routes.ts';
 import type { SessionRequestId } from '../../../store/kv/commands.ts';
 import { unreachableNode } from '../../../store/net/connect.ts';
 import { describeConnectError } from '../../../store/net/connect-problem.ts';
+import { type FrameListener, tapFrames } from '../../../store/net/frame-tap.ts';
 import type { AccessToken } from '../../../store/net/handshake-authenticator.ts';
 import { isCancellation } from '../../../store/wire/cancellation.ts';
 import { SimClock } from '../machine/clock.ts';
@@ -80,6 +81,12 @@ export class ClientMachine {
         detail: `cannot reach ${options.url}: it runs on a foreign folder`,
       });
     };
+  }
+
+  /** Returns a dialer of direct connections that pass the text of their frames to `onFrame`. */
+  tappedDialer(onFrame: FrameListener): NodeDialer {
+    const host = this.#cluster.network.ports.dialHostOf(this.simProcess);
+    return withTap(createNodeDialer(tapFrames(host, onFrame)), this.#reportAttempts);
   }
 
   readonly #reportAttempts: RequestTap = (node, send) => (method, params, timeoutMs) => {
