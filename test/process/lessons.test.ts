@@ -4,11 +4,13 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { RPC_LESSON } from '../../src/lab/lesson/lessons/rpc.ts';
 import { LESSONS } from '../../src/lab/lesson/lessons.ts';
 import { startScenarioCluster } from '../../src/lab/scenario/live-cluster.ts';
 import { listClusters, stopCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { choosing, learn } from '../support/learner.ts';
 import { PtyScreen } from '../support/pty-screen.ts';
+import { expectRpcOutcomes, predictRpc } from '../support/rpc-lesson.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { type CommandRun, runCommand } from './run-command.ts';
 
@@ -55,6 +57,17 @@ describe('a lesson on real nodes', () => {
       }
     },
   );
+
+  it.runIf(RUNS_FULL_SEARCHES)('rpc shows the frames that real nodes have exchanged', async () => {
+    const shape = { nodes: RPC_LESSON.nodes, snapshotEntries: null };
+    const world = await startScenarioCluster(shape, new AbortController().signal);
+    try {
+      const { pages } = await learn(RPC_LESSON, world, { react: predictRpc });
+      await expectRpcOutcomes(pages, world);
+    } finally {
+      await world.close();
+    }
+  });
 
   it('prints one JSON document with --answers, and is then listed as done', async () => {
     const { exit, out, err } = await runLearn('stale-read --json --answers c,a,300 --lang zh');

@@ -8,7 +8,7 @@ import {
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { LESSON_FAQ_ENTRIES } from '../../ops/explain/lesson-topics.ts';
 import type { Lesson } from '../lesson/lesson.ts';
-import { LESSONS } from '../lesson/lessons.ts';
+import { EXERCISE_NUMBERS, LESSONS, lessonNumber } from '../lesson/lessons.ts';
 import { isLessonStarted } from '../lesson/progress.ts';
 import { type BilingualText, bilingual, type LessonLanguage } from '../lesson/text.ts';
 import type { LessonProgressStore } from './lesson-progress-store.ts';
@@ -39,20 +39,20 @@ export function formatLessonMenu(
   language: LessonLanguage,
 ): readonly string[] {
   const names = Math.max(...LESSONS.map(({ name }) => name.length));
-  const line = (i: number, name: string, text: string): string =>
-    `${String(i + 1).padStart(2)} ${name.padEnd(names)}  ${text}`;
-  const lessons = LESSONS.map((lesson, i) => {
+  const line = (number: number | undefined, name: string, text: string): string =>
+    `${String(number).padStart(2)} ${name.padEnd(names)}  ${text}`;
+  const lessons = LESSONS.map((lesson) => {
     const state = stateOf(lesson, progress, language);
     const summary = lesson.summary[language];
     return line(
-      i,
+      lessonNumber(lesson),
       lesson.name,
       state === NEW[language] ? summary : `${summary} (${state.replace(/^\S+ /, '')})`,
     );
   });
 
   const exercises = EXERCISES.map((name, i) =>
-    line(LESSONS.length + i, name, EXERCISE_SUMMARIES[name][language]),
+    line(EXERCISE_NUMBERS[i], name, EXERCISE_SUMMARIES[name][language]),
   );
 
   return [LESSONS_HEAD[language], ...lessons, '', EXERCISES_HEAD[language], ...exercises, ''];
@@ -60,7 +60,7 @@ export function formatLessonMenu(
 
 /** Finds an exercise by its name or by its number in the menu. */
 export const findExercise = (word: string): string | undefined =>
-  EXERCISES.find((name, i) => name === word || String(LESSONS.length + i + 1) === word);
+  EXERCISES.find((name, i) => name === word || String(EXERCISE_NUMBERS[i]) === word);
 
 export function formatLessonList(
   progress: LessonProgressStore,
@@ -69,11 +69,12 @@ export function formatLessonList(
   const names = Math.max(...LESSONS.map(({ name }) => name.length));
   const states = LESSONS.map((lesson) => stateOf(lesson, progress, language));
   const widest = Math.max(...states.map(measureTextWidth));
+  const numbers = LESSONS.map((lesson) => String(lessonNumber(lesson)).padStart(2));
   return LESSONS.flatMap(({ name, title, summary, nodes }, i) => [
-    `${i + 1} ${name.padEnd(names)}  ${padEndToWidth(states[i] ?? '', widest)}  ${title[language]} (${sizeOf(nodes)[language]})`,
-    ...wrapMultilingualText(summary[language], MAX_CELLS, '').map((line) => `    ${line}`),
+    `${numbers[i]} ${name.padEnd(names)}  ${padEndToWidth(states[i] ?? '', widest)}  ${title[language]} (${sizeOf(nodes)[language]})`,
+    ...wrapMultilingualText(summary[language], MAX_CELLS, '').map((line) => `     ${line}`),
     ...LESSON_FAQ_ENTRIES.filter(({ lesson }) => lesson === name).map(
-      ({ question }) => `    ? ${question[language]}`,
+      ({ question }) => `     ? ${question[language]}`,
     ),
   ]);
 }

@@ -5,6 +5,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import { parseElectionReason } from '../../base/text/election-reason.ts';
 import type { ClusterEvent, ClusterStatus } from '../../ops/cluster/driver.ts';
+import type { TappedFrame } from '../../store/net/frame-tap.ts';
 import type { RaftEvent } from '../../store/raft/messages.ts';
 
 /** `from` and `to` are in milliseconds, on the same clock as the events. */
@@ -40,6 +41,7 @@ export class LessonFacts {
   readonly #fill: (text: string) => string;
   readonly #events: ClusterEvent[] = [];
   readonly #done: ExecutedLessonStatement[] = [];
+  readonly #frames: TappedFrame[] = [];
   readonly #notes = new Map<string, number>();
   readonly #words = new Map<string, readonly string[]>();
 
@@ -58,6 +60,15 @@ export class LessonFacts {
 
   addDone(done: ExecutedLessonStatement): void {
     this.#done.push(done);
+  }
+
+  addFrame(frame: TappedFrame): void {
+    this.#frames.push(frame);
+  }
+
+  /** What the statements with `at` have sent and received, oldest first. */
+  get frames(): readonly TappedFrame[] {
+    return this.#frames;
   }
 
   get status(): ClusterStatus {
@@ -84,11 +95,10 @@ export class LessonFacts {
   answer(words: string): string | null {
     const done = this.statement(words);
     if (done === null) return null;
-    // `finish NAME` prints the name before each line.
+    // `finish NAME` and `retry NAME` print the name before each line.
     const [verb, name] = done.statement.split(' ');
-    return done.lines
-      .map((line) => (verb === 'finish' ? line.slice(`${name}: `.length) : line))
-      .join(' ');
+    const isNamed = verb === 'finish' || verb === 'retry';
+    return done.lines.map((line) => (isNamed ? line.slice(`${name}: `.length) : line)).join(' ');
   }
 
   /**

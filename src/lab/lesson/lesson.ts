@@ -19,6 +19,7 @@ export const LESSON_NAMES = [
   'joint-consensus',
   'fencing-token',
   'skip-list',
+  'rpc',
 ] as const;
 export type LessonName = (typeof LESSON_NAMES)[number];
 
@@ -72,6 +73,8 @@ interface StepOf<Type extends string> {
   readonly type: Type;
   readonly text: BilingualText;
   readonly scene?: LessonConsoleView;
+  /** A still drawing below the text of the step's page. */
+  readonly drawing?: (facts: LessonFacts) => LessonDrawing;
 }
 
 export type LessonExplainStep = StepOf<'explain'>;

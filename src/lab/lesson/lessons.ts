@@ -10,6 +10,7 @@ import { RAFT_FIGURE_8_LESSON } from './lessons/figure-8.ts';
 import { FIRST_ELECTION_LESSON } from './lessons/first-election.ts';
 import { JOINT_CONSENSUS_LESSON } from './lessons/joint-consensus.ts';
 import { MINORITY_WRITE_LESSON } from './lessons/minority-write.ts';
+import { RPC_LESSON } from './lessons/rpc.ts';
 import { SKIP_LIST_LESSON } from './lessons/skip-list.ts';
 import { SPLIT_VOTE_LESSON } from './lessons/split-vote.ts';
 import { STALE_READ_LESSON } from './lessons/stale-read.ts';
@@ -24,12 +25,24 @@ export const LESSONS: readonly Lesson[] = [
   JOINT_CONSENSUS_LESSON,
   FENCING_TOKEN_LESSON,
   SKIP_LIST_LESSON,
+  RPC_LESSON,
 ];
+
+/** `learn 10` to `learn 12` open the exercises, so the numbers of the lessons skip these. */
+export const EXERCISE_NUMBERS: readonly number[] = [10, 11, 12];
+
+/** The number under which the lists show a lesson, and which `learn` accepts instead of its name. */
+export function lessonNumber(lesson: Lesson): number {
+  const place = LESSONS.indexOf(lesson) + 1;
+  return place < Math.min(...EXERCISE_NUMBERS) ? place : place + EXERCISE_NUMBERS.length;
+}
 
 /** `others` are further valid words to suggest. */
 export function findLesson(word: string, others: readonly string[] = []): Lesson {
   const wanted = word.toLowerCase();
-  const found = LESSONS.find(({ name }, i) => name === wanted || String(i + 1) === wanted);
+  const found = LESSONS.find(
+    (each) => each.name === wanted || String(lessonNumber(each)) === wanted,
+  );
   if (found !== undefined) return found;
   const names = LESSONS.map(({ name }) => name);
   const [topic] = findLessonFaqEntries(word);

@@ -72,7 +72,9 @@ export class LessonPartRunner {
         leader === null ? null : this.#nodeOf(leader),
         START_TIMEOUT_MS,
       );
-      this.#interpreter.enter(new ScenarioContext(this.#env, this.#names));
+      this.#interpreter.enter(
+        new ScenarioContext(this.#env, this.#names, (frame) => this.facts.addFrame(frame)),
+      );
       this.#prepared = {
         leader: driver.status().leader,
         newest: newestVisibleLogIndex(driver.status()),

@@ -4,6 +4,7 @@
  */
 import { Cast } from '../scenario/cast.ts';
 import type { ScenarioEnvironment } from '../scenario/environment.ts';
+import type { LessonDrawing } from './figure.ts';
 import type { LessonActualOutcome } from './lesson.ts';
 import {
   type ChoicePredictionStep,
@@ -332,11 +333,7 @@ export class LessonRun {
     this.#page(step, { kind: 'busy' });
     for await (const figure of step.play(this.#play())) {
       this.#start.signal.throwIfAborted();
-      const rows = (this.#start.language === 'zh' ? figure.zh : undefined) ?? figure.rows;
-      this.#book.write({
-        figure: { rows, caption: figure.caption },
-        caption: this.#say(figure.caption),
-      });
+      this.#book.write(this.#showDrawing(figure));
     }
 
     this.#book.write({ kind: 'done' });
@@ -385,7 +382,19 @@ export class LessonRun {
     step: LessonStep,
     fields: Omit<Fields, 'words'> & { readonly words?: BilingualText },
   ): void {
-    this.#turnPage({ words: step.text, scene: step.scene ?? null, ...fields });
+    const drawn = step.drawing && this.#showDrawing(step.drawing(this.#runner.facts));
+    this.#turnPage({ words: step.text, scene: step.scene ?? null, ...drawn, ...fields });
+  }
+
+  #showDrawing({
+    rows,
+    zh = rows,
+    caption,
+  }: LessonDrawing): Pick<LessonPage, 'figure' | 'caption'> {
+    return {
+      figure: { rows: this.#start.language === 'zh' ? zh : rows, caption },
+      caption: this.#say(caption),
+    };
   }
 
   #turnPage({ words, ...fields }: Fields): void {

@@ -16,7 +16,7 @@ type Term = readonly [
 
 export const GLOSSARY: readonly Term[] = [
   [
-    'leader election|electing|request vote|requestvote|vote|votes|voting',
+    'leader election|electing|request vote|requestvote|vote|votes|voting|领导者选举|选举',
     'A follower that hears no leader for an election timeout raises its term and asks all voters for their votes (RequestVote). Each voter grants one vote per term, and the candidate with a majority leads (§5.2).',
     'lesson first-election',
   ],
@@ -96,9 +96,9 @@ export const GLOSSARY: readonly Term[] = [
     'scenario transfer',
   ],
   [
-    'log replication|replication|log|log entry|entry|replicated log',
+    'log replication|replication|log|log entry|entry|replicated log|日志复制|复制',
     'The leader appends each write to its log as an entry with an index and a term, and sends it to all followers. It answers the client once the entry is committed and applied (§5.3).',
-    'scenario catch-up',
+    'lesson minority-write',
     'To follow a real write, type put x 1 in the console, and then press J.',
   ],
   [
@@ -226,6 +226,12 @@ export const GLOSSARY: readonly Term[] = [
     'The cluster makes progress while a majority of the voters runs and can communicate. Safety never depends on timing, but availability does (§5.6).',
     'lesson cap',
   ],
+  [
+    'RPC|remote procedure call|JSON-RPC|远程过程调用',
+    'A remote procedure call looks like a local call, but travels as a message: clients send JSON-RPC, and nodes send each other RequestVote and AppendEntries (§5.1). If its reply is lost, the caller cannot know whether it has run (§8).',
+    'lesson rpc',
+    'To see the calls between the nodes, press m in the console.',
+  ],
 ];
 
 const LISTS = ['topic', 'glossary'];
@@ -237,9 +243,11 @@ const LISTS = ['topic', 'glossary'];
 function normalize(text: string): string {
   const words = text.toLowerCase().split(/[^\p{L}\p{N}]+/u);
   const keywords = words.filter(
-    (word) => !['what', 'is', 'are', 'a', 'an', 'the', 'property', 'rpc'].includes(word),
+    (word) => !['', 'what', 'is', 'are', 'a', 'an', 'the', 'property'].includes(word),
   );
+  // `AppendEntries RPC` asks about AppendEntries.
   return keywords
+    .filter((word) => word !== 'rpc' || keywords.length === 1)
     .map((word) => word.replace(/s$/, ''))
     .join('')
     .replace(/s$/, '');
@@ -258,7 +266,8 @@ export function explainTerm(question: string): readonly string[] | null {
   );
   if (term === undefined) return null;
   const [, text, demo, advice] = term;
-  const command = demo.replace(/^lesson/, 'learn');
+  const language = /\p{sc=Han}/u.test(question) ? ' --lang zh' : '';
+  const command = demo.replace(/^lesson (.*)/, `learn $1${language}`);
   return [text, `To see it: raftkv-tui ${command}`, ...(advice === undefined ? [] : [advice])];
 }
 

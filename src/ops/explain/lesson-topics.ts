@@ -22,7 +22,7 @@ export const LESSON_FAQ_ENTRIES: readonly LessonFaqEntry[] = [
     'first-election',
     'Which node becomes leader after a crash?',
     '崩溃之后哪个节点成为领导者？',
-    'election failover heartbeat dies',
+    'election failover heartbeat dies 领导者选举',
   ),
   topic(
     'first-election',
@@ -52,7 +52,7 @@ export const LESSON_FAQ_ENTRIES: readonly LessonFaqEntry[] = [
     'minority-write',
     'What happens to a write in a minority?',
     '少数派中的写入会怎样？',
-    'partition isolated leader',
+    'partition isolated leader log replication 日志复制',
   ),
   topic(
     'stale-read',
@@ -89,6 +89,12 @@ export const LESSON_FAQ_ENTRIES: readonly LessonFaqEntry[] = [
     'How does a skip list find a key?',
     '跳表怎样找到一个键？',
     'search tree comparisons data structure',
+  ),
+  topic(
+    'rpc',
+    'How do clients and nodes talk to each other?',
+    '客户端和节点之间怎样通信？',
+    'remote procedure call json-rpc websocket protocol stub serialization 远程过程调用',
   ),
 ];
 

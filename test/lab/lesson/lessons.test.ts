@@ -14,7 +14,9 @@ import {
   type LessonStep,
   type NumberPredictionStep,
 } from '../../../src/lab/lesson/lesson.ts';
+import { SKIP_LIST_LESSON } from '../../../src/lab/lesson/lessons/skip-list.ts';
 import { LESSONS } from '../../../src/lab/lesson/lessons.ts';
+import { INITIAL_LESSON_PROGRESS } from '../../../src/lab/lesson/progress.ts';
 import type { LessonPage } from '../../../src/lab/lesson/shown.ts';
 import type { BilingualText } from '../../../src/lab/lesson/text.ts';
 import { parseScenarioCondition } from '../../../src/lab/scenario/condition.ts';
@@ -125,7 +127,10 @@ describe.each(LESSONS)('the lesson $name', (lesson) => {
       lesson.name === 'skip-list' ? [] : [1 + (LESSONS.indexOf(lesson) % 2)],
     ),
   )('completes with seed %i, and every page fits', async (seed) => {
-    const env = await VirtualEnvironment.open({ nodes: lesson.nodes, snapshotEntries: null }, seed);
+    const env = await VirtualEnvironment.open(
+      { nodes: lesson.nodes, snapshotEntries: null, hasClientFaults: true },
+      seed,
+    );
     const language = seed % 2 === 0 ? 'zh' : 'en';
     const { pages, progress } = await learn(lesson, env, { react: choosing(seed - 1), language });
     const outcomes = pages.filter(({ kind }) => kind === 'outcome');
@@ -156,6 +161,20 @@ describe.each(LESSONS)('the lesson $name', (lesson) => {
     expect(pages.at(-1)).toMatchObject({ kind: 'end', remember: lesson.remember[language] });
     expect(progress.at(-1)).toMatchObject({ done: true, part: 0, step: 0 });
   });
+});
+
+it.each([
+  ['from its first page', 0],
+  ['at the question', 3],
+])('keeps the skip list in sight while it asks about it, if it starts %s', async (_, step) => {
+  const env = await VirtualEnvironment.open({ nodes: 1, snapshotEntries: null });
+  const lesson = { ...SKIP_LIST_LESSON, parts: SKIP_LIST_LESSON.parts.slice(0, 1) };
+  const progress = { ...INITIAL_LESSON_PROGRESS, step };
+  const { pages } = await learn(lesson, env, { react: choosing(0), progress });
+  const shown = pages.find(({ kind }) => kind === 'guess') ?? expect.fail('it asks no question');
+  const rows = renderLessonPane({ shown, typed: '', folded: false }, 80, 20, UTF8_GLYPHS);
+  expect(rows.map(plainText).join('\n')).toMatch(/_ comparisons.*L0 >ant.*>yak/s);
+  expectToFit(shown);
 });
 
 function expectToFit(shown: LessonPage): void {

@@ -35,6 +35,23 @@ describe('the glossary', () => {
     expect(why(question)).toMatch(/\)\. To see it: raftkv-tui (learn|scenario) /);
   });
 
+  it.each([
+    ['RPC', 'rpc'],
+    ['What is an RPC?', 'rpc'],
+    ['json-rpc', 'rpc'],
+    ['RequestVote RPC', 'first-election'],
+    ['log replication', 'minority-write'],
+    ['领导者选举', 'first-election --lang zh'],
+    ['日志复制', 'minority-write --lang zh'],
+    ['远程过程调用', 'rpc --lang zh'],
+  ])('leads from why %s to its lesson, also without a cluster', (question, lesson) => {
+    expect(explainTerm(question)?.[1]).toBe(`To see it: raftkv-tui learn ${lesson}`);
+  });
+
+  it('takes no term for an empty question', () => {
+    expect(explainTerm('')).toBeNull();
+  });
+
   it('gives each term two sentences, a lesson or scenario that exists, and names of its own', () => {
     for (const [names, text, demo] of GLOSSARY) {
       const [kind, name = ''] = demo.split(' ');

@@ -59,17 +59,20 @@ async function keysOf({ env, facts }: LessonAnimationContext): Promise<SkipListD
 /** The last key but one takes a long search, but is not the end of the list. */
 const targetOf = (keys: readonly string[]): string => keys.at(-2) ?? '';
 
-async function* animateBuild(play: LessonAnimationContext): AsyncGenerator<LessonDrawing, void> {
-  const list = await keysOf(play);
+function drawList(list: SkipListDrawing): LessonDrawing {
   const { height } = list;
   const count = list.keys.length;
-  yield {
+  return {
     rows: list.draw(),
     caption: bilingual(
       `${count} keys on ${height} levels. L0 has all keys in order, and each higher level skips most of them.`,
       `${count} 个键，${height} 层。L0 按顺序包含全部键，越往上的层跳过的键越多。`,
     ),
   };
+}
+
+async function* animateBuild(play: LessonAnimationContext): AsyncGenerator<LessonDrawing, void> {
+  yield drawList(await keysOf(play));
 }
 
 async function* animateSearch(play: LessonAnimationContext): AsyncGenerator<LessonDrawing, void> {
@@ -153,6 +156,7 @@ const SEARCH: LessonPart = {
       ),
       unit: bilingual('comparisons', '次比较'),
       most: 1_000,
+      drawing: (facts) => drawList(new SkipListDrawing(facts.saved('keys'))),
     },
     {
       type: 'watch',
