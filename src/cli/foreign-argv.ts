@@ -24,15 +24,27 @@ const GLOBALS_WITH_VALUE = globalWords(true);
 const BARE_GLOBALS = globalWords(false);
 const SKIP_VERIFY = '--insecure-skip-tls-verify';
 
+/** Repeats a command line of `watch` with its key and its own flags. */
+function formatWatch(argv: readonly string[]): string {
+  const { given, positional, spec } = readArgvPosition(argv);
+  const flags = listFlags(spec?.flags ?? {}).flatMap(({ key, kind, name }) =>
+    given.filter((each) => each.key === key).map(({ text }) => [name, kind === null || text]),
+  );
+
+  const hasTarget = positional.length > 0 || given.some(({ key }) => key === 'prefix');
+  const args = hasTarget ? positional : ['KEY'];
+  return formatCommand(argvTargetOf(given), 'watch', args, Object.fromEntries(flags));
+}
+
 /**
  * Translates a redis-cli or etcdctl command line into one of this program. Null if it belongs to
  * neither tool. Throws a UsageError for a command without an equivalent, or with two meanings.
  */
 export function translateRedisEtcdArgv(argv: readonly string[]): readonly string[] | null {
-  const target = argvTargetOf(readArgvPosition(argv).given);
   if (argv[0] === 'watch' && argv.indexOf('--') > 1) {
+    const watch = formatWatch(argv.slice(0, argv.indexOf('--')));
     throw new UsageError('watch cannot run a program', {
-      next: `use a pipe: ${formatCommand(target, 'watch KEY')} | ${USER_SHELL.forEachLine('COMMAND')}`,
+      next: `use a pipe: ${watch} | ${USER_SHELL.forEachLine('COMMAND')}`,
     });
   }
 
@@ -42,6 +54,7 @@ export function translateRedisEtcdArgv(argv: readonly string[]): readonly string
     return argv.map((text) => (text === `${SKIP_VERIFY}=true` ? SKIP_VERIFY : text));
   }
 
+  const target = argvTargetOf(readArgvPosition(argv).given);
   const globals: string[] = [];
   const typed: string[] = [];
   for (let i = 0; i < argv.length; i += 1) {

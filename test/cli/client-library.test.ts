@@ -51,6 +51,17 @@ describe('RaftKvClient.local without a cluster that runs', () => {
     expect(await problem()).toBe("There is no cluster 'default'. Start one with: raftkv-tui start");
   });
 
+  it('advises its own option for the clusters that exist, and no flag for a folder', async () => {
+    const home = join(folder, 'elsewhere');
+    await makeCluster(home, 'demo');
+    expect(await problem({ home })).toContain(
+      "Existing clusters: demo (use the option { cluster: 'NAME' }).",
+    );
+
+    // The working directory has a folder named docs.
+    expect(await problem({ home, cluster: 'docs' })).not.toContain('--cluster ./docs');
+  });
+
   it('tells how to start the one that is stopped', async () => {
     const home = join(folder, 'elsewhere');
     await makeCluster(home, 'demo');

@@ -617,7 +617,14 @@ describe('habits of etcdctl and redis-cli', () => {
     ['-h 10.0.0.7 get app/a', 2, '--url ws://HOST:PORT'],
     ['ping', 0, 'leads'],
     ['del app/*', 3, 'raftkv-tui del --prefix app/'],
-    ['watch app/a -- echo hi', 2, 'use a pipe'],
+    ['watch app/a -- echo hi', 2, 'use a pipe: raftkv-tui watch app/a | '],
+    ['watch --prefix app/ -- cmd a', 2, 'use a pipe: raftkv-tui watch --prefix app/ | '],
+    [
+      'watch --cluster demo --previous --prefix=a&b --limit 2 -- cmd a',
+      2,
+      "raftkv-tui watch --prefix 'a&b' --previous --limit 2 --cluster demo | ",
+    ],
+    ['watch --previous -- cmd a', 2, 'use a pipe: raftkv-tui watch KEY --previous | '],
   ])('answers %s', async (line, exit, text) => {
     const cluster = fakeCluster();
     await cluster.kv.put('app/a', '1');

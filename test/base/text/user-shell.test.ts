@@ -43,6 +43,6 @@ it('on Windows, advises PowerShell to unset a variable and to act on each change
     };`);
   expect(advice).toEqual({
     unset: expect.stringMatching(/: \$env:RAFTKV_HOME = \$null$/),
-    watch: 'use a pipe: raftkv-tui watch KEY | ForEach-Object { COMMAND }',
+    watch: 'use a pipe: raftkv-tui watch k | ForEach-Object { COMMAND }',
   });
 });

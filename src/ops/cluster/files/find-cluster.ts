@@ -23,6 +23,8 @@ export interface ClusterSelector {
   readonly home?: string | undefined;
   /** Name of the cluster. Default: `default`. */
   readonly name?: string;
+  /** Whether a program has chosen it with the client's option `cluster`, and so has no flags. */
+  readonly isOption?: true;
 }
 
 export function resolveClustersHome(which: ClusterSelector): string {
@@ -30,7 +32,8 @@ export function resolveClustersHome(which: ClusterSelector): string {
 }
 
 export function resolveClusterDir(which: ClusterSelector): string {
-  return clusterDirPath(resolveClustersHome(which), which.name ?? DEFAULT_CLUSTER_NAME);
+  const name = which.name ?? DEFAULT_CLUSTER_NAME;
+  return clusterDirPath(resolveClustersHome(which), name, which.isOption);
 }
 
 /**
@@ -76,7 +79,8 @@ const MAX_NAMED = 5;
 
 async function unknownCluster(which: ClusterSelector): Promise<string> {
   const name = which.name ?? DEFAULT_CLUSTER_NAME;
-  const hint = name === DEFAULT_CLUSTER_NAME ? '' : folderHint(name);
+  const hint = name === DEFAULT_CLUSTER_NAME || which.isOption ? '' : folderHint(name);
+  const choice = which.isOption ? "use the option { cluster: 'NAME' }" : '--cluster NAME';
 
   // The error message for an unknown cluster lists other names. It lists none if the folder with
   // all clusters cannot be read.
@@ -87,7 +91,7 @@ async function unknownCluster(which: ClusterSelector): Promise<string> {
   const here =
     others.length === 0
       ? ''
-      : ` Existing clusters: ${others.slice(0, MAX_NAMED).join(', ')}${more} (--cluster NAME).`;
+      : ` Existing clusters: ${others.slice(0, MAX_NAMED).join(', ')}${more} (${choice}).`;
 
   const guess =
     name === DEFAULT_CLUSTER_NAME || similar.length === 0

@@ -37,10 +37,11 @@ export function folderHint(name: string): string {
   return ` Write --cluster ${quoteForUserShell(`./${name}`)} to use the folder of that name.`;
 }
 
-export function clusterDirPath(home: string, name: string): string {
+/** `isOption`: the name is an option of the client, to which the advice of a flag does not apply. */
+export function clusterDirPath(home: string, name: string, isOption = false): string {
   if (!isClusterName(name)) {
     throw new ClusterError(
-      `'${name}' is not a valid cluster name: use 1 to 64 lower-case letters, digits, '_' or '-', starting with a letter or digit.${folderHint(name)}`,
+      `'${name}' is not a valid cluster name: use 1 to 64 lower-case letters, digits, '_' or '-', starting with a letter or digit.${isOption ? '' : folderHint(name)}`,
     );
   }
   return join(home, name);
