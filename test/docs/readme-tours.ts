@@ -10,6 +10,8 @@ export const README_TOURS: readonly (readonly TourStep[])[] = [
     { inputs: [':put color red', 'Enter'], texts: ['color=red', 'J its journey'] },
     { inputs: ['J'], texts: ['▲ committed', '3 of 5'] },
     { inputs: ['Esc'], texts: [': command'] },
+    { inputs: ['m'], texts: ['MESSAGES', 'AppendEntries'] },
+    { inputs: ['Esc'], texts: ['LEADER', 'color=red'] },
     { inputs: [':kill leader', 'Enter'], texts: ['4/5 up', 'leads'] },
     { inputs: ['P'], texts: ['STEP 1 OF'] },
     { inputs: ['Esc'], texts: ['LIVE'] },
@@ -21,6 +23,7 @@ export const README_TOURS: readonly (readonly TourStep[])[] = [
   ],
   [
     { inputs: ['npx raftkv-tui learn'], texts: ['first-election'] },
+    { inputs: ['npx raftkv-tui learn skip-list'], texts: ['LESSON The skip list'] },
     { inputs: ['npx raftkv-tui debug try-figure-8'], texts: ['GOAL 1 OF 4'] },
   ],
 ];
