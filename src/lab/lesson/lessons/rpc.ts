@@ -27,7 +27,7 @@ const LOCAL_LOOK: LessonPart = {
   steps: [
     {
       type: 'explain',
-      scene: 'overview',
+      scene: 'log',
       text: bilingual(
         "A program writes a key with await client.put('lesson:color', 'red'). That looks like any other function call, but the work is done by the leader, which is another process. This is a remote procedure call (RPC). The function put is only a stub: it sends a request, and waits for the reply.",
         "程序用 await client.put('lesson:color', 'red') 写入一个键。这看起来和普通的函数调用一样，但真正干活的是领导者，它是另一个进程。这就是远程过程调用（RPC）。函数 put 只是一个存根（stub）：它发出请求，然后等待答复。",
@@ -36,7 +36,7 @@ const LOCAL_LOOK: LessonPart = {
     {
       type: 'ask',
       id: 'request',
-      scene: 'overview',
+      scene: 'log',
       text: bilingual(
         'What does the client send to the leader for this call?',
         '为了这次调用，客户端会向领导者发送什么？',
@@ -70,7 +70,7 @@ const LOCAL_LOOK: LessonPart = {
     },
     {
       type: 'do',
-      scene: 'overview',
+      scene: 'log',
       text: bilingual(
         'We make this call, and record what crosses the connection to the leader.',
         '现在发起这次调用，并记录客户端与领导者的连接上传输的内容。',
@@ -80,7 +80,7 @@ const LOCAL_LOOK: LessonPart = {
     {
       type: 'compare',
       of: 'request',
-      scene: 'overview',
+      scene: 'log',
       text: bilingual('The request and its reply', '请求和答复'),
       drawing: (facts) =>
         drawFrames(
@@ -105,10 +105,10 @@ const LOCAL_LOOK: LessonPart = {
     },
     {
       type: 'explain',
-      scene: 'overview',
+      scene: 'log',
       text: bilingual(
-        "The nodes use RPC too. Before the leader replied, it sent the write to its followers with AppendEntries, and an election uses RequestVote. Here these requests and their replies are JSON-RPC notifications, which have no id. The console's key m shows them as they travel.",
-        '节点之间也使用 RPC。领导者在答复之前，先用 AppendEntries 把这次写入发给了跟随者；选举则使用 RequestVote。在这里，这些请求和它们的答复都是 JSON-RPC 通知，不带 id。在控制台中按 m 可以实时看到它们。',
+        'The nodes use RPC too. Before the leader replied, it sent the write to its followers with AppendEntries, and an election uses RequestVote. Here these requests and their replies are JSON-RPC notifications, which have no id. The view above shows them, and m opens it at any time.',
+        '节点之间也使用 RPC。领导者在答复之前，先用 AppendEntries 把这次写入发给了跟随者；选举则使用 RequestVote。在这里，这些请求和它们的答复都是 JSON-RPC 通知，不带 id。上方的视图画出了它们，随时按 m 都能打开这个视图。',
       ),
     },
   ],

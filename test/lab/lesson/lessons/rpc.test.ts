@@ -24,7 +24,8 @@ it('shows the text of a call, of a refusal, and of a retry that is applied once'
 it('shows the real names of the nodes on a cluster whose members have changed', async () => {
   const env = await open();
   const force = false;
-  await env.run(env.driver.act({ type: 'add-member', node: null, staysLearner: false, force }));
+  const voter = { node: null, address: null, out: null, staysLearner: false, force };
+  await env.run(env.driver.act({ type: 'add-member', ...voter }));
   await env.run(env.driver.act({ type: 'remove-member', node: asNodeId('n1'), force }));
   const { pages } = await learn(RPC_LESSON, env, { react: predictRpc });
   await expectRpcOutcomes(pages, env);
