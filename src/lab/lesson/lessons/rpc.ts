@@ -340,7 +340,6 @@ export const RPC_LESSON: Lesson = {
     '没有收到答复的远程调用可能已经生效。给写入编号，重试就不会重复执行。',
   ),
   nodes: 3,
-  showsKeys: true,
   minutes: 5,
   parts: [LOCAL_LOOK, FOLLOWER, LOST_REPLY],
 };
