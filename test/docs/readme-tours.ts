@@ -13,6 +13,8 @@ export const README_TOURS: readonly (readonly TourStep[])[] = [
     { inputs: [':kill leader', 'Enter'], texts: ['4/5 up', 'leads'] },
     { inputs: ['P'], texts: ['STEP 1 OF'] },
     { inputs: ['Esc'], texts: ['LIVE'] },
+    { inputs: ['m'], texts: ['WHAT HAPPENED'] },
+    { inputs: ['Esc'], texts: ['● LEADER'] },
     { inputs: ['u'], texts: ['5/5 up'] },
     { inputs: ['f'], texts: ['partition'] },
     { inputs: ['m'], texts: ['╳╳╳'] },
@@ -21,6 +23,7 @@ export const README_TOURS: readonly (readonly TourStep[])[] = [
   ],
   [
     { inputs: ['npx raftkv-tui learn'], texts: ['first-election'] },
+    { inputs: ['npx raftkv-tui learn skip-list'], texts: ['LESSON The skip list'] },
     { inputs: ['npx raftkv-tui debug try-figure-8'], texts: ['GOAL 1 OF 4'] },
   ],
 ];
