@@ -298,6 +298,10 @@ describe('a refusal', () => {
 
   it.each([
     ['count', 'range --count'],
+    ['drop n1 n2', 'to lose messages: link n1 n2 --drop 30%; to delete a key: del KEY'],
+    ['latency n1 n2 100ms', 'link n1 n2 --delay 100ms'],
+    ['slow n1', 'disk n1 --slow 50ms'],
+    ['crash n1', 'kill n1'],
     ['rm user:42', 'to delete a key: del user:42'],
     ['stop n1', 'to stop one node: kill n1'],
     ['down', 'keep their data: stop'],

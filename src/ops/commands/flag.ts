@@ -128,8 +128,17 @@ export function flagValuePlaceholder({ choices, placeholder, kind }: Flag): stri
   return choices?.join('|') ?? (placeholder ?? kind ?? '').toUpperCase();
 }
 
+/** Longer choices would widen every row of a help text, so they follow the flag's summary. */
+const MAX_CHOICES_LENGTH = 40;
+
+const hasLongChoices = (flag: Flag): boolean =>
+  flagValuePlaceholder(flag).length > MAX_CHOICES_LENGTH;
+
 export const formatFlag = (flag: NamedFlag): string =>
-  `--${flag.name} ${flagValuePlaceholder(flag)}`.trimEnd();
+  `--${flag.name} ${hasLongChoices(flag) ? 'CHOICE' : flagValuePlaceholder(flag)}`.trimEnd();
+
+export const describeFlag = (flag: Flag): string =>
+  hasLongChoices(flag) ? `${flag.summary}: ${flag.choices?.join(', ')}` : flag.summary;
 
 export interface GivenFlag {
   readonly key: string;

@@ -157,12 +157,14 @@ function positionOf(
       ? counted.slice(counted[2]?.text === '--isolate' ? 3 : 2)
       : counted;
 
-  const verb = command[0]?.text === 'fault' ? command.slice(1) : command;
+  const isHelp = command[0]?.text === 'help';
+  const subject = isHelp ? command.slice(1) : command;
+  const verb = subject[0]?.text === 'fault' ? subject.slice(1) : subject;
   const name = verb[0];
   const base = { repeated, words: verb, typed, from, flag: null, position: 0, flagsEnded: false };
   if (name === undefined) return { ...base, spec: null };
 
-  const spec = findCommandOrEquivalent(name.text, specs);
+  const spec = isHelp ? null : findCommandOrEquivalent(name.text, specs);
   return spec === null ? null : { ...base, spec, ...progress(spec, verb.slice(1)) };
 }
 
@@ -279,11 +281,12 @@ function commandCandidates(
   specs: readonly CommandSpec[],
 ): readonly CompletionCandidate[] {
   if (place.words.length > 0) return [];
+  const typed = place.typed.toLowerCase();
   const offered = place.repeated ? specs.filter((spec) => spec.action === undefined) : specs;
   const commands = offered.map((spec) => ({ text: spec.name, summary: spec.summary }));
   const own = withPrefix(
     place.from === 0 ? [...commands, { text: 'help', summary: 'Explain a command.' }] : commands,
-    place.typed,
+    typed,
   );
   if (own.length > 0) return own;
 
@@ -297,7 +300,7 @@ function commandCandidates(
     summary: '',
   }));
 
-  return withPrefix([...aliases, ...foreign], place.typed);
+  return withPrefix([...aliases, ...foreign], typed);
 }
 
 function withPrefix(

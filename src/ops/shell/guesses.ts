@@ -17,6 +17,8 @@ const REMOVE_CLUSTER: Answer = [
   'rm --cluster NAME',
 ];
 const DELETE_KEY: Answer = ['to delete a key', 'del $1'];
+const DELAY: Answer = ['to delay messages', 'link n1 n2 --delay 100ms'];
+const LOSE: Answer = ['to lose messages', 'link n1 n2 --drop 30%'];
 const SHELL: Answer = ['to open the shell', 'sh'];
 
 /**
@@ -29,6 +31,18 @@ export const COMMAND_GUESSES: readonly (readonly [names: RegExp, ...answers: Ans
     /^blame$/,
     ['in a terminal, the history of a key names the token of each recent change', 'history $1'],
   ],
+  // The fault menu, and other tools that inject faults
+  [/^(latency|delay|jitter)$/, DELAY],
+  [/^slow$/, DELAY, ['to slow a disk down', 'disk n1 --slow 50ms']],
+  [/^drop$/, LOSE, ['to delete a key', 'del KEY']],
+  [/^loss$/, LOSE],
+  [/^duplicate$/, ['to deliver messages twice', 'link n1 n2 --duplicate 30%']],
+  [/^crash$/, ['to kill a node', 'kill n1'], ['to cut its power', 'power-loss n1']],
+  [/^power$/, ['to kill a node as a power cut would', 'power-loss n1']],
+  [/^split$/, ['to split the cluster', 'partition minority']],
+  [/^bridge$/, ['to let only one node reach both halves', 'partition bridge n1']],
+  [/^ring$/, ['to let each node reach only its neighbours', 'partition ring']],
+  [/^election$/, ['to let a node try to get elected', 'elect n1']],
   // redis-cli
   [/^--scan$/, ['to list the keys that begin with a prefix', 'keys PREFIX']],
   [
@@ -38,7 +52,11 @@ export const COMMAND_GUESSES: readonly (readonly [names: RegExp, ...answers: Ans
       'put KEY VALUE --ttl 30s',
     ],
   ],
-  [/^p?ttl$/, ['to see the lease of a key', 'get KEY'], ['to see its time left', 'lease ttl ID']],
+  [
+    /^p?ttl$/,
+    ['to see the lease of a key, and at a prompt its time left', 'get KEY'],
+    ['for the time left in a script', 'lease ttl ID'],
+  ],
   [/^exists$/, ['exists takes one key; to read several', "txn 'get a' 'get b'"]],
   [/^(info|ping|health|leader|whoami|cluster)$/, ['to see every node and the leader', 'status']],
   [/^(count|dbsize|size|len|wc)$/, ['to count the keys', 'range --count']],
@@ -96,7 +114,7 @@ export const COMMAND_GUESSES: readonly (readonly [names: RegExp, ...answers: Ans
   [/^(up|run|create|new|launch|serve|server|compose)$/, START],
   [/^(down|shutdown|halt)$/, ['to stop the nodes and keep their data', 'stop']],
   [
-    /^(destroy|drop|purge|prune|wipe|clean|teardown)$/,
+    /^(destroy|purge|prune|wipe|clean|teardown)$/,
     REMOVE_CLUSTER,
     ['to delete only its keys', 'del --all'],
   ],

@@ -2,7 +2,7 @@
 
 import { alignTextColumns } from '../../base/text/columns.ts';
 import type { CommandGroup, CommandSpec } from '../commands/command.ts';
-import { formatFlag, listFlags } from '../commands/flag.ts';
+import { describeFlag, formatFlag, listFlags } from '../commands/flag.ts';
 import { formatCommandUsage } from '../commands/parse-arguments.ts';
 
 export function formatCommandList(specs: readonly CommandSpec[]): readonly string[] {
@@ -27,7 +27,7 @@ export function formatCommandList(specs: readonly CommandSpec[]): readonly strin
 export function formatCommandHelp(spec: CommandSpec): readonly string[] {
   const rows = [
     ...spec.params.map((param) => [param.name.toUpperCase(), param.summary] as const),
-    ...listFlags(spec.flags).map((flag) => [formatFlag(flag), flag.summary] as const),
+    ...listFlags(spec.flags).map((flag) => [formatFlag(flag), describeFlag(flag)] as const),
   ];
 
   const aliases = spec.aliases.length === 0 ? [] : [`also: ${spec.aliases.join(', ')}`];

@@ -25,6 +25,13 @@ describe('complete', () => {
     expect(await offers('')).toContain('help');
   });
 
+  it('offers commands in any case, and after "help"', async () => {
+    expect(await offers('GE')).toEqual(['get']);
+    expect(await offers('help ra')).toEqual(['range']);
+    expect(await offers('help fault iso')).toEqual(['isolate']);
+    expect(await offers('help get ')).toEqual([]);
+  });
+
   it('offers aliases only if no command name matches', async () => {
     expect(await offers('se')).toEqual(['search']);
     expect(await offers('set')).toEqual(['set', 'setnx', 'setex']);

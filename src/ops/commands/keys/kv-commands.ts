@@ -3,7 +3,7 @@
 import { isNonUtf8ByteText } from '../../../base/byte-text.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { formatDuration } from '../../../base/text/duration.ts';
-import { formatPreciseTime } from '../../../base/text/measured-time.ts';
+import { formatAge, formatPreciseTime } from '../../../base/text/measured-time.ts';
 import { quoteConsoleShellWord } from '../../../base/text/quote.ts';
 import { formatReadableValue, formatStoredValue } from '../../../base/text/stored-value.ts';
 import { UsageError } from '../../../base/usage-error.ts';
@@ -181,7 +181,9 @@ const get = defineCommand({
       return withAdvice(context, { lines: ['(nil)'], raw: '', json, exit: 3, trailer }, advice);
     }
 
-    const trailer = `${historyOf(kv)}  ${elapsedSince(started)}`;
+    const elapsed = elapsedSince(started);
+    const timeLeft = args.flags.rev == null ? await describeTimeLeft(context, kv) : '';
+    const trailer = `${historyOf(kv)}${timeLeft}  ${elapsed}`;
     return {
       lines: context.isInteractive ? formatReadableValue(kv.value) : [formatStoredValue(kv.value)],
       ...(context.console && { storedValue: kv.value }),
@@ -315,6 +317,24 @@ export const KEY_VALUE_COMMAND_SPECS: readonly CommandSpec[] = [
   LOCKS_COMMAND,
   retry,
 ];
+
+/** The value is already there, so it waits only briefly for the time of its lease. */
+const TIME_LEFT_DEADLINE_MS = 500;
+
+/** Only a prompt makes this second call, and only in the present of a real cluster. */
+async function describeTimeLeft(context: CommandContext, { lease }: KeyValue): Promise<string> {
+  const { driver, isInteractive, signal, surface, wall } = context;
+  const isAtPrompt = isInteractive === true && surface !== 'argv' && wall === undefined;
+  if (lease === undefined || !isAtPrompt || !driver.kv.hasTransactions) return '';
+  try {
+    const options = { deadlineMs: TIME_LEFT_DEADLINE_MS, signal };
+    const { remainingMs } = await driver.kv.leaseTimeToLive(lease, options);
+    return `, ${formatAge(remainingMs)} left`;
+  } catch {
+    // The lease may just have expired, or the leader may be unreachable.
+    return '';
+  }
+}
 
 function historyOf(kv: KeyValue): string {
   const lease = kv.lease === undefined ? '' : `  lease ${kv.lease}`;
