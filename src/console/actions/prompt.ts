@@ -1,19 +1,20 @@
 /** Typing a command, with completion and a preview: in the shell and at the prompt. */
 
+import { splitCommands } from '../../ops/shell/command-reader.ts';
 import {
   type CompletionCandidate,
   completedWord,
   suggestFromHistory,
 } from '../../ops/shell/completion.ts';
 import {
-  applyLineEditorInput,
+  applyCommandInput,
   EMPTY_LINE_EDITOR_STATE,
   type LineEditorInputEvent,
   type LineEditorResult,
   type LineEditorState,
   replaceEditorText,
 } from '../../ops/shell/line-editor.ts';
-import { describeSkipped, splitCommands, stopsCommandList } from '../../ops/shell/pasted-text.ts';
+import { describeSkipped, stopsCommandList } from '../../ops/shell/pasted-text.ts';
 import { keyName } from '../input/key-input.ts';
 import { emit, type Message, type Origin } from '../state/messages.ts';
 import type { Hint } from '../state/pane.ts';
@@ -85,7 +86,7 @@ function applyKey(state: State, prompt: Prompt, key: LineEditorInputEvent): Line
     const ghost = suggestionFor(prompt, state);
     if (ghost !== '') return { state: replaceEditorText(line, line.text + ghost), effect: null };
   }
-  return applyLineEditorInput(line, key, state.history);
+  return applyCommandInput(line, key, state.history);
 }
 
 /** Words that quit the console when they are typed as a command, as in vim, k9s and shells. */

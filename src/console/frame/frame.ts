@@ -26,7 +26,8 @@ export function renderParts(live: State, glyphs: Glyphs): Parts<Row> {
   const { columns, rows } = state.size;
   if (sizeClass(state.size) === 'tiny') return { ...NO_PARTS, body: renderTooSmall(state, glyphs) };
 
-  const docks = renderDocks(state, glyphs);
+  const promptRows = state.overlay && overlayOf(state)?.aboveStatusLine?.(state, state.overlay);
+  const docks = [...renderDocks(state, glyphs), ...(promptRows ?? [])];
   const body = renderBody(
     docks.length === 0 ? state : { ...state, size: { columns, rows: rows - docks.length } },
     glyphs,

@@ -48,7 +48,7 @@ export function parseKeyPresses(input: string, key: KeyFlags): readonly LineEdit
   if (key.ctrl) return [namedKey(input === ' ' ? 'ctrl-space' : `ctrl-${input.toLowerCase()}`)];
   if (key.meta) return [namedKey(`alt-${input}`)];
 
-  return splitText(input);
+  return splitText(input.replaceAll('\r\n', '\r'));
 }
 
 const namedKey = (name: string): LineEditorInputEvent => ({ type: 'key', name });

@@ -8,21 +8,48 @@ import {
   textPrefixOfWidth,
   truncateTextToWidth,
 } from '../../base/text/cell-width.ts';
+import { layOutEditedCommand } from '../../ops/shell/command-rows.ts';
 import type { LineEditorState } from '../../ops/shell/line-editor.ts';
 import { listCommands } from '../../ops/shell/pasted-text.ts';
+import { formatHistorySearchPrompt } from '../../ops/shell/shell-view.ts';
 import type { Prompt } from '../actions/prompt.ts';
 import { dim, type Row, span, TEXT_CURSOR } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 
+/** Draws a command, which wraps over at most `maxRows` rows. `ghost` is the suggested rest. */
+export function renderCommandRows(
+  prompt: string,
+  line: LineEditorState,
+  width: number,
+  maxRows: number,
+  ghost: string,
+): readonly Row[] {
+  const wrapping = { prompt: choosePrompt(prompt, line), text: line.text, width };
+  const { rows, cursorRow, beforeCursor } = layOutEditedCommand(wrapping, line.cursor, maxRows);
+  const offered = line.search === null && line.cursor === line.text.length ? ghost : '';
+  return rows.map(({ lead, text }, i): Row => {
+    if (i !== cursorRow) return [span(lead, 'title'), span(text)];
+
+    const room = Math.max(0, width - measureTextWidth(lead + text) - 1);
+    return [
+      span(lead, 'title'),
+      span(beforeCursor),
+      TEXT_CURSOR,
+      span(text.slice(beforeCursor.length)),
+      span(textPrefixOfWidth(sanitizeUntrustedText(offered, room), room), 'ghost'),
+    ];
+  });
+}
+
+/** Draws a field of one row, which scrolls sideways. */
 export function renderPromptLine(
   prompt: string,
   line: LineEditorState,
   width: number,
   glyphs: Glyphs,
-  ghost = '',
 ): Row {
   const lead = truncateTextToWidth(
-    line.search === null ? prompt : searchPrompt(line),
+    choosePrompt(prompt, line),
     Math.floor(width / 2),
     glyphs.ellipsis,
   );
@@ -32,17 +59,11 @@ export function renderPromptLine(
   const left = textBeforeCursor(line.text.slice(0, line.cursor), room - 1, glyphs);
   const used = measureTextWidth(left);
   const right = textPrefixOfWidth(afterCursor, room - used);
-  const grey =
-    right === '' && line.search === null
-      ? textPrefixOfWidth(sanitizeUntrustedText(ghost, room), Math.max(0, room - used))
-      : '';
-
-  return [span(lead, 'title'), span(left), TEXT_CURSOR, span(right), span(grey, 'ghost')];
+  return [span(lead, 'title'), span(left), TEXT_CURSOR, span(right)];
 }
 
-function searchPrompt(line: LineEditorState): string {
-  return `(search) ${escapeForTerminal(line.search?.query ?? '')}: `;
-}
+const choosePrompt = (prompt: string, { search }: LineEditorState): string =>
+  search === null ? prompt : formatHistorySearchPrompt(search);
 
 /** The escaped end of `before` that fits into `width` cells. */
 export function textBeforeCursor(before: string, width: number, glyphs: Glyphs): string {

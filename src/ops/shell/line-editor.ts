@@ -11,6 +11,7 @@ import {
   previousWhitespaceWordStart,
   previousWordStart,
 } from '../../base/text/graphemes.ts';
+import { readCommands } from './command-reader.ts';
 import { fitPasteToCommand, restoreLineEnds } from './pasted-text.ts';
 
 /**
@@ -110,6 +111,21 @@ export function applyLineEditorInput(
 
   const edit = EDITS[key.name];
   return withoutEffect(edit === undefined ? state : edit(state));
+}
+
+/** Like `applyLineEditorInput`, but Enter begins a new line while a word of the command is open. */
+export function applyCommandInput(
+  state: LineEditorState,
+  key: LineEditorInputEvent,
+  history: readonly string[],
+): LineEditorResult {
+  const result = applyLineEditorInput(state, key, history);
+  const { text, cursor } = result.state;
+  if (result.effect !== 'submit' || !readCommands(text).isOpen) return result;
+
+  // Outside of a value, a line end would make two commands.
+  const isInValue = cursor === text.length || readCommands(text.slice(0, cursor)).isOpen;
+  return withoutEffect(insert(moveTo(result.state, isInValue ? cursor : text.length), '\n'));
 }
 
 const DELETING_KEYS = ['backspace', 'ctrl-h', 'ctrl-u', 'ctrl-w', 'alt-backspace'];
@@ -341,6 +357,9 @@ function recall(
   };
 }
 
+export const hasNoMatch = ({ query, found }: NonNullable<LineEditorState['search']>): boolean =>
+  query !== '' && found === null;
+
 function editSearch(
   state: LineEditorState,
   search: NonNullable<LineEditorState['search']>,
@@ -366,6 +385,7 @@ function editSearch(
     case 'escape':
       return withoutEffect({ ...state, search: null });
     default:
+      if (hasNoMatch(search) && effectOf(state, key.name) === 'submit') return withoutEffect(state);
       // Any other key ends the Ctrl-R search: it accepts the found line and then has its normal
       // effect.
       return applyLineEditorInput({ ...state, search: null }, key, history);
@@ -397,8 +417,7 @@ function seek(
     }
   }
 
-  return {
-    ...state,
-    search: { query, found: query === '' ? null : (state.search?.found ?? null), before },
-  };
+  // The oldest match stays if there is none before it. The match of another query must not stay.
+  if (from > 0) return state;
+  return { ...replaceEditorText(state, before), search: { query, found: null, before } };
 }

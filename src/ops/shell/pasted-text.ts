@@ -3,10 +3,12 @@
  * commands.
  */
 
+import { escapeForTerminal } from '../../base/safe.ts';
 import { type CommandLineWord, splitCommandLine } from '../../base/text/command-line-words.ts';
 import { quoteConsoleShellWord } from '../../base/text/quote.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
+import { findRefusal, splitCommands } from './command-reader.ts';
 
 /**
  * Most terminals send each line end of a paste as CR. A paste that contains LF was not converted,
@@ -56,48 +58,18 @@ export function fitPasteToCommand(before: string, pasted: string): string {
 function hasStrayQuotes(text: string): boolean {
   const words = wordsOf(text)?.map(({ start, end }) => text.slice(start, end));
   if (words === undefined && /^\s*[[{]/.test(text)) return false;
-  if (words === undefined && text.includes('\n')) return true;
+  if (text.includes('\n') && (words === undefined || findRefusal(text) !== null)) return true;
   return (words ?? [text]).some((word) => /^[^"'[{]*[\p{L}\d]["']|^[^"'[{].*\n/u.test(word));
 }
 
 /**
- * Splits at the line ends outside of quotes and JSON, and leaves out empty lines. An open quote
- * takes the rest of the text.
+ * The same command without control characters, for the history. A refused command keeps its quotes
+ * as they were typed, so that it can be corrected.
  */
-export function splitCommands(text: string): readonly string[] {
-  if (!text.includes('\n')) return text.trim() === '' ? [] : [text];
-  const commands: string[] = [];
-  let start = 0;
-  let end = 0;
-  while (end < text.length) {
-    const lineEnd = text.indexOf('\n', end);
-    end = lineEnd < 0 ? text.length : lineEnd + 1;
-    const command = text.slice(start, end);
-    const isComplete = /^\s*#/.test(command) || wordsOf(command) !== null;
-    if (!isComplete && end < text.length) {
-      end = Math.max(end, lineOfClosing(text, start, end));
-      if (end < text.length) continue;
-    }
-    commands.push(isComplete ? command.replace(/\r?\n$/, '') : text.slice(start));
-    start = end;
-  }
-
-  return commands.filter((command) => command.trim() !== '');
-}
-
-/** Lines that are tried one by one for the end of a command. Each try parses the command again. */
-const MAX_TRIED_UNITS = 16_384;
-
-/** For a long command, finds the start of its last line from one parse of the remaining text. */
-function lineOfClosing(text: string, start: number, end: number): number {
-  if (end - start < MAX_TRIED_UNITS) return end;
-  const open = wordsOf(text.slice(start))?.find((word) => start + word.end >= end);
-  return open === undefined ? text.length : text.lastIndexOf('\n', start + open.end - 1) + 1;
-}
-
-/** The same command without control characters, for the history. */
 export function toSingleLine(command: string): string {
   if (!/\p{Cc}/u.test(command)) return command;
+  if (findRefusal(command) !== null) return escapeForTerminal(command);
+
   let line = command;
   for (const { text, start, end } of wordsOf(command)?.toReversed() ?? []) {
     if (/\p{Cc}/u.test(line.slice(start, end))) {

@@ -37,6 +37,7 @@ import {
   unknownCommandError,
 } from '../commands/registry.ts';
 import { expandHome } from '../commands/typed-path.ts';
+import { findRefusal, isComment } from './command-reader.ts';
 import { answerArgumentGuess, answerCommandGuess, findNodeGuess } from './guesses.ts';
 import { formatCommandHelp, formatCommandList } from './help-text.ts';
 import { advisePipe, findPipe } from './pipe-advice.ts';
@@ -90,7 +91,11 @@ function parseLine(line: string, context: CommandContext): ParsedLine {
   };
 
   try {
-    const words = splitCommandLine(line);
+    // A script has been checked while it was read, and each `-c` is one command.
+    const refusal = context.isInteractive ? findRefusal(line) : null;
+    if (refusal !== null) throw refusal;
+
+    const words = isComment(line) ? [] : splitCommandLine(line);
     const [first] = words;
     if (first === undefined || first.text.startsWith('#')) {
       return fixedCommand({ lines: [], json: null, exit: 0 });
@@ -173,13 +178,20 @@ function parseWords(
       ...once,
       run: async () =>
         applyOutputFormat(
-          withNotice(await runAll(), notice ?? differenceNotice(typed)),
+          withNotice(await runAll(), notice ?? differenceNotice(typed) ?? adviseOnLs(name, base)),
           spec === OUTPUT_FORMAT_COMMAND ? 'simple' : format,
         ),
     };
   };
 
   return { refresh: () => refreshFor(spec, args, context.driver, node?.name), prepare };
+}
+
+/** At a prompt, `ls` is usually meant to list keys. */
+function adviseOnLs({ text }: CommandLineWord, { isInteractive }: CommandContext): string | null {
+  return isInteractive && text.toLowerCase() === 'ls'
+    ? 'ls lists the faults; to list the keys, write: keys'
+    : null;
 }
 
 /** Refuses `put b 1 --node n4` and `@n4 put b 1`, and shows the same command with `at`. */
@@ -362,14 +374,15 @@ function fixedCommand(result: CommandResult): ParsedLine {
   return { prepare: () => ({ ok: true, command: fixedResult(result) }) };
 }
 
-function errorResult(line: string, error: unknown): CommandResult {
+/** The first line of the result says where in the command the mistake is. */
+export function errorResult(line: string, error: unknown): CommandResult {
   const result = commandResultFromError(error, false);
   if (!(error instanceof UsageError) || error.column === null) return result;
   const [first = '', ...others] = result.lines;
-  return {
-    ...result,
-    lines: [`${first} (column ${Math.min(error.column, line.length) + 1})`, ...others],
-  };
+  const before = line.slice(0, error.column).split('\n');
+  const column = `column ${(before.at(-1)?.length ?? 0) + 1}`;
+  const place = before.length === 1 ? column : `line ${before.length} of the command, ${column}`;
+  return { ...result, lines: [`${first} (${place})`, ...others] };
 }
 
 /**

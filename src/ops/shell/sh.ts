@@ -7,8 +7,8 @@ import { escapeForTerminal } from '../../base/safe.ts';
 import { formatLine, type TypedFlags } from '../../base/text/advised-line.ts';
 import type { ActiveFault, ClusterDriver } from '../cluster/driver.ts';
 import { describeReadablePart } from '../cluster/readable-prefixes.ts';
-import type { CommandResult } from '../commands/command.ts';
-import { toLastFailure } from '../commands/failure.ts';
+import type { CommandContext, CommandResult } from '../commands/command.ts';
+import { failureOf, toLastFailure } from '../commands/failure.ts';
 import { withFullWidthAdvice } from '../commands/full-width.ts';
 import { type Journal, labelOfLine, updateJournal } from '../commands/keys/change/journal.ts';
 import { createOutputFormatSetting } from '../commands/output.ts';
@@ -17,8 +17,15 @@ import { installInterruptHandler } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printCommandResult, printPartialResult } from '../terminal/print.ts';
 import { shellHistoryPath } from '../terminal/settings-file.ts';
-import { readLines } from '../terminal/standard-input.ts';
-import { runShellLine } from './run-line.ts';
+import { stopsCommandList } from './pasted-text.ts';
+import { errorResult, runShellLine } from './run-line.ts';
+import {
+  looksLikeTransactionStart,
+  readScript,
+  type ScriptCommand,
+  toGivenCommand,
+  withLineNumber,
+} from './script.ts';
 
 export async function runClusterShellCommand(
   invocation: CliCommandInvocation<'sh'>,
@@ -63,24 +70,26 @@ function activeFaultsNotice(faults: readonly ActiveFault[], flags: TypedFlags): 
 }
 
 /**
- * Runs the `given` lines, or reads standard input. Resolves with the exit code of the first that
- * failed.
+ * Runs the `given` commands, or reads standard input. Resolves with the exit code of the command
+ * that stopped the script, or else with the first that is not 0.
  */
 async function runScript(
-  { io, globals }: CliCommandInvocation<'sh'>,
+  { io, globals, flags }: CliCommandInvocation<'sh'>,
   driver: ClusterDriver,
   given: readonly string[],
 ): Promise<number> {
   const interrupt = installInterruptHandler();
   const output = createOutputFormatSetting(globals);
+  const commands =
+    given.length === 0 ? readScript(io.input, interrupt.signal) : given.map(toGivenCommand);
   let lastFailure: LastFailure | null = null;
   let journal: Journal = [];
   let exit = 0;
   try {
-    for await (const line of given.length === 0 ? readLines(io.input, interrupt.signal) : given) {
-      const text = line.trim();
-      if (interrupt.signal.aborted || text === 'quit' || text === 'exit') break;
-      const result = await runShellLine(line, {
+    for await (const command of commands) {
+      const { text, line, refusal } = command;
+      if (interrupt.signal.aborted || ['quit', 'exit'].includes(text.trim())) break;
+      const context: CommandContext = {
         driver,
         marked: [],
         cursor: null,
@@ -90,21 +99,44 @@ async function runScript(
         lastFailure,
         journal,
         emit: (part) => printPartialResult(io, globals, part),
-      });
-      journal = updateJournal(journal, labelOfLine(line), result);
-      lastFailure = toLastFailure(line, result, Date.now()) ?? lastFailure;
-      if (result.lines.length === 0 && result.json === null) continue;
-      const code = await printCommandResult(
-        io,
-        globals,
-        withFinalNewline(withFullWidthAdvice(result, line)),
-      );
-      if (exit === 0) exit = code;
+      };
+      const result =
+        refusal === null ? await runShellLine(text, context) : errorResult(text, refusal);
+
+      journal = updateJournal(journal, labelOfLine(text), result);
+      lastFailure = toLastFailure(text, result, Date.now()) ?? lastFailure;
+      if (result.lines.length > 0 || result.json !== null) {
+        const advised = withLineNumber(withFullWidthAdvice(result, text), line);
+        await printCommandResult(io, globals, withFinalNewline(advised));
+        if (exit === 0) exit = result.exit;
+      }
+
+      const { stops, notice } = decideNextStep(command, result, flags.stopOnError);
+      if (notice !== null && given.length !== 1) io.err.write(`raftkv-tui: ${notice}\n`);
+      if (stops) return result.exit;
     }
     return interrupt.signal.aborted && exit === 0 ? 1 : exit;
   } finally {
     interrupt.done();
   }
+}
+
+/** Whether the script stops after a command, and what standard error says about the later ones. */
+function decideNextStep(
+  { text, line, isEndInDoubt }: ScriptCommand,
+  result: CommandResult,
+  stopsOnError: boolean,
+): { readonly stops: boolean; readonly notice: string | null } {
+  const isRefused = failureOf(result)?.kind === 'USAGE';
+  const stopped = `stopped at ${line === null ? 'the command that failed' : `line ${line}`}`;
+  if (isRefused && isEndInDoubt) {
+    return { stops: true, notice: `${stopped}, because the end of its value is unknown` };
+  }
+  if (stopsOnError && stopsCommandList(result.exit)) return { stops: true, notice: stopped };
+
+  const warning =
+    'the following lines run one by one, not as a transaction; to stop at an error, use sh -e';
+  return { stops: false, notice: isRefused && looksLikeTransactionStart(text) ? warning : null };
 }
 
 /**

@@ -1,11 +1,11 @@
 /**
  * The interactive shell: prompt, line editor, completion, history and results. It redraws only the
- * line of the prompt.
+ * rows of the prompt.
  */
 
 import stringWidth from 'string-width';
 import { escapeForTerminal } from '../../base/safe.ts';
-import { wrapWithHangingIndent } from '../../base/text/cell-width.ts';
+import { measureTextWidth, wrapWithHangingIndent } from '../../base/text/cell-width.ts';
 import { isMembershipChangeAction } from '../cluster/actions.ts';
 import type { ClusterDriver } from '../cluster/driver.ts';
 import type {
@@ -26,6 +26,8 @@ import type { LastFailure } from '../explain/explanation-context.ts';
 import { editInExternalEditor } from '../terminal/external-editor.ts';
 import type { CliIo, GlobalCliOptions } from '../terminal/io.ts';
 import { styleDimText } from '../terminal/print.ts';
+import { readCommands, splitCommands } from './command-reader.ts';
+import { type CommandLayout, layOutEditedCommand, layOutEnteredCommand } from './command-rows.ts';
 import {
   completeCommandLine,
   completedWord,
@@ -34,7 +36,7 @@ import {
 } from './completion.ts';
 import { NO_PARENT_SHELL_MESSAGE, suspendProcessGroup } from './job-control.ts';
 import {
-  applyLineEditorInput,
+  applyCommandInput,
   clearEditorLine,
   EMPTY_LINE_EDITOR_STATE,
   editAtEnd,
@@ -43,14 +45,15 @@ import {
   replaceEditorText,
 } from './line-editor.ts';
 import { LineHistory } from './line-history.ts';
-import { describeSkipped, listCommands, splitCommands, stopsCommandList } from './pasted-text.ts';
+import { describeSkipped, listCommands, stopsCommandList } from './pasted-text.ts';
+import { PromptDisplay } from './prompt-display.ts';
 import { prepareShellLine } from './run-line.ts';
 import {
   arrangeWordsInColumns,
-  fitLineAroundCursor,
   formatClusterPrompt,
   formatHistorySearchPrompt,
   formatInlineSuggestion,
+  styleResultLine,
 } from './shell-view.ts';
 import { listenForTerminalKeys } from './terminal-keys.ts';
 
@@ -94,7 +97,10 @@ export class ShellSession {
   #journal: Journal = [];
   readonly #output: OutputFormatSetting;
   #answer: ((key: LineEditorInputEvent) => void) | null = null;
+  readonly #display = new PromptDisplay();
   #shownPrompt = '';
+  /** The number of commands in the list that was last shown for the edited text. */
+  #listedCount = 0;
   #open = false;
   readonly #pendingLines: string[] = [];
   /** Keys pressed while a shell command runs. They are handled after it. */
@@ -119,12 +125,14 @@ export class ShellSession {
   }
 
   async run(): Promise<number> {
-    const { input } = this.#io;
+    const { input, out } = this.#io;
+    const onResize = (): void => this.#redraw();
     const onEnd = (): void => this.#ended.resolve(0);
     const onSignal = (): void => this.#ended.resolve(143);
     const stopWatching = this.#driver.onStatus?.(() => this.#onStatus());
     const stopListening = listenForTerminalKeys(input, (key) => this.#press(key));
     input.once('end', onEnd);
+    out.on?.('resize', onResize);
     process.once('SIGTERM', onSignal).once('SIGHUP', onSignal);
     this.#setRawMode(true);
     const ends = this.#driver.ownsNodes?.()
@@ -146,6 +154,7 @@ export class ShellSession {
       this.#running?.abort();
       stopListening();
       input.off('end', onEnd);
+      out.off?.('resize', onResize);
       process.off('SIGTERM', onSignal).off('SIGHUP', onSignal);
       this.#setRawMode(false);
       input.pause();
@@ -161,14 +170,19 @@ export class ShellSession {
       if (this.#pendingLines.length < MAX_PENDING_LINES) this.#pendingLines.push(text);
       return;
     }
-    this.#write(`\r\x1b[K${escapeForTerminal(text)}\n`);
+    this.#replacePrompt(escapeForTerminal(text));
     this.#draw();
   }
 
   #flushPending(): void {
     for (const text of this.#pendingLines.splice(0)) {
-      this.#write(`\r\x1b[K${escapeForTerminal(text)}\n`);
+      this.#replacePrompt(escapeForTerminal(text));
     }
+  }
+
+  /** Prints a line where the prompt began. */
+  #replacePrompt(line: string): void {
+    this.#write(`${this.#display.erase(this.#columns())}${line}\n`);
   }
 
   #setRawMode(on: boolean): void {
@@ -196,14 +210,17 @@ export class ShellSession {
 
   #edit(key: LineEditorInputEvent): void {
     const before = this.#line;
-    const { state, effect } = applyLineEditorInput(
+    const { state, effect } = applyCommandInput(
       this.#acceptSuggestion(key) ?? before,
       key,
       this.#history.lines,
     );
 
     this.#line = state;
-    if (effect === 'submit') {
+    if (effect === 'submit' && this.#hasUnlistedCommands()) {
+      this.#listCommands();
+      this.#draw();
+    } else if (effect === 'submit') {
       void this.#submit();
     } else if (effect === 'complete') {
       void this.#complete();
@@ -212,15 +229,27 @@ export class ShellSession {
     } else if (effect === 'end-of-input') {
       this.#leave();
     } else {
-      if (effect === 'redraw') this.#write('\x1b[H\x1b[2J');
+      if (effect === 'redraw') this.#clearScreen();
       if (key.type === 'paste') this.#listCommands();
-      if (!this.#echo(before)) this.#draw();
+      if (!this.#echo(before.search !== null)) this.#draw();
     }
   }
 
+  #clearScreen(): void {
+    this.#display.forget();
+    this.#write('\x1b[H\x1b[2J');
+  }
+
+  /** Deleting a quote turns the lines of a value into commands, which must not run unseen. */
+  #hasUnlistedCommands(): boolean {
+    const { length } = splitCommands(this.#line.text);
+    return length > Math.max(1, this.#listedCount);
+  }
+
   #listCommands(): void {
+    this.#listedCount = splitCommands(this.#line.text).length;
     for (const row of listCommands(this.#line.text, MAX_PENDING_LINES)) {
-      this.#write(`\r\x1b[K${escapeForTerminal(row)}\n`);
+      this.#replacePrompt(escapeForTerminal(row));
     }
   }
 
@@ -228,17 +257,11 @@ export class ShellSession {
    * For screen readers: appends typed text without redrawing the line. False if the line must be
    * redrawn.
    */
-  #echo(before: LineEditorState): boolean {
-    const { text, cursor } = this.#line;
-    const added = text.slice(before.text.length);
-    const isAtEnd =
-      before.cursor === before.text.length &&
-      cursor === text.length &&
-      text.startsWith(before.text);
-    if (!this.#spoken || added === '' || !isAtEnd || before.search !== null) return false;
-    if (stringWidth(this.#shownPrompt + escapeForTerminal(text)) >= this.#columns()) return false;
-    this.#write(escapeForTerminal(added));
-    return true;
+  #echo(wasSearching: boolean): boolean {
+    if (!this.#spoken || wasSearching || this.#line.search !== null) return false;
+    const added = this.#display.append(this.#layOut());
+    if (added !== null) this.#write(added);
+    return added !== null;
   }
 
   /**
@@ -255,6 +278,7 @@ export class ShellSession {
   #cancel(): void {
     const hint = this.#line.text === '' ? styleDimText('  Ctrl-D quits', this.#color) : '';
     this.#endLine(`^C${hint}`);
+    this.#listedCount = 0;
     this.#line = clearEditorLine(this.#line);
     this.#draw();
   }
@@ -265,9 +289,10 @@ export class ShellSession {
   }
 
   async #submit(): Promise<void> {
-    const commands = splitCommands(this.#line.text);
+    const { commands } = readCommands(this.#line.text);
+    this.#listedCount = 0;
     if (commands.length === 0) this.#endLine('');
-    for (const [i, text] of commands.entries()) {
+    for (const [i, { text, isEndInDoubt }] of commands.entries()) {
       this.#line = replaceEditorText(this.#line, text);
       this.#endLine('');
       this.#line = clearEditorLine(this.#line);
@@ -276,11 +301,13 @@ export class ShellSession {
       if (word === 'quit' || word === 'exit') return this.#ended.resolve(0);
       const answer = this.#answerLine?.(word) ?? null;
       if (word === 'clear') {
-        this.#write('\x1b[H\x1b[2J');
+        this.#clearScreen();
       } else if (answer !== null) {
         this.#write(answer.map((line) => `${escapeForTerminal(line)}\n`).join(''));
-      } else if (!(await this.#execute(text)) && i < commands.length - 1) {
-        this.#write(`${describeSkipped(commands.length - i - 1)}\n`);
+      } else if (!(await this.#execute(text))) {
+        if (i < commands.length - 1) this.#write(`${describeSkipped(commands.length - i - 1)}\n`);
+        // The keys that have arrived meanwhile may be further lines of the value.
+        if (isEndInDoubt) this.#typedAhead.length = 0;
         break;
       }
     }
@@ -401,7 +428,7 @@ export class ShellSession {
       breaks(line) ? wrapWithHangingIndent(line, cells, '') : [line],
     );
 
-    for (const line of lines) this.#write(`${line}\n`);
+    for (const line of lines) this.#write(`${styleResultLine(line, result.exit, this.#color)}\n`);
     if (result.trailer !== undefined) {
       this.#write(styleDimText(`${escapeForTerminal(result.trailer)}\n`, this.#color));
     }
@@ -440,11 +467,12 @@ export class ShellSession {
   }
 
   #onStatus(): void {
+    if (this.#prompt() !== this.#shownPrompt) this.#redraw();
+  }
+
+  #redraw(): void {
     // The shell's prompt is not redrawn in screen-reader mode: each new prompt would be read aloud.
-    if (this.#spoken) return;
-    if (this.#running === null && this.#answer === null && this.#prompt() !== this.#shownPrompt) {
-      this.#draw();
-    }
+    if (!this.#spoken && this.#running === null && this.#answer === null) this.#draw();
   }
 
   #prompt(): string {
@@ -453,41 +481,42 @@ export class ShellSession {
       : formatHistorySearchPrompt(this.#line.search);
   }
 
+  #layOut(): CommandLayout {
+    const { text, cursor } = this.#line;
+    // The cursor cannot return to a row that has left the screen.
+    const maxRows = Math.max(1, (this.#io.out.rows || 24) - 1);
+    const wrapping = { prompt: this.#shownPrompt, text, width: this.#columns() };
+    return layOutEditedCommand(wrapping, cursor, maxRows);
+  }
+
   #draw(): void {
     this.#shownPrompt = this.#prompt();
     const { text, cursor, search } = this.#line;
-    const promptCells = stringWidth(this.#shownPrompt);
-    const cells = Math.max(8, this.#columns() - promptCells - 1);
-    const { shown, cursorCell } = fitLineAroundCursor(text, cursor, cells);
-    const left = cells - stringWidth(shown);
+    const layout = this.#layOut();
+    const { lead = '', text: lastText = '' } = layout.rows.at(-1) ?? {};
     const offers = !this.#spoken && search === null && cursor === text.length;
-    const grey = offers
+    const suggestion = offers
       ? formatInlineSuggestion(
           text,
           suggestFromHistory(text, this.#history.lines),
-          remainingArgumentsHint(text),
-          left,
+          text.includes('\n') ? '' : remainingArgumentsHint(text),
+          this.#columns() - measureTextWidth(lead + lastText) - 1,
         )
       : '';
 
-    const ghost = fitLineAroundCursor(grey, 0, left).shown;
-    this.#write(
-      `\r\x1b[K${this.#shownPrompt}${shown}${styleDimText(ghost, this.#color)}\r\x1b[${promptCells + cursorCell}C`,
-    );
+    this.#write(this.#display.draw(layout, styleDimText(suggestion, this.#color), this.#columns()));
   }
 
   /**
-   * Redraws the shell's command line without its inline suggestion, and moves the cursor to the
-   * next line.
+   * Prints the command without its inline suggestion, and moves the cursor to the next line. The
+   * terminal wraps its lines, so that they can be copied whole.
    */
   #endLine(mark: string): void {
-    const prompt = this.#prompt();
-    const { shown } = fitLineAroundCursor(
-      this.#line.text,
-      this.#line.text.length,
-      Math.max(8, this.#columns() - stringWidth(prompt) - 1),
+    const wrapping = { prompt: this.#prompt(), text: this.#line.text, width: this.#columns() };
+    const rows = layOutEnteredCommand(wrapping).map(
+      ({ lead, text }, i) => (i > 0 && lead !== '' ? '\n' : '') + lead + text,
     );
-    this.#write(`\r\x1b[K${prompt}${shown}${mark}\n`);
+    this.#replacePrompt(rows.join('') + mark);
   }
 
   async #openEditor(text: string): Promise<EditorOutcome> {
@@ -501,11 +530,12 @@ export class ShellSession {
   }
 
   #suspend(): void {
+    this.#endLine('');
     this.#setRawMode(false);
     void suspendProcessGroup().then((wasStopped) => {
       this.#setRawMode(true);
       if (!wasStopped) {
-        this.#write(`\r\x1b[K${styleDimText(NO_PARENT_SHELL_MESSAGE, this.#color)}\n`);
+        this.#replacePrompt(styleDimText(NO_PARENT_SHELL_MESSAGE, this.#color));
       }
       this.#draw();
     });

@@ -3,7 +3,8 @@ import stringWidth from 'string-width';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { splitGraphemes, takePiecesOfWidth } from '../../base/text/cell-width.ts';
 import type { ClusterStatus } from '../cluster/driver.ts';
-import type { LineEditorState } from './line-editor.ts';
+import { hasNoMatch, type LineEditorState } from './line-editor.ts';
+import { stopsCommandList } from './pasted-text.ts';
 
 /**
  * The shell's prompt with the cluster and its leader: `demo n1*> `, `demo (no leader)> `,
@@ -18,23 +19,8 @@ export function formatClusterPrompt(status: ClusterStatus): string {
 }
 
 export function formatHistorySearchPrompt(search: NonNullable<LineEditorState['search']>): string {
-  const failed = search.query !== '' && search.found === null ? 'no match: ' : '';
+  const failed = hasNoMatch(search) ? 'no match: ' : '';
   return `(${failed}search "${escapeForTerminal(search.query)}") `;
-}
-
-/**
- * Cuts the line to `cells` columns around the cursor. `cursorCell` is the cursor's column in that
- * part.
- */
-export function fitLineAroundCursor(
-  text: string,
-  cursor: number,
-  cells: number,
-): { readonly shown: string; readonly cursorCell: number } {
-  const before = fitEnd(text.slice(Math.max(0, cursor - cells * 4), cursor), cells - 1);
-  const cursorCell = stringWidth(before);
-  const after = fitStart(text.slice(cursor, cursor + cells * 4), cells - cursorCell);
-  return { shown: before + after, cursorCell };
 }
 
 /**
@@ -48,25 +34,31 @@ export function formatInlineSuggestion(
   hint: string,
   cells: number,
 ): string {
-  if (suggestion === '') return hint === '' || /\s$/.test(line) ? hint : ` ${hint}`;
+  if (suggestion === '') {
+    return fitStart(hint === '' || /\s$/.test(line) ? hint : ` ${hint}`, cells);
+  }
+
   const words = [hint, hint.replace(/ ?\[--.*$/, '')].map((text) => `${suggestion}  (${text})`);
-  return (
-    words.find((text) => !text.endsWith('()') && stringWidth(escapeForTerminal(text)) <= cells) ??
-    suggestion
+  const fitting = words.find(
+    (text) => !text.endsWith('()') && stringWidth(escapeForTerminal(text)) <= cells,
   );
+  return fitStart(fitting ?? suggestion, cells);
 }
 
 /**
  * Each character is escaped by itself, so that the edge of the line never cuts an escape sequence
  * in two.
  */
-const escapeEach = (text: string): readonly string[] => splitGraphemes(text).map(escapeForTerminal);
+function fitStart(text: string, cells: number): string {
+  const graphemes = splitGraphemes(text.slice(0, Math.max(0, cells) * 4));
+  return takePiecesOfWidth(graphemes.map(escapeForTerminal), cells).join('');
+}
 
-const fitStart = (text: string, cells: number): string =>
-  takePiecesOfWidth(escapeEach(text), cells).join('');
-
-const fitEnd = (text: string, cells: number): string =>
-  takePiecesOfWidth(escapeEach(text).toReversed(), cells).toReversed().join('');
+/** A failure is red, and an answer such as "no such key" is yellow, as in the console. */
+export function styleResultLine(line: string, exit: number, color: boolean): string {
+  if (!color || exit === 0) return line;
+  return `\x1b[${stopsCommandList(exit) ? '1;31' : '33'}m${line}\x1b[0m`;
+}
 
 /** With `isPart`, there are more words than these, and their number is unknown. */
 export function arrangeWordsInColumns(

@@ -12,11 +12,15 @@ export function listenForTerminalKeys(
   onInput: (key: LineEditorInputEvent) => void,
 ): () => void {
   let paste: string[] | null = null;
+  let previous: string | undefined;
   const onKeypress = (text: string | undefined, key: Key): void => {
+    const endsCrLf = previous === '\r' && key.sequence === '\n';
+    previous = key.sequence;
     if (key.name === 'paste-start') {
       paste = [];
     } else if (paste === null) {
-      onInput(toLineEditorInput(text, key));
+      // CRLF is one line end, so it must not add an empty line to an open value.
+      if (!endsCrLf) onInput(toLineEditorInput(text, key));
     } else if (key.name === 'paste-end') {
       onInput({ type: 'paste', text: paste.join('').slice(0, MAX_PASTE_UNITS) });
       paste = null;

@@ -9,6 +9,8 @@ import { type EtcdLoginOptions, isEtcdUrl, readEtcdCredentials } from './etcd-ta
 export interface TextSink {
   write(text: string | Uint8Array): boolean;
   once(event: 'drain', listener: () => void): unknown;
+  on?(event: 'resize', listener: () => void): unknown;
+  off?(event: 'resize', listener: () => void): unknown;
   readonly isTTY?: boolean;
   readonly columns?: number;
   readonly rows?: number;

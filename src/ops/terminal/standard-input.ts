@@ -1,5 +1,5 @@
 /** Reads a command's value, or the statements of a transaction, from standard input. */
-import { createInterface } from 'node:readline';
+import { on } from 'node:events';
 import { bytesToText } from '../../base/byte-text.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { UsageError } from '../../base/usage-error.ts';
@@ -27,61 +27,88 @@ export async function readStdinValue(input: AsyncIterable<unknown>): Promise<str
 export const MAX_COMMAND_BYTES = 4 * LIMITS.recordBytes;
 const MAX_STATEMENTS = LIMITS.transactionComparisons + 2 * LIMITS.transactionOperations;
 
+export interface InputLine {
+  readonly text: string;
+  /** Empty for a last line without one. */
+  readonly end: string;
+}
+
+const LINE_END = /(\r\n|[\n\r\u2028\u2029])/;
+
+export const withoutByteOrderMark = (line: string): string => line.replace(/^\ufeff/, '');
+
 /**
- * The lines of a script, without a byte-order mark. Throws a UsageError at a line that is endless
- * or not UTF-8.
+ * The lines of a script, each as soon as it is complete. Throws a UsageError at a line that is
+ * endless or not UTF-8.
  */
-export async function* readLines(
+export async function* readLinesWithEnds(
   input: NodeJS.ReadableStream,
   signal?: AbortSignal,
-): AsyncGenerator<string> {
-  const lines = createInterface({
-    input,
-    crlfDelay: Number.POSITIVE_INFINITY,
-    terminal: false,
-    ...(signal && { signal }),
-  });
+): AsyncGenerator<InputLine> {
+  let number = 1;
+  let pending = '';
+  let pendingBytes = 0;
+  let isAfterReturn = false;
+  let hasFault = false;
+  for await (const { text, isValid } of readText(input, signal)) {
+    // A chunk may end between CR and LF.
+    const parts: string[] = (isAfterReturn ? text.replace(/^\n/, '') : text).split(LINE_END);
+    isAfterReturn = text.endsWith('\r');
+    hasFault ||= !isValid;
 
-  let pending = 0;
-  let isValid = true;
-  const decoder = new TextDecoder('utf-8', { fatal: true });
-  const validate = (chunk?: Buffer | string): void => {
+    for (let i = 0; i < parts.length; i += 2) {
+      const [part = '', end] = parts.slice(i, i + 2);
+      if (hasFault && part.includes('\ufffd')) throw notUtf8(number);
+      pending += part;
+      pendingBytes += Buffer.byteLength(part);
+      if (pendingBytes > MAX_COMMAND_BYTES) throw lineTooLong(number);
+      if (end === undefined) break;
+
+      yield { text: pending, end };
+      number += 1;
+      pending = '';
+      pendingBytes = 0;
+    }
+  }
+
+  if (pending !== '' && signal?.aborted !== true) yield { text: pending, end: '' };
+}
+
+/** Bytes that are not UTF-8 become U+FFFD. The text ends early if the signal is aborted. */
+async function* readText(
+  input: NodeJS.ReadableStream,
+  signal: AbortSignal | undefined,
+): AsyncGenerator<{ readonly text: string; readonly isValid: boolean }> {
+  const strict = new TextDecoder('utf-8', { fatal: true });
+  const lenient = new TextDecoder('utf-8', { ignoreBOM: true });
+  const decode = (bytes?: Uint8Array): { text: string; isValid: boolean } => {
+    const options = { stream: bytes !== undefined };
+    const text = lenient.decode(bytes, options);
     try {
-      if (typeof chunk !== 'string') decoder.decode(chunk, { stream: chunk !== undefined });
+      strict.decode(bytes, options);
+      return { text, isValid: true };
     } catch {
-      isValid = false;
-      // readline drops a character that the end of the input cuts off.
-      if (chunk === undefined) lines.write('\ufffd');
+      return { text, isValid: false };
     }
   };
-
-  const count = (chunk: Buffer | string): void => {
-    validate(chunk);
-    pending += chunk.length;
-    if (pending > MAX_COMMAND_BYTES) lines.close();
-  };
-
-  input.prependListener('data', count).prependListener('end', validate);
-  lines.on('line', () => {
-    if (pending <= MAX_COMMAND_BYTES) pending = 0;
-  });
 
   try {
-    let number = 0;
-    for await (const line of lines) {
-      number += 1;
-      if (!isValid && line.includes('\ufffd')) throw notUtf8(number);
-      yield line.replace(/^\ufeff/, '');
-    }
+    const chunks = on(input, 'data', { signal, close: ['end'], highWaterMark: 1 });
+    input.resume();
+    for await (const [chunk] of chunks) yield decode(Buffer.from(chunk));
+    yield decode();
+  } catch (error) {
+    if (signal?.aborted !== true) throw error;
   } finally {
-    input.off('data', count).off('end', validate);
-    lines.close();
-  }
-
-  if (pending > MAX_COMMAND_BYTES) {
-    throw tooLarge(`a line of standard input has more than ${MAX_COMMAND_BYTES} bytes`);
+    input.pause();
   }
 }
+
+const lineTooLong = (line: number): UsageError =>
+  new UsageError(`a line of standard input has more than ${MAX_COMMAND_BYTES} bytes`, {
+    details: [`This is line ${line}.`],
+    next: 'split it, or load the keys with import',
+  });
 
 const notUtf8 = (line: number): UsageError =>
   new UsageError(`line ${line} of standard input is not UTF-8`, {
@@ -115,7 +142,8 @@ export async function readStdinTransaction({
 
   prompt();
   let length = 0;
-  for await (const line of readLines(input)) {
+  for await (const { text } of readLinesWithEnds(input)) {
+    const line = withoutByteOrderMark(text);
     length += line.length;
     if (length > MAX_COMMAND_BYTES) {
       throw tooLarge(`the transaction has more than ${MAX_COMMAND_BYTES} bytes`);

@@ -76,5 +76,5 @@ it('clears the query of a search in the history', () => {
     'ctrl-u',
     'put',
   ]).state;
-  expect(screenText(state)).toContain('(search) put: put a 1');
+  expect(screenText(state)).toContain('(search "put") put a 1');
 });

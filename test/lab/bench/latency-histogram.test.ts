@@ -1,9 +1,8 @@
 import fc from 'fast-check';
-import stringWidth from 'string-width';
 import { describe, expect, it } from 'vitest';
 import { renderProgressBar } from '../../../src/base/text/columns.ts';
 import { LatencyHistogram } from '../../../src/lab/bench/latency-histogram.ts';
-import { arrangeWordsInColumns, fitLineAroundCursor } from '../../../src/ops/shell/shell-view.ts';
+import { arrangeWordsInColumns } from '../../../src/ops/shell/shell-view.ts';
 import { ProgressBar } from '../../../src/ops/terminal/progress-bar.ts';
 
 describe('the latencies of a load', () => {
@@ -74,18 +73,6 @@ describe('progress', () => {
 });
 
 describe('small widgets', () => {
-  it('shows the part of a line around the cursor, within the available width', () => {
-    const text = fc.string({ unit: fc.constantFrom('a', '漢', 'é', '\t', '😀'), maxLength: 60 });
-    fc.assert(
-      fc.property(text, fc.nat(60), fc.integer({ min: 8, max: 30 }), (line, at, cells) => {
-        const cursor = [...line].slice(0, at).join('').length;
-        const { shown, cursorCell } = fitLineAroundCursor(line, cursor, cells);
-        expect(stringWidth(shown)).toBeLessThanOrEqual(cells);
-        expect(cursorCell).toBeLessThan(cells);
-      }),
-    );
-  });
-
   it('puts words into rows and says how many are left', () => {
     expect(arrangeWordsInColumns(['aa', 'bb', 'cc', 'dd', 'ee'], 8, 2)).toEqual([
       'aa  bb',

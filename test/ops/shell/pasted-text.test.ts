@@ -1,11 +1,8 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { splitCommandLine } from '../../../src/base/text/command-line-words.ts';
-import {
-  fitPasteToCommand,
-  splitCommands,
-  toSingleLine,
-} from '../../../src/ops/shell/pasted-text.ts';
+import { splitCommands } from '../../../src/ops/shell/command-reader.ts';
+import { fitPasteToCommand, toSingleLine } from '../../../src/ops/shell/pasted-text.ts';
 import { anyCodePoint } from '../../support/code-points.ts';
 
 const pieces = fc.constantFrom('\n', '\r\n', '\t', '\x1b', '"', "'", '\\', '漢', '{', ' ');
@@ -24,25 +21,21 @@ it('makes one exact value of lines that are pasted as an argument, also when it 
   );
 });
 
-it('splits commands only at line ends outside of quotes, JSON and comments', () => {
-  const commands = [
-    "# Ann's keys",
-    'put a {\n "b": 1\n}',
-    `put long "${'line\n'.repeat(9_000)}"`,
-    'get a',
-  ];
-  expect(splitCommands(`${commands.join('\r\n\n')}\n`)).toEqual(commands);
-  expect(splitCommands('get a\nput b "open\nget c')).toEqual(['get a', 'put b "open\nget c']);
+it('keeps a refused command in the history as it was typed', () => {
+  expect(toSingleLine("put k 'Note\nit's\nfull")).toBe("put k 'Note\\nit's\\nfull");
 });
 
-it.each(["O'Brien\nD'Arcy", "O'Brien\nSmith", "O'Brien and D'Arcy", '5" nail\n7" nail'])(
-  'keeps the quotes of %j',
-  (value) => {
-    expect(
-      splitCommandLine(`put k ${fitPasteToCommand('put k ', value)}`).map((word) => word.text),
-    ).toEqual(['put', 'k', value]);
-  },
-);
+it.each([
+  "O'Brien\nD'Arcy",
+  "O'Brien\nSmith",
+  "O'Brien and D'Arcy",
+  '5" nail\n7" nail',
+  "'Tis\nit's\nfull",
+])('keeps the quotes of %j', (value) => {
+  expect(
+    splitCommandLine(`put k ${fitPasteToCommand('put k ', value)}`).map((word) => word.text),
+  ).toEqual(['put', 'k', value]);
+});
 
 it.each(['"a\nb" --ttl 5s', '{\n"name": "O\'Brien"\n}', "'a b'"])(
   'does not quote %j again',

@@ -315,3 +315,29 @@ it.each(['keys *tea*', 'keys "*tea*"', 'scan 0 match *tea*'])(
     expect((await runShellLine(advised?.[0] ?? '', context)).lines).toEqual(['green-tea-1']);
   },
 );
+
+describe('at a prompt', () => {
+  it('ls names the command for keys, and in a script it only lists the faults', async () => {
+    const cluster = fakeCluster();
+    const { trailer } = await runShellLine('ls', contextOf(cluster, { isInteractive: true }));
+    expect(trailer).toContain('to list the keys, write: keys');
+    const script = contextOf(cluster);
+    expect(await runShellLine('ls', script)).toEqual(await runShellLine('faults', script));
+  });
+
+  it('get shows the time left, and still the value if that call fails', async () => {
+    const cluster = fakeCluster();
+    const prompt = contextOf(cluster, { isInteractive: true });
+    await runShellLine('put k v --ttl 10m', prompt);
+    expect((await runShellLine('get k', prompt)).trailer).toContain('lease 1, 9m 59s left');
+    expect((await runShellLine('get k', contextOf(cluster))).trailer).not.toContain('left');
+
+    Object.assign(cluster.kv, { leaseTimeToLive: () => Promise.reject(new RpcError('NO_QUORUM')) });
+    expect(await runShellLine('get k', prompt)).toMatchObject({ raw: 'v', exit: 0 });
+  });
+
+  it('help lists many choices after the summary of their flag', async () => {
+    const { lines } = await runShellLine('help link', contextOf(fakeCluster()));
+    expect(lines.join('\n')).toMatch(/^ {2}--only CHOICE {2,12}affect only .*: pre-vote, /m);
+  });
+});

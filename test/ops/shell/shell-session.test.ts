@@ -116,7 +116,7 @@ describe('the shell at a terminal', () => {
 
   it('does not run what is pasted, and does not lose fast keys', async () => {
     await type('\x1b[200~get a\rget b\r\x1b[201~');
-    await shows(`test n1*> get a\\nget b${OF_GET}`);
+    await shows('  2  get b', 'test n1*> get a', '...> get b');
     await type('\x03', 'put x 1\rput y 2\r');
     await output.until((text) => text.includes('put y 2') && text.includes('rev 2'));
     expect([...cluster.store.keys()]).toEqual(['x', 'y']);
@@ -134,13 +134,71 @@ describe('the shell at a terminal', () => {
     expect(cluster.store.get('alpha')?.version).toBe(2);
   });
 
-  it('stays on one row however long the line is', async () => {
-    await type(`put k ${'x'.repeat(300)}END`);
-    await output.until(() => screen().length === 2 && /xEND$/.test(screen().at(-1) ?? ''));
-    await type('\x01');
-    await output.until(
-      () => screen().length === 2 && /^test n1\*> put k x+$/.test(screen().at(-1) ?? ''),
-    );
+  it('runs nothing after a search without a match', async () => {
+    await type('put alpha 1\r', '\x12put alps', '\r');
+    await shows('(no match: search "put alps")');
+    expect(cluster.store.get('alpha')?.version).toBe(1);
+  });
+
+  it('continues an open value on a marked row, and recalls the whole command', async () => {
+    await type('put k "one\r', 'del k\r');
+    await shows('test n1*> put k "one', '...> del k', '...>');
+    await type('two"\r', '\x1b[A', '\r');
+    expect(cluster.store.get('k')).toMatchObject({ value: 'one\ndel k\ntwo', version: 2 });
+    expect(readFileSync(join(dir, 'history'), 'utf8')).toBe('put k "one\\ndel k\\ntwo"\n');
+  });
+
+  it('abandons an open value on Ctrl-C', async () => {
+    await type('put k {\r', '"a": 1', '\x03');
+    await shows('test n1*> put k {', '...> "a": 1^C', 'test n1*>');
+    expect(cluster.store.size).toBe(0);
+  });
+
+  it('drops the lines that arrive behind a refused value', async () => {
+    await type("put k 'Note\rIf it's full\rput ran 1\r");
+    await output.until((text) => text.includes('a letter or a digit follows'));
+    expect(cluster.store.size).toBe(0);
+  });
+
+  it('lists the lines of a value whose quote was deleted before it runs them', async () => {
+    await type('put k "\r', 'put ran 1', '\x1b[A\x05\x7f1', '\r');
+    await output.until((text) => text.includes('Enter runs these 2 commands'));
+    expect(cluster.store.size).toBe(0);
+  });
+
+  it('wraps a long command while it is edited, and keeps it whole above its result', async () => {
+    const rows = [`test n1*> put k ${'漢'.repeat(37)}`, `${'漢'.repeat(45)}`];
+    await type(`put k ${'漢'.repeat(82)}END`, '\x01');
+    await shows(...rows, 'END');
+    await output.until(() => output.cursor.x === 10 && output.cursor.y === 1);
+    await type('\r');
+    await output.until((text) => text.includes('OK'));
+    expect(screen().slice(1, 5)).toEqual([...rows, 'END', 'OK']);
+  });
+
+  it('wraps a command again after a resize, and leaves the rows above it alone', async () => {
+    const line = `test n1*> put k ${'x'.repeat(100)}`;
+    await type(line.slice(10), '\x1b[D');
+    await output.until(() => output.cursor.x === 25);
+    const [greeting] = screen();
+    output.resize(80, 20);
+    await output.until(() => output.cursor.x === 35);
+    expect(screen()).toEqual([greeting, line.slice(0, 80), line.slice(80)]);
+    output.resize(120, 20);
+    await output.until(() => output.cursor.x === 115);
+    expect(screen()).toEqual([greeting, line]);
+  });
+
+  it('colours a failure red and a missing key yellow', async () => {
+    await type('\x04');
+    await ended;
+    input = new FakeInput();
+    const io = { out: output, err: output, input, env: {} } as unknown as CliIo;
+    ended = new ShellSession(io, { ...GLOBALS, color: true }, cluster, join(dir, 'history')).run();
+    await type('bogus\r', 'get none\r');
+    await output.until((text) => text.includes('(nil)'));
+    expect(output.styled).toContain('⟦b 1:(error) there is no command "bogus"');
+    expect(output.styled).toContain('⟦3:(nil)⟧');
   });
 
   it('lets no foreign character reach the terminal', async () => {

@@ -1,8 +1,8 @@
 /** The prompt: every command of the shell, from every view. */
 
 import { escapeForTerminal } from '../../../base/safe.ts';
+import { splitCommands } from '../../../ops/shell/command-reader.ts';
 import { replaceEditorText } from '../../../ops/shell/line-editor.ts';
-import { splitCommands } from '../../../ops/shell/pasted-text.ts';
 import { addEntry, ask, openCommandLine, promptText } from '../../actions/commands.ts';
 import { bind } from '../../actions/keys.ts';
 import {
@@ -17,13 +17,14 @@ import {
   typeKey,
   updatePrompt,
 } from '../../actions/prompt.ts';
+import type { Row } from '../../drawing/rows.ts';
 import { keyName } from '../../input/key-input.ts';
 import { lastAnswer } from '../../state/answer.ts';
 import { emit } from '../../state/messages.ts';
 import { type Overlay, ownState } from '../../state/pane.ts';
 import { closed, type State, withOverlay } from '../../state/state.ts';
 import { continuesWord, openField } from '../../state/word.ts';
-import { renderCandidates, renderPromptLine } from '../../widgets/prompt.ts';
+import { renderCandidates, renderCommandRows } from '../../widgets/prompt.ts';
 
 interface CommandLine {
   readonly type: 'command';
@@ -54,6 +55,18 @@ const fieldOf = (state: State, { prompt }: CommandLine): PromptField => ({
   submit: (text) => submit(closed(state), text),
   leave: () => closed(state),
 });
+
+/** The prompt grows upwards, and leaves at least two thirds of the screen to the view. */
+function renderRows(state: State, { prompt }: CommandLine): readonly Row[] {
+  const { columns, rows } = state.size;
+  return renderCommandRows(
+    `:${escapeForTerminal(promptText(state))}`,
+    prompt.line,
+    columns,
+    Math.floor(rows / 3),
+    suggestionFor(prompt, state),
+  );
+}
 
 export const commandLine: Overlay<CommandLine> = {
   type: 'command',
@@ -88,14 +101,8 @@ export const commandLine: Overlay<CommandLine> = {
   },
   render: (_, { prompt }, { width, height }, glyphs) =>
     renderCandidates(prompt, width, Math.min(8, height), glyphs),
-  statusLine: (state, { prompt }, width, glyphs) =>
-    renderPromptLine(
-      `:${escapeForTerminal(promptText(state))}`,
-      prompt.line,
-      width,
-      glyphs,
-      suggestionFor(prompt, state),
-    ),
+  aboveStatusLine: (state, own) => renderRows(state, own).slice(0, -1),
+  statusLine: (state, own) => renderRows(state, own).at(-1) ?? null,
   footer: ({ prompt }) => prompt.preview,
   hints: () => [['Enter', 'run'], ['Tab', 'complete'], ...HISTORY_HINTS, ['Esc', 'close']],
   onKey: (state, own, key) => {

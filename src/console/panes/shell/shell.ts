@@ -29,7 +29,7 @@ import { homeOf, type List, type View, viewArea } from '../../state/pane.ts';
 import { slot } from '../../state/slot.ts';
 import { goTo, type State } from '../../state/state.ts';
 import { blanks } from '../../widgets/box.ts';
-import { renderCandidates, renderPromptLine } from '../../widgets/prompt.ts';
+import { renderCandidates, renderCommandRows } from '../../widgets/prompt.ts';
 import { renderTranscript, transcriptHeight } from './transcript.ts';
 
 /** `back` is the number of rows by which the user has scrolled back. */
@@ -124,7 +124,16 @@ function renderShellView(state: State, { width, height }: Area, glyphs: Glyphs):
   const { prompt, back: scrolled } = shell.get(state);
   const menu = renderCandidates(prompt, width, clamp(height - 4, 0, 8), glyphs);
   const note = previewRow(prompt, width, glyphs);
-  const room = transcriptHeight(height, menu.length + note.length);
+  const free = transcriptHeight(height, menu.length + note.length);
+  const typed = renderCommandRows(
+    escapeForTerminal(promptText(state)),
+    prompt.line,
+    width - 1,
+    free + 1,
+    suggestFromHistory(prompt.line.text, state.history),
+  );
+
+  const room = free + 1 - typed.length;
   const all =
     state.transcript.length === 0
       ? welcomeRows(glyphs)
@@ -134,17 +143,10 @@ function renderShellView(state: State, { width, height }: Area, glyphs: Glyphs):
   const shown = all.slice(Math.max(0, all.length - room - back), all.length - back);
   const remark: Row = back > 0 ? [span(`${back} lines below, PgDn`, 'key')] : [];
   const title = panelTitle('SHELL', width, glyphs, remark);
-  const line = renderPromptLine(
-    escapeForTerminal(promptText(state)),
-    prompt.line,
-    width - 1,
-    glyphs,
-    suggestFromHistory(prompt.line.text, state.history),
-  );
 
   // An open overlay gets the keys.
-  const row = state.overlay === null ? line : withoutTextCursor(line);
-  return [title, ...[...shown, row].map((each) => [blanks(1), ...each]), ...note, ...menu];
+  const rows = state.overlay === null ? typed : typed.map(withoutTextCursor);
+  return [title, ...[...shown, ...rows].map((each) => [blanks(1), ...each]), ...note, ...menu];
 }
 
 function welcomeRows(glyphs: Glyphs): readonly Row[] {

@@ -25,8 +25,12 @@ export const DATA_PROGRAMS = [
       'Open the shell, with history, completion and help. Also runs lines from a pipe, or one line with -c.',
     flags: {
       command: { ...flag.list('run this line and exit; may be repeated', 'line'), short: 'c' },
+      stopOnError: {
+        ...flag.switch('stop at the first command that fails; exit code 3 is not a failure'),
+        short: 'e',
+      },
     },
-    examples: ['sh', 'sh -c \'put greeting "hello, world"\'', 'sh < lines.txt'],
+    examples: ['sh', 'sh -c \'put greeting "hello, world"\'', 'sh -e < lines.txt'],
     effect: 'reads',
   }),
   program('import', {

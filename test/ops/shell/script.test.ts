@@ -1,0 +1,150 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import fc from 'fast-check';
+import { afterAll, describe, expect, it } from 'vitest';
+import { readScript } from '../../../src/ops/shell/script.ts';
+import { ShellSession } from '../../../src/ops/shell/shell-session.ts';
+import type { CliIo, GlobalCliOptions } from '../../../src/ops/terminal/io.ts';
+import { cli } from '../../cli/fake-io.ts';
+import { FakeInput } from '../../support/screen.ts';
+import { type FakeCluster, fakeCluster } from '../commands/fake-cluster.ts';
+
+const dir = mkdtempSync(join(tmpdir(), 'raftkv-script-'));
+afterAll(() => rmSync(dir, { recursive: true }));
+
+type Store = Record<string, string>;
+
+const storeOf = ({ store }: FakeCluster): Store =>
+  Object.fromEntries([...store].map(([key, { value }]) => [key, value]));
+
+async function pipe(input: string | Buffer, ...flags: readonly string[]) {
+  const cluster = fakeCluster();
+  return { ...(await cli(['sh', ...flags], { cluster, input })), store: storeOf(cluster) };
+}
+
+describe('a value of several lines', () => {
+  it.each([
+    ['a letter after its quote', "put k 'Note\nIf it's full"],
+    ['a letter after its quote in the first line', "put k 'If it's full"],
+    ['a quote before a space', "put k 'Note\nthe users' caches"],
+    ['an invalid escape', 'put k "C:\\dir\nput inside 1\n"'],
+    ['no end', 'put k "Note'],
+    ['too many bytes', `put k "${`${'x'.repeat(1_000_000)}\n`.repeat(7)}"`],
+    ['a line that is too long', `put k "\n${'x'.repeat(7_000_000)}\n"`],
+    ['a line that is not UTF-8', 'put k "\n\xfc\n"'],
+  ])('ends the script if it has %s', async (_, command) => {
+    const run = await pipe(Buffer.from(`get none\nput a 1\n${command}\nput ran 1\n`, 'latin1'));
+    expect([run.exit, run.store]).toEqual([2, { a: '1' }]);
+    expect(run.err).toMatch(/^raftkv-tui: line 3: .*stopped at line 3, because the end/ms);
+  });
+
+  it('keeps characters that only look like the start or the end of a line', async () => {
+    const value = 'a\u2028b\n\ufeffc';
+    expect((await pipe(`\ufeffput k "${value}"`)).store).toEqual({ k: value });
+  });
+
+  it('is passed on as soon as it is complete, also if a chunk ends within CRLF', async () => {
+    const input = new PassThrough();
+    const commands = readScript(input, new AbortController().signal);
+    const first = commands.next();
+    input.write('put k "a\r');
+    await nextTurn();
+    input.write('\nb"\r');
+    expect((await first).value).toMatchObject({ text: 'put k "a\nb"', line: 1 });
+    input.write('\nget k\n');
+    expect((await commands.next()).value).toMatchObject({ text: 'get k', line: 3 });
+    await commands.return(undefined);
+  });
+
+  it('does not continue from one -c to the next', async () => {
+    const run = await pipe('', '-c', 'put a "1', '-c', 'put b "2\n"x');
+    expect([run.exit, run.store]).toEqual([2, { b: '2\nx' }]);
+  });
+});
+
+describe('a mistake', () => {
+  const script = `# Ann's\nget none\nput a "1\n2"\nput name O'Brien\nput b 1\n`;
+
+  it('names its line, and the script continues', async () => {
+    const run = await pipe(script);
+    expect(run).toMatchObject({ exit: 3, out: 'OK\nOK\n', store: { a: '1\n2', b: '1' } });
+    expect(run.err).toContain('raftkv-tui: line 5: this quote is never closed (column 11)\n');
+  });
+
+  it.each(['-e', '--stop-on-error'])('stops the script with %s', async (flag) => {
+    const run = await pipe(script, flag);
+    expect([run.exit, run.store]).toEqual([2, { a: '1\n2' }]);
+    expect(run.err).toMatch(/stopped at line 5\n$/);
+    expect((await pipe('', flag, '-c', 'bogus', '-c', 'put a 1')).store).toEqual({});
+  });
+
+  it('has the same JSON in a script as after -c', async () => {
+    const { out } = await pipe('', '--json', '-c', 'bogus');
+    expect((await pipe('\nbogus\n', '--json')).out).toBe(out);
+  });
+
+  it.each(['txn', 'txn -i', 'MULTI'])(
+    'such as %s warns that no transaction begins',
+    async (line) => {
+      expect((await pipe(`${line}\nput a 1\n`)).err).toMatch(/run one by one.* sh -e\n$/);
+      expect((await pipe(`${line}\nput a 1\n`, '-e')).err).not.toContain('one by one');
+    },
+  );
+});
+
+/** Sends keys to an interactive shell, and returns the store after its last command. */
+async function enter(keys: string): Promise<Store> {
+  const cluster = fakeCluster();
+  const input = new FakeInput();
+  const out = { write: () => true, columns: 80, rows: 24 };
+  const io = { out, err: out, input, env: {} } as unknown as CliIo;
+  const globals = { clusterFlags: {}, json: false, color: false } as GlobalCliOptions;
+  const ended = new ShellSession(io, globals, cluster, join(dir, 'history')).run();
+  input.write(`${keys}\x04`);
+  await ended;
+  return storeOf(cluster);
+}
+
+it('gives the same store whether a script is typed, pasted or piped', async () => {
+  const pieces = ['del a', 'quit', '# c', "O'Brien", "it's", '"', '5" ', '{', ']', '漢', ' ', '\n'];
+  const texts = fc.string({ unit: fc.constantFrom(...pieces, '\n', '\n'), maxLength: 6 });
+  const values = texts.chain((text) => {
+    const json = JSON.stringify({ text }, null, 1);
+    const doubleQuoted = `"${text.replaceAll('"', '\\"')}"`;
+    return fc.constantFrom(
+      { value: text, word: doubleQuoted },
+      { value: text, word: `'${text.replaceAll("'", "\\'")}'` },
+      { value: `x=${text}`, word: `x=${doubleQuoted}` },
+      { value: json, word: json },
+    );
+  });
+  const commands = fc.record({
+    key: fc.constantFrom('a', 'b', 'c'),
+    put: values,
+    other: fc.constantFrom('', "# Ann's {", 'get none', 'del b'),
+  });
+
+  const scripts = fc.array(commands, { minLength: 1, maxLength: 4 });
+  await fc.assert(
+    fc.asyncProperty(scripts, fc.constantFrom('\n', '\r\n'), async (steps, lineEnd) => {
+      const expected: Store = {};
+      for (const { key, put, other } of steps) {
+        if (other === 'del b') delete expected['b'];
+        expected[key] = put.value;
+      }
+      const lines = steps.map(({ key, put, other }) => `${other}\nput ${key} ${put.word}\n`);
+      const script = lines.join('').replaceAll('\n', lineEnd);
+      const withLineEnds = Object.fromEntries(
+        Object.entries(expected).map(([key, value]) => [key, value.replaceAll('\n', lineEnd)]),
+      );
+
+      expect((await pipe(script, '-e')).store).toEqual(expected);
+      expect(await enter(script)).toEqual(expected);
+      expect(await enter(`\x1b[200~${script}\x1b[201~\r`)).toEqual(withLineEnds);
+    }),
+    { numRuns: 40 },
+  );
+});
