@@ -1,5 +1,11 @@
-/** Reads one page of the key list. It skips the keys of closed folders, and only counts them. */
+/**
+ * Reads one page of the key list. It skips the keys of closed folders, and only counts them.
+ *
+ * A folder's count is the difference between the counts of two ranges, so it needs no call of its
+ * own. That is right only if both ranges are read at the same revision.
+ */
 
+import { RpcError } from '../../../base/errors.ts';
 import type { KvClient, ReadOptions } from '../../../client/kv-client.ts';
 import type { RangeQuery, RangeResult } from '../../../store/kv/commands.ts';
 import { prefixRangeEnd, smallestKeyAfter } from '../../../store/kv/key-order.ts';
@@ -68,14 +74,28 @@ async function countKeys(
   return { keyCount: count + inRange, keysBefore: count };
 }
 
+/**
+ * A store with a very short history may compact the revision while the page is read. Without a
+ * majority, another node may answer, which has not reached it. Each folder is then counted alone.
+ */
+function ignoreLostRevision(error: unknown): null {
+  const kind = error instanceof RpcError ? error.kind : null;
+  if (kind === 'COMPACTED' || kind === 'INVALID_PARAMS') return null;
+  throw error;
+}
+
+const countFolder = async (kv: KvClient, prefix: string, options: ReadOptions): Promise<number> =>
+  (await kv.range({ prefix, countOnly: true }, options)).count;
+
 async function readItems(kv: KvClient, request: PageRequest, options: ReadOptions): Promise<Page> {
   const isReverse = request.kind === 'before' || request.kind === 'end';
-  const read = (bounds: Bounds, limit: number): Promise<RangeResult> =>
-    kv.range({ ...bounds, limit, ...(isReverse && { reverse: true }) }, options);
+  const read = (bounds: Bounds, limit: number, at = options): Promise<RangeResult> =>
+    kv.range({ ...bounds, limit, ...(isReverse && { reverse: true }) }, at);
   const all = boundsOf(request);
   let page = await read(all, request.limit);
   const { count: keyCount, revision } = page;
   const startsClosed = request.startsClosed ?? keyCount > MAX_OPEN_KEYS;
+  const pinned: ReadOptions = { ...options, revision: request.at ?? revision };
   const counts = await countKeys(kv, request, keyCount, options);
   const items: ListItem[] = [];
   const withKeysLeft = (left: number): Page => ({
@@ -95,12 +115,14 @@ async function readItems(kv: KvClient, request: PageRequest, options: ReadOption
     // A page of keys alone is short only if its values are large.
     if (isKey(last) && (wanted <= 0 || items.every(isKey))) return withKeysLeft(left);
     const rest = isReverse ? { ...all, end: last.key } : { ...all, start: nameAfter(last) };
-    page = await read(rest, isKey(last) ? wanted : KEYS_AFTER_FOLDER);
+    const limit = isKey(last) ? wanted : KEYS_AFTER_FOLDER;
+    const next = await read(rest, limit, pinned).catch(ignoreLostRevision);
+    page = next ?? (await read(rest, limit));
     if (!isKey(last)) {
-      items[items.length - 1] = {
-        ...last,
-        keyCount: last.keyCount + Math.max(0, left - page.count),
-      };
+      const keyCount = next
+        ? last.keyCount + left - next.count
+        : await countFolder(kv, last.key, options);
+      items[items.length - 1] = { ...last, keyCount };
     }
     if (wanted <= 0) return withKeysLeft(page.count);
   }
