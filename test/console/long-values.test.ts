@@ -38,13 +38,15 @@ const markedTexts = ({ state }: ConsoleSession): readonly string[] =>
 
 /** Each has the two versions of `settings`, and shows the one that ends with "old". */
 const PLACES: readonly (readonly [string, readonly string[]])[] = [
-  ['an open key', ['4', 'enter', 'j']],
-  ['the preview of a restore', ['4', 'enter', 'j', 'r']],
+  ['an open key', ['4', 'enter', 'left']],
+  ['the preview of a restore', ['4', 'enter', 'left', 'r']],
   ['the preview of a revert', [':', 'revert k', 'enter']],
   ['the answer of get', [':', 'get k --rev 1', 'enter']],
 ];
 
-describe.each(PLACES)('%s', (_, keys) => {
+describe.each(PLACES)('%s', (place, keys) => {
+  const isFolded = place.includes('preview');
+
   async function open(size = { columns: 80, rows: 24 }): Promise<ConsoleSession> {
     const session = withVersions([settings('old'), settings('new')], { size });
     await session.type(keys, () => 700);
@@ -57,6 +59,7 @@ describe.each(PLACES)('%s', (_, keys) => {
     { columns: 120, rows: 40 },
   ])('skips no line between its pages at $columns columns', async (size) => {
     const session = await open(size);
+    if (isFolded) await session.press('/', '"option_0', 'enter');
     const shown = (): readonly number[] =>
       Array.from(session.text.matchAll(/"option_(\d+)": /g), ([, number]) => Number(number));
 
@@ -78,7 +81,7 @@ describe.each(PLACES)('%s', (_, keys) => {
     expect(await session.press('n')).toContain('match 1 of 2');
     expect(await session.press('N')).toContain('match 2 of 2');
 
-    expect(await session.press('escape')).toContain('"option_499"');
+    expect(await session.press('escape')).toContain(isFolded ? 'unchanged lines' : '"option_499"');
     expect(markedTexts(session)).not.toContain(': 249');
     expect(session.store.rows.get('k')?.value).toBe(settings('new'));
     expect(session.effects.filter(({ type }) => type === 'act' || type === 'quit')).toEqual([]);
@@ -89,7 +92,7 @@ describe('an open key', () => {
   it('opens at its first change, and so does the preview that restores it', async () => {
     const session = await opened([settings('old'), settings('new')]);
     expect(session.text).toMatch(/- +"option_599": "old".*\n.\+ +"option_599": "new"/);
-    expect(await session.press('j', 'r')).toMatch(/- +"option_599": "new".*\n.\+ +"option_599"/);
+    expect(await session.press('left', 'r')).toMatch(/- +"option_599": "new".*\n.\+ +"option_599"/);
 
     await session.press('enter');
     expect(session.store.rows.get('k')?.value).toBe(settings('old'));
@@ -97,19 +100,19 @@ describe('an open key', () => {
 
   it('names the two sides in the preview of a restore', async () => {
     const session = await opened(['old', 'new']);
-    expect(await session.press('j', 'r')).toContain('- stored  + after the restore');
+    expect(await session.press('left', 'r')).toContain('- stored  + after the restore');
   });
 
   it('restores the exact value after letters were typed in the preview', async () => {
     const session = await opened(['old', 'new']);
-    await session.press('j', 'r');
+    await session.press('left', 'r');
     await session.press('y', 'j', 'enter');
     expect(session.store.rows.get('k')?.value).toBe('old');
   });
 
   it('says that Esc keeps a draft once an old version is being edited', async () => {
     const session = await opened(['old', 'new']);
-    expect(await session.press('j', 'r')).toContain('Esc close');
+    expect(await session.press('left', 'r')).toContain('Esc close');
     expect(await session.press('right', 'x')).toContain('Esc keep draft');
     expect(await session.press('escape')).toContain('Your draft is kept.');
   });
@@ -121,28 +124,29 @@ describe('an open key', () => {
   ])('reaches the end of 1 MiB of %s with End', async (kind, value) => {
     const session = await opened([value]);
     expect(session.text).not.toContain('END');
-    expect(await session.press('end')).toMatch(new RegExp(`─ ${kind} ─[\\s\\S]*END`));
+    expect(await session.press('end')).toMatch(new RegExp(`─ ${kind}  [\\s\\S]*END`));
     expect(await session.press('home')).not.toContain('END');
   });
 
   it('has the diff and the older versions of a value that fills a whole response', async () => {
     const session = await opened([...'12345'].map((end) => `${'x'.repeat(700_000)} end${end}`));
-    expect(session.text).toMatch(/VERSIONS 1 of 4 .*older versions[\s\S]*against rev 4[\s\S]*end5/);
+    expect(session.text).toMatch(/VERSION 5 of 5 .*change 1 of 1[\s\S]*end5/);
+    expect(await session.press('v')).toMatch(/VERSIONS .*older versions[\s\S]*rev 2 /);
   });
 
   it('says how much of one long line has been shown', async () => {
     const session = await opened(['x'.repeat(100_000)]);
-    expect(session.text).toContain('line 1 of 1, 1%');
-    expect(await session.press('page-down')).toContain('line 1 of 1, 2.1%');
+    expect(session.text).toContain('line 1 of 1, 1.2%');
+    expect(await session.press('page-down')).toContain('line 1 of 1, 2.5%');
   });
 
-  it("selects versions with g, G and the user's own keys", async () => {
+  it("selects versions in their table with g, G and the user's own keys", async () => {
     const { keymap } = buildKeymap(new Map([['down', 'n']]));
     const session = await opened(['a', 'b', 'c'], { keymap });
-    expect(await session.press('end')).toContain('VERSIONS 1 of 3');
-    expect(await session.press('G')).toContain('VERSIONS 3 of 3');
+    expect(await session.press('G')).toContain('VERSION 3 of 3');
+    expect(await session.press('v', 'G')).toContain('VERSION 1 of 3');
     expect(await session.press('g', '/', 'c', 'enter')).toContain('/ Enter next match');
-    expect(await session.press('n')).toContain('VERSIONS 2 of 3');
+    expect(await session.press('n')).toContain('VERSION 2 of 3');
   });
 
   it('returns to its page if a search is cancelled', async () => {
@@ -179,7 +183,7 @@ describe('an open key', () => {
     ['at an escape', String.raw`{"a": "\u00e9",  "b": "‸\u62c9"}`, '拉'],
     ['in JSON that it does not indent', `{"a":"${'x'.repeat(70_000)}",‸"b":7}`, '"b": 7'],
     ['in JSON with other indentation', '{\r\n\t"a" : 1,\r\n\t‸"b" : 7\r\n}', '"b": 7'],
-    ['after control characters', 'a\tb\x1b\u{e0001}\r\n\n ‸ \tc', ' \\tc'],
+    ['after control characters', 'a\tb\x1b\u{e0001}\r\n\n \t‸ c', ' c'],
   ])('opens the editor at a match %s', async (_, marked, search) => {
     const session = await opened([marked.replace('‸', '')]);
     await session.press('/', search, 'enter', 'e');

@@ -180,9 +180,9 @@ describe.each(LOOKS)(
 
       await bench.output.until(has('4/5 up'));
       await bench.type('4', has('city:ulm', 'VALUE JSON'));
-      shows(await bench.type('\r', has('VERSIONS 1 of 4', 'against rev 3', 'behind')), 'open-key');
-      shows(await bench.type('jj', has('VERSIONS 3 of 4', 'DELETED')), 'open-key-deleted');
-      await bench.type('\x1b', has('KEYS 250'));
+      shows(await bench.type('\r', has('VERSION 4 of 4', 'against rev 3', 'behind')), 'open-key');
+      shows(await bench.type('vjj', has('VERSION 2 of 4', 'was deleted')), 'open-key-deleted');
+      await bench.type('q', has('KEYS 250'));
       await bench.detach();
       await bench.output.until(() => !bench.output.alternate);
       expect(await bench.ended).toMatchObject({ exitCode: 0 });
@@ -347,7 +347,7 @@ describe('the console', () => {
     await bench.type('\x1b', has('LEADER'));
     await bench.type('4', has(`KEYS 1 of ${HOSTILE.length}`));
     for (let i = 2; i <= HOSTILE.length; i += 1) await bench.type('j', has(`KEYS ${i} of`));
-    await bench.type('\r', has('VERSIONS'));
+    await bench.type('\r', has('VERSION '));
     await bench.type('\x1b', has('KEYS 7 of'));
     await bench.type('8', has('SHELL'));
     await bench.type('get "\\x1b[31m"\r', has('(nil)'));

@@ -21,7 +21,7 @@ export class ConsoleSession {
   readonly store: FakeStore = new FakeStore();
   /** Runs before each call of the store, and may throw. */
   onCall: (method: string) => void = () => {};
-  editor: (text: string) => EditorOutcome = (text) => ({ text });
+  editor: (text: string, key: string) => EditorOutcome = (text) => ({ text });
   readonly cluster: FakeDriver = new FakeDriver();
   readonly driver: ClusterDriver;
   readonly effects: Effect[] = [];
@@ -52,7 +52,7 @@ export class ConsoleSession {
         wall: () => this.state.wall,
         after: (_, run) => this.#startTimer(run),
       },
-      openEditor: async (text) => this.editor(text),
+      openEditor: async (text, key) => this.editor(text, key),
       navigator: new RecordingNavigator(this.#recording),
       quit: nothing,
       suspend: nothing,

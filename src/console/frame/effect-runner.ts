@@ -49,7 +49,7 @@ export interface EffectContext {
   quit(detach: boolean): void;
   suspend(): void;
   redraw(): void;
-  openEditor(text: string): Promise<EditorOutcome>;
+  openEditor(text: string, key: string): Promise<EditorOutcome>;
   readonly clock: Timers;
   copy(text: string): void;
   state(): State;

@@ -86,7 +86,7 @@ export function takeClick(before: State, x: number, y: number): State {
   }
   if (target.type !== 'item') return closed(state);
 
-  return overlayOf(state)?.list?.(state, state.overlay).select(target.index, false) ?? state;
+  return overlayOf(state)?.list?.(state, state.overlay)?.select(target.index, false) ?? state;
 }
 
 function select(state: State, target: Exclude<ClickTarget, { type: 'view' }>): State {

@@ -10,6 +10,7 @@ import type {
 import type { ClusterDriver, NodeProcessState } from '../../ops/cluster/driver.ts';
 import { readWriterNames, type WriterNames } from '../../ops/commands/keys/writer-names.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';
+import { keepRecentResults } from '../drawing/recent-results.ts';
 import { canReadKeys, type Revisions, shownRevisions } from './key-moment.ts';
 import { isStoreNewer, type Loading, load, NOT_LOADED, readOrStale, reloadMs } from './load.ts';
 import { slot } from './slot.ts';
@@ -176,7 +177,11 @@ export interface ReplicaComparison {
   readonly other: KeyValue | null;
 }
 
-export function compareReplicas({ history, answers }: KeyDetail): readonly ReplicaComparison[] {
+/** Each frame of an open key needs the result, and the values may be large. */
+export const compareReplicas: (detail: KeyDetail) => readonly ReplicaComparison[] =
+  keepRecentResults(1, compareAnswers);
+
+function compareAnswers({ history, answers }: KeyDetail): readonly ReplicaComparison[] {
   const newest = newestOf(history, answers);
   return [...answers].map(([node, answer]): ReplicaComparison => {
     if ('problem' in answer) return { node, verdict: 'silent', text: answer.problem, other: null };

@@ -124,7 +124,7 @@ export interface TaskContext {
   readonly driver: ClusterDriver;
   /** Aborted when another task of the same name starts. */
   readonly signal: AbortSignal;
-  openEditor(text: string): Promise<EditorOutcome>;
+  openEditor(text: string, key: string): Promise<EditorOutcome>;
 }
 
 /** Asynchronous work of a pane. `run` never rejects. */

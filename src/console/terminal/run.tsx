@@ -167,7 +167,7 @@ class Session {
       quit: (detach) => this.#quit(detach),
       suspend: () => void this.#suspend(),
       redraw: () => this.#redraw(),
-      openEditor: (text) => this.#openEditor(text),
+      openEditor: (text, key) => this.#openEditor(text, key),
       clock: this.#timers,
       copy: (text) => void this.#stdout.write(formatClipboardSequence(text)),
       lesson: (input) => this.#lesson(input),
@@ -459,7 +459,7 @@ class Session {
     this.#guarded(() => this.#store.dispatch({ type: 'flash', text, severity: 'info' }));
   }
 
-  async #openEditor(text: string): Promise<EditorOutcome> {
+  async #openEditor(text: string, key: string): Promise<EditorOutcome> {
     let outcome: EditorOutcome = { problem: 'The editor needs the terminal of this process.' };
     if (this.#stdin !== process.stdin) return outcome;
 
@@ -470,7 +470,7 @@ class Session {
       this.#stdout.write(
         'raftkv-tui is waiting for your editor to close the file. Keys typed here are ignored.\n',
       );
-      outcome = await editInExternalEditor(text, process.env, closing.signal);
+      outcome = await editInExternalEditor(text, process.env, closing.signal, key);
       if (!this.#ended) await discardInput(this.#stdin);
     });
 

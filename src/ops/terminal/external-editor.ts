@@ -21,11 +21,24 @@ const NOT_FOUND = 127;
  */
 const AT_ONCE_MS = 1_500;
 
+/**
+ * Endings by which editors choose their colours and indentation. The list is fixed, because a key is
+ * untrusted text, and the file's name becomes part of a shell command.
+ */
+const TEXT_ENDING =
+  /\.(?:cfg|conf|css|csv|env|hcl|html|ini|json|md|properties|sql|toml|tsv|txt|xml|yaml|yml)$/i;
+
+function nameFile(text: string, key: string): string {
+  const ending = TEXT_ENDING.exec(key)?.[0].toLowerCase();
+  return `value${ending ?? (/^\s*[[{]/.test(text) ? '.json' : '.txt')}`;
+}
+
 /** Never rejects. The file is private, and is deleted afterwards: values may be secrets. */
 export async function editInExternalEditor(
   text: string,
   env: NodeJS.ProcessEnv,
   signal?: AbortSignal,
+  key = '',
 ): Promise<EditorOutcome> {
   const editor = env['VISUAL'] || env['EDITOR'] || (POSIX_SHELL === null ? 'notepad' : 'vi');
   // Ctrl-C in the editor reaches the whole process group.
@@ -34,7 +47,7 @@ export async function editInExternalEditor(
   let dir: string | null = null;
   try {
     dir = await mkdtemp(join(tmpdir(), 'raftkv-edit-'));
-    const file = join(dir, /^\s*[[{]/.test(text) ? 'value.json' : 'value.txt');
+    const file = join(dir, nameFile(text, key));
     await writeFile(file, text, { mode: 0o600 });
     // As in git, the variable is a shell command, so it may have arguments: `code --wait`.
     const startedAt = performance.now();

@@ -18,7 +18,7 @@ it('copies a value to the clipboard of the terminal, from the list and from an o
   );
 
   bench.output.written = '';
-  await bench.type('\r', has('VERSIONS'));
+  await bench.type('\r', has('VERSION '));
   await bench.type('y', () => bench.output.written.includes('\x1b]52;c;'));
   await bench.type('\x1b', has('KEYS 1 of 1'));
   await bench.detach();

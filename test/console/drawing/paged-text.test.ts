@@ -75,9 +75,10 @@ it('reads only the lines near a page', () => {
 
 it.each([
   ['value', 'some words to wrap here', ['some words to wrap ', 'here']],
-  ['value', `  "url": "${'x'.repeat(15)}"`, [`  "url": "${'x'.repeat(10)}`, 'xxxxx"']],
+  ['value', `  "url": "${'x'.repeat(15)}"`, [`  "url": "${'x'.repeat(10)}`, '  xxxxx"']],
   ['value', `${'拉'.repeat(10)}。`, ['拉'.repeat(9), '拉。']],
   ['prose', '  put    set a key to a value', ['  put    set a key ', '         to a value']],
+  ['value', `\tab\t${'x'.repeat(9)}`, ['\tab\t', `${' '.repeat(8)}${'x'.repeat(9)}`]],
   ['list', 'x'.repeat(30), ['x'.repeat(30)]],
 ] as const)('wraps a line of %s: %s', (wrapping, line, expected) => {
   const wrapped = { text: { lines: [line], wrapping }, width: 20 };

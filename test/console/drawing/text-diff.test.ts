@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { PagedText } from '../../../src/console/drawing/paged-text.ts';
-import { diffTexts } from '../../../src/console/drawing/text-diff.ts';
+import { diffTexts, foldUnchanged } from '../../../src/console/drawing/text-diff.ts';
 
 const diffOf = (before: readonly string[], after: readonly string[]): PagedText =>
   diffTexts({ lines: before, wrapping: 'value' }, { lines: after, wrapping: 'value' });
@@ -38,9 +38,19 @@ it('shows the plain new text if the two are unrelated, and says so', () => {
 
 it('finds the first change within a long line, without splitting a character', () => {
   const around = (middle: string): string[] => ['x'.repeat(5_000) + middle + 'y'.repeat(5_000)];
-  expect(diffOf(around('😀'), around('😁')).firstChange).toEqual({
-    line: 1,
-    offset: 5_000,
-    end: 5_002,
-  });
+  expect(diffOf(around('😀'), around('😁')).changes).toEqual([
+    { line: 1, offset: 5_000, end: 5_002 },
+  ]);
+});
+
+it('folds the lines that are more than three away from a change, unless that saves no room', () => {
+  const before = numbered('a', 30);
+  const folded = foldUnchanged(diffOf(before, before.with(5, 'x').with(13, 'y')));
+  expect(folded.marks?.join('')).toBe('@   -+       -+   @');
+  expect([folded.lines[0], folded.lines.at(-1)]).toEqual([
+    '2 unchanged lines',
+    '13 unchanged lines',
+  ]);
+  expect(folded.changes?.map(({ line }) => line)).toEqual([4, 13]);
+  expect(folded.unfoldedLines?.slice(0, 3)).toEqual([0, 2, 3]);
 });

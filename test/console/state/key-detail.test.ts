@@ -269,10 +269,10 @@ describe('a key that is open', () => {
     [120, 40],
     [200, 60],
   ])(
-    'shows versions, what changed in the chosen one, and every node, at %d x %d',
+    'shows the version, what it changed, and the node that is behind, at %d x %d',
     (columns, rows) => {
       const text = shown(loaded({ columns, rows }));
-      expect(text).toContain('VERSIONS 1 of 3');
+      expect(text).toContain('VERSION 3 of 3');
       expect(text).toMatch(/rev 3 .*session 9/);
       expect(text).toMatch(/^- +"b": 2$/m);
       expect(text).toMatch(/^\+ +"b": 3$/m);
@@ -294,7 +294,7 @@ describe('a key that is open', () => {
       }));
 
       const text = shown({
-        ...answered(opened({ columns, rows: 40 }), versions),
+        ...press(answered(opened({ columns, rows: 40 }), versions), ['v']).state,
         wall: Date.parse('2026-03-02T12:00:00'),
       });
 
@@ -306,10 +306,10 @@ describe('a key that is open', () => {
 
   it('goes from version to version', () => {
     const state = loaded();
-    const older = press(state, ['j', 'j', 'j']).state;
-    expect(shown(older)).toContain('VERSIONS 3 of 3');
-    expect(shown(older)).toContain('DELETED');
-    expect(shown(press(older, ['k']).state)).toContain('VERSIONS 2 of 3');
+    const older = press(state, ['left', 'h', 'left']).state;
+    expect(shown(older)).toContain('VERSION 1 of 3');
+    expect(shown(older)).toContain('The key was deleted.');
+    expect(shown(press(older, ['right']).state)).toContain('VERSION 2 of 3');
     expect(shown(press(older, ['page-down']).state)).toBe(shown(older));
     expect(press(older, ['escape']).state.overlay).toBeNull();
   });

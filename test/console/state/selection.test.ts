@@ -37,7 +37,7 @@ it('follows an item from the moment it is shown, and keeps its row once it is go
 async function withOpenKey(): Promise<ConsoleSession> {
   const session = new ConsoleSession();
   for (const value of ['good', 'broken']) session.store.put({ key: 'mode', value });
-  await session.press('4', 'enter');
+  await session.press('4', 'enter', 'v');
   return session;
 }
 
@@ -45,7 +45,7 @@ it('restores the selected version after another client has written the key', asy
   const session = await withOpenKey();
   await session.press('j');
   await write(session, 'mode', 'newest');
-  expect(session.text).toContain('VERSIONS 3 of 3');
+  expect(session.text).toContain('VERSION 1 of 3');
 
   await session.press('r', 'enter');
   expect(session.store.rows.get('mode')?.value).toBe('good');

@@ -132,6 +132,14 @@ it('keeps a conflicting write and the newest one whole at 80x24, while the log g
   }
 });
 
+it('shows the key of a write rather than a fragment of its JSON', () => {
+  const status = fakeClusterStatus(3, [1, 1, 1, 1], 4);
+  const text = `put config/web ${JSON.stringify(JSON.stringify({ port: 8080, host: 'example.org' }))}`;
+  const rows = fakeRows([1, 1, 1, 1]).map((row) => ({ ...row, text }));
+  const logs = { status, loaded: new Map([[asNodeId('n1'), rows]]) };
+  expect(draw(status, [], { logs, width: 76 }).rows.map(show)[0]).toMatch(/<T1 config\/web>$/);
+});
+
 it('gives each entry of a long conflict in a short log its own block', () => {
   const terms = [1, 3, 3, 3, 3, 3, 3, 3, 3];
   const status = withNode(

@@ -27,6 +27,16 @@ describe('the external editor', () => {
     ).toBe(true);
   });
 
+  it.each([
+    ['deploy/app.YAML', '{a: 1}', 'value.yaml'],
+    ['notes.md', 'a', 'value.md'],
+    ['run.bat', 'a', 'value.txt'],
+    ['a.yaml"; b', '{}', 'value.json'],
+  ])('names the file of the key %s with a known ending only', async (key, text, name) => {
+    const env = { PATH: process.env['PATH'], VISUAL: `sh -c 'basename "$1" > "$1"' editor` };
+    expect(await editInExternalEditor(text, env, undefined, key)).toEqual({ text: name });
+  });
+
   it('saves nothing if the editor fails or writes bytes that are not UTF-8', async () => {
     expect(await edit('a', 'exit 3')).toEqual({ problem: expect.stringContaining('exit code 3') });
     expect(await edit('a', 'printf "\\377" > "$1"')).toEqual({

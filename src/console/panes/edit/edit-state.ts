@@ -25,6 +25,8 @@ export interface KeyEdit {
   readonly line: LineEditorState;
   /** `busy`: the external editor runs, or the value is being saved. */
   readonly stage: 'typing' | 'busy' | 'confirm' | 'conflict' | 'failed';
+  /** Whether the user has had the text in an editor. Letters then correct it in the preview. */
+  readonly isOwnText: boolean;
   /** Ctrl-X has asked whether to save the changes. */
   readonly isLeaving?: boolean;
   /** Says what happened, or what Enter will do. */

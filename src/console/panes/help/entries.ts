@@ -45,7 +45,6 @@ export function listHelp(state: State, filter: string, palette = false): readonl
 
   const placeOf = ({ group }: HelpEntry): number =>
     (KEY_GROUPS as readonly string[]).indexOf(group);
-  if (isSheet) keys.sort((a, b) => placeOf(a) - placeOf(b));
   const commands = listAvailableCommands('console', state.capabilities).map(
     (spec): HelpEntry => ({
       group: `commands: ${spec.group}`,
@@ -60,6 +59,9 @@ export function listHelp(state: State, filter: string, palette = false): readonl
     registry.get(state).all.flatMap((pane) => pane.help?.(state) ?? []),
     ({ place }) => place ?? 'between',
   );
+
+  keys.push(...(own.keys ?? []));
+  if (isSheet) keys.sort((a, b) => placeOf(a) - placeOf(b));
 
   const all = [own.first, keys, COLON_PREFERENCE, own.between, commands, own.last].flatMap(
     (entries) => entries ?? [],

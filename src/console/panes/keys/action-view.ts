@@ -19,7 +19,8 @@ import {
   REVERT_PHRASES,
   revertEffectOf,
 } from '../../../ops/commands/keys/change/wording.ts';
-import { withSearchHints } from '../../actions/pager.ts';
+import { moveHint } from '../../actions/list.ts';
+import { listStepHints, withSearchHints } from '../../actions/pager.ts';
 import { type Area, innerArea, type Size } from '../../drawing/layout.ts';
 import { panelTitle } from '../../drawing/panel.ts';
 import { dim, type Row, type Style, span, textRow, truncateRow } from '../../drawing/rows.ts';
@@ -133,7 +134,7 @@ export function renderActionPanel(
       span(` ${sanitizeUntrustedText(run.plan.changes[0]?.key ?? '', width)}`),
       dim(`  ${REVERT_PHRASES.replace[0]}`),
     ];
-    return [title, ...remarks, name, ...renderValueChange(reading, 'after the undo')];
+    return [title, ...remarks, name, ...renderValueChange(reading, 'after the undo', glyphs)];
   }
 
   return [
@@ -241,8 +242,10 @@ export function listActionHints(state: State, action: KeyAction): readonly Hint[
   const finish: readonly Hint[] = action.run.stop === null ? [] : [['Enter', 'preview the rest']];
   const choices = [...(action.run.pending.length === 0 ? [] : [accept]), ...exportFirst, ...leases];
   const scroll: Hint = ['Up Down', 'scroll'];
-  if (readRevertedValue(state.size, action) !== null) {
-    return withSearchHints(state, action.pager, [...choices, scroll], cancel);
+  const reading = readRevertedValue(state.size, action);
+  if (reading !== null) {
+    const usual = [...choices, ...listStepHints(state, reading), moveHint(state, 'scroll')];
+    return withSearchHints(state, action.pager, usual, cancel);
   }
 
   const hints: Readonly<Record<KeyAction['stage'], readonly Hint[]>> = {

@@ -12,6 +12,12 @@ import { isKey, type ListItem } from './folders.ts';
 import { nameAfter, type Page, type PageRequest, readPage } from './read-page.ts';
 import type { KeyOrder, Scan } from './scan.ts';
 
+/** A key as it was at `revision`; `kv` is null if it was deleted. */
+export interface KeyChange {
+  readonly kv: KeyValue | null;
+  readonly revision: number;
+}
+
 /**
  * The loaded part of the sorted list: `rows[0]` is at position `first` among all keys with the
  * prefix. A closed folder takes one position, so `first` and `total` are upper bounds until the
@@ -24,6 +30,8 @@ export interface KeyList extends Loading {
   /** For a search or another order than by name: its progress, and the keys that are shown. */
   readonly scan: Scan | null;
   readonly found: readonly KeyValue[];
+  /** The found keys that have changed since the scan's revision. */
+  readonly changed: ReadonlyMap<string, KeyChange>;
   readonly hasAllResults: boolean;
   readonly isStopped: boolean;
   readonly startsClosed: boolean | null;
@@ -60,6 +68,7 @@ export const keyList = slot<KeyList>({
   order: 'name',
   scan: null,
   found: [],
+  changed: new Map(),
   hasAllResults: false,
   isStopped: false,
   startsClosed: null,

@@ -62,12 +62,31 @@ function step(state: State, scan: Scan): State {
       if (keys.hasAllResults && read.result.next !== null) return next;
 
       const found = read.result.found.map(({ kv }) => kv);
-      const filled = keyList.set(next, { found, hasAllResults: read.result.next === null });
+      const newer = [...keyList.get(later).changed].filter(
+        ([, { revision }]) => revision > (read.result.revision ?? 0),
+      );
+      const filled = applyChanges(
+        keyList.set(next, {
+          found,
+          changed: new Map(newer),
+          hasAllResults: read.result.next === null,
+        }),
+      );
       // Only while the first results arrive, the cursor waits for the best one.
       const staysAtTop = !keys.hasAllResults && keyList.get(later).cursor === 0;
       return staysAtTop ? keyList.set(showResults(filled), { cursor: 0 }) : showResults(filled);
     },
   });
+}
+
+/** Replaces the found keys that have changed since their scan, and drops the deleted ones. */
+export function applyChanges(state: State): State {
+  const keys = keyList.get(state);
+  const found = keys.found.flatMap((kv) => {
+    const change = keys.changed.get(kv.key);
+    return change === undefined ? kv : (change.kv ?? []);
+  });
+  return keyList.set(state, { found });
 }
 
 /** The cursor stays on its key. */

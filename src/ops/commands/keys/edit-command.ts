@@ -46,7 +46,7 @@ export const EDIT_COMMAND = defineCommand({
 
     if (args.flags.discard) editor.drafts.delete(key);
     const opened = editor.drafts.get(key) ?? beginDraft(kv);
-    const edited = await editor.open(opened.text);
+    const edited = await editor.open(opened.text, key);
     if ('problem' in edited) throw new UsageError(`${edited.problem} Nothing was saved.`);
 
     const draft = { ...opened, text: edited.text };

@@ -24,7 +24,7 @@ export type EditorOutcome = { readonly text: string } | { readonly problem: stri
 
 /** The user's editor, and the edits of one shell that are not saved, by key. */
 export interface ValueEditor {
-  open(text: string): Promise<EditorOutcome>;
+  open(text: string, key: string): Promise<EditorOutcome>;
   readonly drafts: Map<string, Draft>;
 }
 

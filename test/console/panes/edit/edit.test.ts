@@ -99,7 +99,7 @@ describe('an edit', () => {
     );
 
     session.store.versions.set('setting', versions);
-    expect(await session.press('enter', 'j', 'r')).toContain('+ original');
+    expect(await session.press('enter', 'left', 'r')).toContain('+ original');
     expect(session.text).toContain('RESTORE setting');
     expect(stored(session)?.value).toBe('newer');
     await session.press('enter');

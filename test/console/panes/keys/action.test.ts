@@ -202,7 +202,7 @@ it('applies the revert that the prompt has shown, and not a newer plan', async (
     /UNDO back to revision 3(.|\n)*a\/1 {2}comes back/,
   );
   await kv.put('b', 'theirs');
-  await session.press('y');
+  await session.press('enter');
   expect(await stored()).toEqual({ ...START, b: 'theirs' });
 });
 

@@ -1,6 +1,8 @@
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
+import { asRevision } from '../../../../src/base/brand.ts';
 import { keyList } from '../../../../src/console/panes/keys/pages.ts';
 import { ConsoleSession } from '../../../support/console-session.ts';
+import { fakeClusterStatus, withNode } from '../../../support/fake-picture.ts';
 
 async function inKeys(): Promise<ConsoleSession> {
   const session = new ConsoleSession();
@@ -56,6 +58,35 @@ it('acts on all matches in a folder, even those that are not listed', async () =
   const session = new ConsoleSession();
   for (let i = 0; i < 1_001; i += 1) session.store.put({ key: `a/${i}`, value: 'v' });
   expect(await session.press('4', '/', 'v', 'enter', 'k', 'x')).toMatch(/DELETE 1,001 keys/);
+});
+
+describe('between two scans', () => {
+  /** The list would be read again by then, but a scan of this store is not due yet. */
+  async function passSecond(session: ConsoleSession): Promise<string> {
+    const { now, wall } = session.state;
+    const status = withNode(fakeClusterStatus(3), 'n1', {}, { revision: asRevision(9_999) });
+    session.report(status, { now: now + 1_000, wall: wall + 1_000 });
+    return session.expireTimers();
+  }
+
+  it('shows the present values of the found keys, and copies and edits those', async () => {
+    const session = await inKeys();
+    await session.type(['/', 'user:100', 'enter'], null);
+    await passSecond(session);
+    session.store.put({ key: 'user:1000', value: 'first' });
+    session.store.put({ key: 'user:1002', value: 'third' });
+    session.store.delete('user:1001');
+    const { revision } = keyList.get(session.state);
+
+    expect(await passSecond(session)).toMatch(/1000 .* first .*\n.*1002 .* third/);
+    expect(keyList.get(session.state).revision).toBe(revision);
+
+    await session.press('y');
+    expect(session.effects).toContainEqual({ type: 'copy', text: 'first' });
+    await session.press('e');
+    await session.press('!', 'enter');
+    expect(session.store.rows.get('user:1000')?.value).toBe('first!');
+  });
 });
 
 it('offers to search the values when a pattern matches no name', async () => {
