@@ -174,6 +174,7 @@ export class NodeParts {
       electionMs: this.#context.loaded.config.electionMs ?? LIMITS.electionMs,
       status: () => this.#peerSide.replica.coreStatus(),
       links: () => this.#peerSide.peers.links(),
+      hasCaughtUp: (peer) => this.#peerSide.replica.stateExchange.hasCaughtUp(peer),
       transferLeadership: (to) => this.#peerSide.replica.transferLeadership(to),
       refuseForwardedCalls: () => this.#clientSide.served.refuseForwardedCalls(),
       ports:

@@ -16,6 +16,7 @@ import { type Clock, sleep } from '../../base/clock.ts';
 import { LIMITS } from '../../base/limits.ts';
 import type { RaftStatus } from '../raft/messages.ts';
 import { tallyVotes } from '../raft/quorum.ts';
+import { type HasCaughtUp, rankSuccessors } from '../raft/successors.ts';
 import type { PeerConnectionStatus } from '../replica/status.ts';
 
 const POLL_MS = 5;
@@ -35,6 +36,7 @@ export interface OrderlyStopParts {
     'id' | 'role' | 'leader' | 'configuration' | 'peers' | 'transferTo'
   >;
   readonly links: () => readonly Pick<PeerConnectionStatus, 'peer' | 'connected'>[];
+  readonly hasCaughtUp: HasCaughtUp;
   readonly transferLeadership: (to: NodeId) => void;
   readonly refuseForwardedCalls: () => void;
   readonly ports: readonly DrainablePort[];
@@ -71,13 +73,13 @@ async function handOver(parts: OrderlyStopParts, until: number): Promise<void> {
       status.role === 'leader' &&
       (status.transferTo === null || !connected.has(status.transferTo))
     ) {
-      const [best] = status.peers
+      const voters = status.peers
         .filter(
           ({ id }) =>
             connected.has(id) && !tried.has(id) && status.configuration.voters.includes(id),
         )
-        .filter(({ heardAgoMs }) => heardAgoMs !== null && heardAgoMs < parts.electionMs)
-        .toSorted((a, b) => b.matchIndex - a.matchIndex);
+        .filter(({ heardAgoMs }) => heardAgoMs !== null && heardAgoMs < parts.electionMs);
+      const [best] = rankSuccessors(voters, parts.hasCaughtUp);
       if (best === undefined) return;
       tried.add(best.id);
       parts.transferLeadership(best.id);

@@ -10,6 +10,7 @@ import type {
   MembershipConfiguration,
   StoredSnapshot,
 } from './stored-state.ts';
+import type { HasCaughtUp } from './successors.ts';
 
 type LimitName =
   | 'sendDelayMs'
@@ -88,4 +89,6 @@ export interface RaftCoreOptions {
    * lost nothing.
    */
   readonly isNewCluster?: boolean;
+  /** Only the choice of a successor depends on it. Default: no peer is preferred. */
+  readonly hasCaughtUp?: HasCaughtUp;
 }

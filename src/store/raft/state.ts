@@ -43,6 +43,7 @@ import type {
   MembershipConfiguration,
   StoredSnapshot,
 } from './stored-state.ts';
+import type { HasCaughtUp } from './successors.ts';
 import type { MessageVerdict } from './verdict.ts';
 
 /**
@@ -77,6 +78,7 @@ export class RaftState {
   readonly emptyDisk: EmptyDisk;
   readonly peerLists: PeerVoterLists;
   readonly become: RaftRoleTransitionCallbacks;
+  readonly hasCaughtUp: HasCaughtUp;
 
   now: Millis;
   /**
@@ -119,6 +121,7 @@ export class RaftState {
     const { hardState, entries, now, electionMs } = options;
 
     this.id = options.id;
+    this.hasCaughtUp = options.hasCaughtUp ?? (() => false);
     this.heartbeatMs = options.heartbeatMs;
     this.electionMs = electionMs;
     this.leaseMs = options.leaseMs ?? 0;

@@ -1,11 +1,12 @@
 import { defined } from '../../base/defined.ts';
 import { RaftCore } from '../raft/core.ts';
+import type { HasCaughtUp } from '../raft/successors.ts';
 import type { ReplicaOptions } from './options.ts';
 import { originOf } from './origin.ts';
 import { trimLogToSnapshot } from './snapshotter.ts';
 
 /** The core's log keeps only some entries from before the newest snapshot. */
-export function createReplicaRaftCore(options: ReplicaOptions): RaftCore {
+export function createReplicaRaftCore(options: ReplicaOptions, hasCaughtUp: HasCaughtUp): RaftCore {
   const { id, configuration, random, heartbeatMs, electionMs, recovered } = options;
   const { leaseMs, limits, incarnation, version, features, knownFeatures, isNewCluster } = options;
   return new RaftCore({
@@ -15,6 +16,7 @@ export function createReplicaRaftCore(options: ReplicaOptions): RaftCore {
     heartbeatMs,
     electionMs,
     incarnation,
+    hasCaughtUp,
     ...defined({ leaseMs, limits, version, features, knownFeatures, isNewCluster }),
     hardState: recovered.hardState,
     snapshot: recovered.snapshot?.snapshot ?? null,

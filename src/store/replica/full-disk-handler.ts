@@ -11,6 +11,7 @@
 import { asMillis, type Millis, type NodeId } from '../../base/brand.ts';
 import type { RaftCoreInput, RaftStatus } from '../raft/messages.ts';
 import { isVoter, tallyVotes } from '../raft/quorum.ts';
+import { type HasCaughtUp, rankSuccessors } from '../raft/successors.ts';
 import type { CancelFunction, RaftLogStore, ReplicaClock } from './ports.ts';
 
 /**
@@ -33,6 +34,7 @@ interface FullDiskOptions {
   readonly electionMs: number;
   readonly logStore: Pick<RaftLogStore, 'isFull' | 'takesDeletes'>;
   readonly status: () => RaftStatus;
+  readonly hasCaughtUp: HasCaughtUp;
   readonly accept: (input: RaftCoreInput) => void;
 }
 
@@ -171,12 +173,11 @@ export class FullDiskHandler {
    */
   #findSuccessor({ configuration, lastIndex, peers }: RaftStatus): NodeId | undefined {
     if (!this.#options.logStore.isFull && !this.#lacksRoom) return undefined;
-    const voters = peers
-      .filter(
-        ({ heardAgoMs, id }) =>
-          configuration.voters.includes(id) && (heardAgoMs ?? 0) < this.#options.electionMs,
-      )
-      .toSorted((a, b) => b.matchIndex - a.matchIndex);
+    const responding = peers.filter(
+      ({ heardAgoMs, id }) =>
+        configuration.voters.includes(id) && (heardAgoMs ?? 0) < this.#options.electionMs,
+    );
+    const voters = rankSuccessors(responding, this.#options.hasCaughtUp);
 
     const withRoom = voters.filter(({ id }) => !this.#fullPeers.has(id));
     // A full voter that has stored the whole log still takes deletes, which a leader that could not

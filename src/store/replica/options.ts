@@ -26,10 +26,10 @@ import type { MessageObserver } from './trace.ts';
  */
 export type ReplicaQueueLimits = { readonly [Name in 'proposalQueue' | 'readQueue']: number };
 
-/** The core's options, without those that the replica derives from `recovered` and `clock`. */
+/** The core's options, without those that the replica derives itself. */
 type CoreOptions = Omit<
   RaftCoreOptions,
-  'hardState' | 'entries' | 'offset' | 'snapshot' | 'origin' | 'commitHint' | 'now'
+  'hardState' | 'entries' | 'offset' | 'snapshot' | 'origin' | 'commitHint' | 'now' | 'hasCaughtUp'
 >;
 
 export interface ReplicaOptions extends CoreOptions {

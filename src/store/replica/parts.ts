@@ -3,6 +3,7 @@
 import type { ErrorKind } from '../../base/errors.ts';
 import type { RaftCore } from '../raft/core.ts';
 import type { RaftCoreInput, RaftStatus } from '../raft/messages.ts';
+import type { HasCaughtUp } from '../raft/successors.ts';
 import { AcknowledgementGuard } from './acknowledgement-guard.ts';
 import { ReplicaAppliedState } from './applied-state.ts';
 import { ClientCalls } from './client-calls.ts';
@@ -65,11 +66,19 @@ export function createReplicaParts(
   const { clock, electionMs, logStore, tracer, transport } = options;
   const { accept, refusal, schedule } = loop;
   const state = new ReplicaAppliedState({ ...options, recovered });
-  const core = createReplicaRaftCore({ ...options, recovered });
+  const hasCaughtUp: HasCaughtUp = (peer) => stateExchange.hasCaughtUp(peer);
+  const core = createReplicaRaftCore({ ...options, recovered }, hasCaughtUp);
   const status = (): RaftStatus => core.status(clock.now());
 
   // The disk.
-  const fullDisk = new FullDiskHandler({ clock, electionMs, logStore, status, accept });
+  const fullDisk = new FullDiskHandler({
+    clock,
+    electionMs,
+    logStore,
+    status,
+    hasCaughtUp,
+    accept,
+  });
   const snapshotter = new Snapshotter({
     id: options.id,
     store: options.snapshots,

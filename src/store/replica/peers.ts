@@ -31,6 +31,7 @@ export class ReplicaPeers {
   /** Handles a Raft message from a peer. Its format was already validated. */
   receive(message: RaftMessage): void {
     if (message.type === 'append-request') this.#parts.progress.leaderCommitted(message.commit);
+    if (message.type === 'hello') this.#parts.stateExchange.onHello(message);
     if (message.type === 'state-hash') {
       this.#parts.tracer?.receiving(message, this.#parts.status)?.('accepted');
       this.#parts.stateExchange.received(message);

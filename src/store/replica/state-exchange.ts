@@ -6,6 +6,9 @@
  * `received` for each hash of a peer. When two hashes differ, this member asks all members for
  * theirs at that index. If a majority agrees on another state, `onStopped` is called. If no
  * majority agrees, the difference is only reported, and the question is repeated.
+ *
+ * A hash is the only message that tells how far its sender has applied the log, so `hasCaughtUp` is
+ * answered here too.
  */
 import {
   asLogIndex,
@@ -17,7 +20,7 @@ import {
   type Term,
   type WallClockTime,
 } from '../../base/brand.ts';
-import type { RaftEvent, StateHashMessage } from '../raft/messages.ts';
+import type { MemberHello, RaftEvent, StateHashMessage } from '../raft/messages.ts';
 import { listMemberIds } from '../raft/quorum.ts';
 import type { LogEntry, MembershipConfiguration } from '../raft/stored-state.ts';
 import type { ReplicaOptions } from './options.ts';
@@ -54,6 +57,9 @@ export class StateExchange {
   readonly #onStopped: () => void;
   readonly #comparison = new StateComparison();
   readonly #lastReports = new Map<NodeId, { readonly index: LogIndex; readonly at: Millis }>();
+  readonly #incarnations = new Map<NodeId, number>();
+  /** The last two indexes at which all members report their hashes. */
+  #reportPoints: readonly [previous: LogIndex, newest: LogIndex];
   #divergence: StateDivergence | null;
   /** The applied index when this member last checked whether its state is unchanged. */
   #indexAtLastPoll = -1;
@@ -80,6 +86,7 @@ export class StateExchange {
     this.#core = core;
     this.#onStopped = onStopped;
     this.#divergence = options.divergence ?? null;
+    this.#reportPoints = [applied.index, applied.index];
   }
 
   get divergence(): StateDivergence | null {
@@ -115,6 +122,7 @@ export class StateExchange {
    */
   restored(time: WallClockTime): void {
     this.#comparison.restored(time);
+    this.#reportPoints = [this.#applied.index, this.#applied.index];
   }
 
   /** Reports a new state hash to the others. A member that is far behind does not report it. */
@@ -122,6 +130,7 @@ export class StateExchange {
     if (!this.#hasApplied || this.isStopped) return;
     this.#hasApplied = false;
     const due = this.#comparison.takeDue();
+    if (due !== null) this.#reportPoints = [this.#reportPoints[1], due.index];
     if (due !== null && !isBehind) this.#broadcast(due, false);
     this.#considerDifference();
     this.#checkLater(QUIET_MS);
@@ -164,6 +173,21 @@ export class StateExchange {
   hasReported(member: NodeId, index: LogIndex, since: number): boolean {
     const last = this.#lastReports.get(member);
     return last !== undefined && last.index >= index && last.at >= since;
+  }
+
+  /**
+   * Whether `member` is at most about two seconds of writes behind this member. Its report for the
+   * newest point may still be on its way, so the previous one is enough.
+   */
+  hasCaughtUp(member: NodeId): boolean {
+    const last = this.#lastReports.get(member);
+    return last !== undefined && last.index >= this.#reportPoints[0];
+  }
+
+  /** A member that has restarted must apply its log again, so its last report is void. */
+  onHello({ from, incarnation }: MemberHello): void {
+    if (this.#incarnations.get(from) !== incarnation) this.#lastReports.delete(from);
+    this.#incarnations.set(from, incarnation);
   }
 
   /** Stops this member because its log is not the one of `peer`'s cluster. */

@@ -22,8 +22,10 @@ function leader(size: number, full: readonly string[], down: readonly string[] =
 
   const inputs: string[] = [];
   const logStore = { isFull: false, takesDeletes: true };
+  const replaying = new Set<string>();
   let poll = (): void => {};
   const handler = new FullDiskHandler({
+    hasCaughtUp: (id) => !replaying.has(id),
     clock: {
       after: (delayMs, run) => {
         if (delayMs === 1_000) poll = run;
@@ -39,7 +41,7 @@ function leader(size: number, full: readonly string[], down: readonly string[] =
 
   for (const id of full) handler.setPeer(asNodeId(id), 'deletes-only');
   handler.watchLeadership();
-  return { handler, inputs, logStore, status, poll: () => poll() };
+  return { handler, inputs, logStore, replaying, status, poll: () => poll() };
 }
 
 it.each([
@@ -78,6 +80,15 @@ it('stays while all disks are full, and hands over to the voters in turn once th
   for (const id of ['n2', 'n3']) handler.setPeer(asNodeId(id), 'free');
   for (let polls = 0; polls < 3; polls += 1) poll();
   expect(inputs).toEqual(['to n2', 'to n3', 'to n2']);
+});
+
+it('offers the leadership of a full leader last to a voter that replays its log', () => {
+  const { inputs, logStore, poll, replaying } = leader(3, []);
+  logStore.isFull = true;
+  replaying.add('n2');
+  poll();
+  poll();
+  expect(inputs).toEqual(['to n3', 'to n2']);
 });
 
 it.each([

@@ -30,6 +30,7 @@ import {
 import { listMemberIds, tallyVotes } from '../quorum.ts';
 import type { RaftState } from '../state.ts';
 import type { LogEntryId, MembershipConfiguration } from '../stored-state.ts';
+import { rankSuccessors } from '../successors.ts';
 import type { Progress } from './progress.ts';
 
 export interface MembershipChangerDependencies {
@@ -249,17 +250,14 @@ export class MembershipChanger {
     return this.#handOver();
   }
 
-  /**
-   * Transfers the leadership to the responding voter with the longest log. Returns false if there
-   * is none.
-   */
+  /** Transfers the leadership to the best responding voter. Returns false if there is none. */
   #handOver(): boolean {
     const { current } = this.#state.membership;
-    const matchOf = (id: NodeId): number => this.#ports.progressOf(id)?.matchIndex ?? 0;
-    const [best] = current.voters
+    const voters = current.voters
       .filter((id) => id !== this.#state.id && this.#answers(id))
-      .toSorted((a, b) => matchOf(b) - matchOf(a));
-    if (best !== undefined) this.#ports.handOver(best);
+      .map((id) => ({ id, matchIndex: this.#ports.progressOf(id)?.matchIndex ?? 0 }));
+    const [best] = rankSuccessors(voters, this.#state.hasCaughtUp);
+    if (best !== undefined) this.#ports.handOver(best.id);
     return best !== undefined;
   }
 
