@@ -50,6 +50,10 @@ export class ReplicaGauges {
     return state.progress.hasFinishedStart && snapshotter.isOverdue(state.index);
   }
 
+  get isSnapshotOutrun(): boolean {
+    return this.#parts.snapshotter.isOutrun;
+  }
+
   queues(): { readonly proposals: number; readonly reads: number; readonly unsynced: number } {
     const { calls, persister } = this.#parts;
     return {

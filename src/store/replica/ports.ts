@@ -16,6 +16,7 @@ import type {
   StoredSnapshot,
 } from '../raft/stored-state.ts';
 import type { MemberStatus } from './generated/status.ts';
+import type { SnapshotPace } from './snapshot-pace.ts';
 
 export type ErrorFirstCallback<T = void> = (error: Error | null, value: T) => void;
 /** An error-first callback that receives either an error or a value; the other one is null. */
@@ -169,13 +170,14 @@ export interface SnapshotStore {
   /**
    * Writes a snapshot of the store from the chunks of `cut`. Calls back when the file is durable
    * and was read back without errors, or with null if the write was cancelled or given up. Only one
-   * snapshot is written at a time.
+   * snapshot is written at a time. Without `pace`, its portions are always small.
    */
   write(
     head: SnapshotMetadata,
     cut: SnapshotChunkSource,
     done: ErrorFirstResultCallback<SnapshotWithHistory | null>,
     optional?: OptionalSnapshot | null,
+    pace?: SnapshotPace,
   ): CancelFunction;
   /**
    * Returns what to send of a snapshot: with its history if that is wanted and can be read, or else

@@ -9,11 +9,11 @@ import type { ClientSessionLimits } from '../../kv/session-table.ts';
 import { type SnapshotChunkSource, SnapshotRestorer } from '../../kv/snapshot.ts';
 import type { SnapshotMetadata, StoredSnapshot } from '../../raft/stored-state.ts';
 import type { ErrorFirstCallback } from '../../replica/ports.ts';
+import type { SnapshotPace } from '../../replica/snapshot-pace.ts';
 import type { Disk, DiskFile, ErrorFirstResultCallback } from '../disk.ts';
 import { onResult, runInSequence } from '../sequence.ts';
 import { StorageError } from '../storage-error.ts';
 import {
-  type EncodedSnapshotFrame,
   encodedSnapshotFrameBytes,
   encodeSnapshotFooter,
   encodeSnapshotFrame,
@@ -41,18 +41,23 @@ export class SnapshotFileWriter {
   readonly #file: DiskFile;
   readonly #cut: FileContent;
   readonly #head: SnapshotMetadata;
+  readonly #pace: SnapshotPace | undefined;
   readonly #hash = createHash('sha256');
   #chain = 0;
   #end = 0;
-  #syncedTo = 0;
+  /** The size at which the file is synced next. */
+  #syncAt = SNAPSHOT_SYNC_BYTES;
+  /** What the pace has demanded of the portion that is being written. */
+  #dueBytes = 0;
   #cancelled = false;
-  /** Buffer with the snapshot's frame that is being written. It is reused for the next one. */
-  #frame = Buffer.alloc(0);
+  /** Buffer with the frames that are being written. It is reused for the next ones. */
+  #frames = Buffer.alloc(0);
 
-  constructor(file: DiskFile, head: SnapshotMetadata, cut: FileContent) {
+  constructor(file: DiskFile, head: SnapshotMetadata, cut: FileContent, pace?: SnapshotPace) {
     this.#file = file;
     this.#head = head;
     this.#cut = cut;
+    this.#pace = pace;
   }
 
   cancel(): void {
@@ -71,30 +76,61 @@ export class SnapshotFileWriter {
         return;
       }
 
-      const chunk = this.#cut.next();
-      if (chunk === null) {
+      const frames = this.#encodePortion();
+      if (frames === null) {
         this.#finish(done);
       }
-      // An empty chunk means that the encoder has used up its time in this turn of the event loop.
+      // Without a frame, the encoder has used up its time in this turn of the event loop.
       // Reading one byte continues the snapshot in a later turn, so that other work is not delayed.
-      else if (chunk.length === 0) {
+      else if (frames.length === 0) {
         this.#file.read(
           0,
           1,
           onResult(next, () => next(null)),
         );
       } else {
-        this.#write(this.#toFrame(chunk), next);
+        this.#write(frames, next);
       }
     };
 
-    this.#write(encodeSnapshotHeader(this.#head, clusterId), next);
+    const header = encodeSnapshotHeader(this.#head, clusterId);
+    this.#chain = header.chain;
+    this.#write(header.bytes, next);
   }
 
-  #toFrame(chunk: Buffer): EncodedSnapshotFrame {
-    const bytes = encodedSnapshotFrameBytes(chunk);
-    if (bytes > this.#frame.length) this.#frame = Buffer.allocUnsafeSlow(bytes + (bytes >>> 1));
-    return encodeSnapshotFrame(chunk, this.#chain, this.#frame);
+  /**
+   * Returns the frames of one turn: one chunk, or as many as the pace demands. Null after the last
+   * chunk.
+   */
+  #encodePortion(): Buffer | null {
+    this.#dueBytes = this.#pace?.bytesToWrite ?? 0;
+    let size = 0;
+    let work = 0;
+    do {
+      const chunk = this.#cut.next();
+      if (chunk === null && size === 0) return null;
+      if (chunk === null) break;
+
+      if (chunk.length > 0) size = this.#addFrame(chunk, size);
+      // An empty chunk is a pause of the encoder, which has worked as long as for a full one.
+      work += chunk.length > 0 ? chunk.length : LIMITS.snapshotChunkBytes;
+    } while (work < this.#dueBytes);
+
+    this.#pace?.onWritten(work);
+    return this.#frames.subarray(0, size);
+  }
+
+  /** Encodes a frame at the offset `at` of the buffer, and returns where it ends. */
+  #addFrame(chunk: Buffer, at: number): number {
+    const end = at + encodedSnapshotFrameBytes(chunk);
+    if (end > this.#frames.length) {
+      const larger = Buffer.allocUnsafeSlow(end + (end >>> 1));
+      this.#frames.copy(larger, 0, 0, at);
+      this.#frames = larger;
+    }
+
+    this.#chain = encodeSnapshotFrame(chunk, this.#chain, this.#frames.subarray(at)).chain;
+    return end;
   }
 
   #finish(done: ErrorFirstResultCallback<StoredSnapshot | null>): void {
@@ -115,11 +151,12 @@ export class SnapshotFileWriter {
     });
   }
 
-  #write({ bytes, chain }: EncodedSnapshotFrame, done: ErrorFirstCallback): void {
-    this.#chain = chain;
-    this.#append(bytes.subarray(0, LIMITS.turnBytes), (error) => {
-      if (error !== null || bytes.length <= LIMITS.turnBytes) done(error);
-      else this.#write({ bytes: bytes.subarray(LIMITS.turnBytes), chain }, done);
+  /** Writes `bytes`, in several turns if they are one large frame. */
+  #write(bytes: Buffer, done: ErrorFirstCallback): void {
+    const count = LIMITS.turnBytes + this.#dueBytes;
+    this.#append(bytes.subarray(0, count), (error) => {
+      if (error !== null || bytes.length <= count) done(error);
+      else this.#write(bytes.subarray(count), done);
     });
   }
 
@@ -128,9 +165,12 @@ export class SnapshotFileWriter {
     const at = this.#end;
     this.#end += bytes.length;
     this.#file.write(bytes, at, (error) => {
-      if (error !== null || this.#end - this.#syncedTo < SNAPSHOT_SYNC_BYTES) return done(error);
-      this.#syncedTo = this.#end;
-      this.#file.sync(done);
+      if (error !== null || this.#end < this.#syncAt) return done(error);
+      this.#file.sync((syncError) => {
+        // The log grows during a slow sync, and the snapshot catches up before it waits again.
+        this.#syncAt = this.#end + Math.max(SNAPSHOT_SYNC_BYTES, this.#pace?.overdueBytes ?? 0);
+        done(syncError);
+      });
     });
   }
 }
@@ -154,6 +194,8 @@ export interface SnapshotLoadOptions {
   /** Default: true. */
   readonly checksHash?: boolean;
   readonly onProgress?: (readBytes: number) => void;
+  /** The pace of a snapshot that is read back after it was written. */
+  readonly pace?: SnapshotPace | undefined;
 }
 
 /**
@@ -214,7 +256,8 @@ class SnapshotReading {
   }
 
   #readFrom(at: number, done: ErrorFirstResultCallback<LoadedSnapshot>): void {
-    const count = clamp(at, FIRST_BYTES, READ_BYTES);
+    const { pace } = this.#options;
+    const count = Math.max(clamp(at, FIRST_BYTES, READ_BYTES), pace?.bytesToRead ?? 0);
     const [last, other] = this.#rooms;
     const room = last.length < count ? Buffer.allocUnsafeSlow(count) : last;
     this.#rooms = [other, room];
@@ -224,6 +267,7 @@ class SnapshotReading {
       count,
       onResult(failed, (bytes) => {
         if (this.#ended !== null) return done(...this.#ended);
+        pace?.onRead(bytes.length);
         const end = at + bytes.length;
         const isLast = bytes.length < count;
         if (!isLast) this.#readFrom(end, done);
