@@ -37,6 +37,7 @@ import {
   writeSteadily,
 } from './faults/hardships.ts';
 import { injectUnhealedSimFault } from './faults/inject-unhealed-fault.ts';
+import { canOutrunSnapshots } from './faults/large-store.ts';
 import { floodNarrowLinks } from './faults/large-writes.ts';
 import { randomFaultSchedule } from './faults/nemesis.ts';
 import type { WindowCounts } from './faults/windows.ts';
@@ -696,6 +697,7 @@ function snapshotPolicyOf(options: SimOptions): Partial<SnapshotPolicy> {
     tailEntries: options.logTail,
     tailBytes: options.logTailUnits,
     chunkBytes: 512,
+    ...(canOutrunSnapshots(options) && { minGrowthBytes: 0 }),
     ...(options.quietMs !== undefined && {
       quietMs: options.quietMs,
       lightWrites: 0,

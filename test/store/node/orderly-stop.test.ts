@@ -2,6 +2,7 @@
  * SIGTERM on simulated nodes, under writes without a session, which no client can repeat safely.
  */
 import { describe, expect, it } from 'vitest';
+import { asMillis } from '../../../src/base/brand.ts';
 import { sleep } from '../../../src/base/clock.ts';
 import type { RpcError } from '../../../src/base/errors.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
@@ -11,13 +12,14 @@ import { SIM_TOKENS } from '../../../src/lab/sim/machine/host.ts';
 import type { SimNode } from '../../../src/lab/sim/machine/node.ts';
 import { simUrlOf } from '../../../src/lab/sim/machine/node-settings.ts';
 import { connectRpcSocket } from '../../../src/store/net/connect.ts';
-import { simCluster } from '../../support/sim-cluster.ts';
+import { runUntil, simCluster } from '../../support/sim-cluster.ts';
 
 class World {
   readonly cluster: SimCluster;
   /** The outcome of the write to each key: `ok` or the kind of its error. */
   readonly outcomes = new Map<string, string>();
   #keys = 0;
+  #isWriting = true;
 
   constructor(seed: number, latencyMs: number) {
     this.cluster = simCluster({
@@ -51,16 +53,38 @@ class World {
     return endedAt - startedAt;
   }
 
-  async #write({ id }: SimNode): Promise<never> {
+  /** Restarts `nodes`, and returns when they have the whole log again but have not applied it. */
+  async restartWithSlowReplay(...nodes: readonly SimNode[]): Promise<void> {
+    await this.cluster.pass(2_500);
+    this.#isWriting = false;
+    await this.cluster.pass(100);
+    for (const node of nodes) {
+      node.crash();
+      node.startWithSlowReplay(20);
+    }
+
+    await this.cluster.pass(400);
+    const { lastIndex, peers } = this.cluster.leader()?.replica?.coreStatus() ?? {};
+    expect(peers?.map(({ matchIndex }) => matchIndex)).toEqual([lastIndex, lastIndex]);
+    expect(nodes.filter(({ isReplayingSlowly }) => !isReplayingSlowly)).toEqual([]);
+  }
+
+  async successorOf(leader: SimNode): Promise<string | undefined> {
+    const hasChanged = (): boolean => ![null, leader].includes(this.cluster.leader());
+    await runUntil(this.cluster, 'another leader', hasChanged, LIMITS.electionMs);
+    return this.cluster.leader()?.id;
+  }
+
+  async #write({ id }: SimNode): Promise<void> {
     const host = this.cluster.clientHost(`client-of-${id}`);
     const target = { url: simUrlOf(id), token: SIM_TOKENS.client };
-    for (; ; await sleep(host.clock, 50)) {
+    for (; this.#isWriting; await sleep(host.clock, 50)) {
       const socket = await connectRpcSocket(
         target,
         { handlers: new Map(), log: () => {} },
         host,
       ).catch(() => null);
-      for (; socket?.isOpen; await sleep(host.clock, 5)) {
+      for (; this.#isWriting && socket?.isOpen; await sleep(host.clock, 5)) {
         this.#keys += 1;
         const key = `key${this.#keys}`;
         const put = socket.request('kv.put', { key, value: key, forward: true });
@@ -130,5 +154,48 @@ describe('SIGTERM', () => {
     expect(
       world.nodes.filter(({ isRunning }) => isRunning).map(({ replica }) => replica?.term),
     ).toEqual([2]);
+  });
+});
+
+describe('a leader beside a voter that replays its log', () => {
+  const stop = (leader: SimNode): void => void leader.terminate();
+  const remove = ({ clock, id, replica }: SimNode): void =>
+    replica?.members.change({
+      change: { type: 'remove', id },
+      isForced: false,
+      deadline: asMillis(clock.now() + 5_000),
+      done: () => {},
+    });
+
+  async function startWorld() {
+    const world = new World(1, 10);
+    const leader = await world.startUnderLoad();
+    // With equal logs, the first follower would be chosen.
+    const [first, second] = world.nodes.filter((node) => node !== leader) as [SimNode, SimNode];
+    return { world, leader, first, second };
+  }
+
+  it.each([
+    ['stops', stop],
+    ['is removed', remove],
+  ])('hands over to the other voter when it %s', async (_, leave) => {
+    const { world, leader, first, second } = await startWorld();
+    await world.restartWithSlowReplay(first);
+    leave(leader);
+    expect(await world.successorOf(leader)).toBe(second.id);
+  });
+
+  it('still hands over if all other voters replay', async () => {
+    const { world, leader, first, second } = await startWorld();
+    await world.restartWithSlowReplay(first, second);
+    stop(leader);
+    expect(await world.successorOf(leader)).toBe(first.id);
+  });
+
+  it('obeys a transfer that names this voter', async () => {
+    const { world, leader, first } = await startWorld();
+    await world.restartWithSlowReplay(first);
+    leader.replica?.transferLeadership(first.id);
+    expect(await world.successorOf(leader)).toBe(first.id);
   });
 });

@@ -104,10 +104,12 @@ export class SimFaultInjector {
       node.clock.heal();
       node.setQuota(null);
       node.setBusy(false);
+      node.endSlowReplay();
       node.resume();
       if (node.disk.isDetached || (node.disk.isCorrupted && node.replica?.halted)) {
         node.crash('it has lost files');
       }
+      if (node.isStopping) node.crash('killed while it stops');
       node.start();
       if (node.disk.isCorrupted) this.#restartIfHalted(node);
     }
@@ -143,7 +145,7 @@ export class SimFaultInjector {
       return;
     }
 
-    const { referee } = this.#options.cluster;
+    const { nodes, referee } = this.#options.cluster;
     const hasCommitted = referee.isCommitted({ index: status.commitIndex, term: status.term });
     const configurations = referee.membership.heldBy(id);
     const inside = windowsOfLeader({
@@ -152,6 +154,7 @@ export class SimFaultInjector {
       configurations,
       hasCommitted,
       isQuotaFull: node.isQuotaFull,
+      isReplaying: (peer) => nodes.get(peer)?.isReplayingSlowly === true,
     });
 
     for (const window of inside) {

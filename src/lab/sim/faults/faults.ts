@@ -57,7 +57,7 @@ export const SIM_FAULT_KINDS = Object.keys(SIM_FAULTS) as readonly SimFaultKind[
 /**
  * Kinds of simulated faults of which each seed draws some. Schedules of their own add the other
  * kinds (new-disks.ts, wrong-folders.ts, nemesis.ts, member-changes.ts, aimed-faults.ts,
- * short-pauses.ts).
+ * short-pauses.ts, large-store.ts).
  */
 export const RANDOM_SIM_FAULT_KINDS: readonly SimFaultKind[] = SIM_FAULT_KINDS.filter(
   (kind) => DESCRIPTORS[kind].draw !== undefined,

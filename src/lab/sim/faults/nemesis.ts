@@ -8,6 +8,7 @@ import { drawAimedFaults } from './aimed-faults.ts';
 import { drawBurstFaults } from './burst-faults.ts';
 import { randomFault, type ScheduledSimFault } from './faults.ts';
 import { FaultRandomizer } from './kinds/fault-randomizer.ts';
+import { drawLargeStoreFaults } from './large-store.ts';
 import { randomMemberChanges, SHRINK_FAULTS, SHRINK_MS } from './member-changes.ts';
 import { randomDiskLosses } from './new-disks.ts';
 import { drawShortPauses } from './short-pauses.ts';
@@ -99,9 +100,16 @@ export function randomFaultSchedule(
     ? drawShortPauses(options.nodes, endMs, random.fork('short pauses'))
     : [];
 
-  return [...all, ...forBursts, ...aimed, ...spaceErrors, ...ofFolders, ...pauses].toSorted(
-    (a, b) => a.atMs - b.atMs,
-  );
+  const ofSize = drawLargeStoreFaults(options, endMs, random.fork('large store'));
+  return [
+    ...all,
+    ...forBursts,
+    ...aimed,
+    ...spaceErrors,
+    ...ofFolders,
+    ...pauses,
+    ...ofSize,
+  ].toSorted((a, b) => a.atMs - b.atMs);
 }
 
 const FILE_ERROR_SEED_SHARE = 0.3;

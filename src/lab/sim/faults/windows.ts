@@ -2,6 +2,7 @@
  * Windows: states of a node that are so short or rare that a fault at a random time seldom hits
  * them.
  */
+import type { NodeId } from '../../../base/brand.ts';
 import type { RaftStatus } from '../../../store/raft/messages.ts';
 import type { Replica } from '../../../store/replica/replica.ts';
 import type { PendingSimDiskOperation } from '../../../store/storage/memory/memory-disk.ts';
@@ -14,6 +15,7 @@ export interface LeaderView {
   readonly configurations: readonly ConfigEntry[];
   readonly hasCommitted: boolean;
   readonly isQuotaFull: boolean;
+  readonly isReplaying: (peer: NodeId) => boolean;
 }
 
 const LEADER_WINDOWS = {
@@ -50,6 +52,12 @@ const LEADER_WINDOWS = {
   'expiring-lease': ({ replica: { leases, machine } }) =>
     leases.isCounting &&
     [...machine.leases.keys()].some((lease) => leases.remainingMs(lease) === null),
+  'replaying-voter': ({ isReplaying, status: { configuration, peers } }) =>
+    peers.some(
+      ({ id, state }) =>
+        isReplaying(id) && state === 'replicate' && configuration.voters.includes(id),
+    ),
+  'outrun-snapshot': ({ replica }) => replica.gauges.isSnapshotOutrun,
 } satisfies Record<string, (leader: LeaderView) => boolean>;
 
 /**

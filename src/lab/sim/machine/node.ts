@@ -88,6 +88,9 @@ const POWER_LOST = 'power lost';
 
 export const TURN_MS = 0.05;
 
+/** A node with no more entries left to apply has finished its slow replay. */
+const REPLAYED_WITHIN_ENTRIES = 3;
+
 /**
  * The machine of a simulated node. Each start is a new process, which `startNode` assembles as it
  * does a real one. The machine watches the node through a probe, and checks at each start that the
@@ -111,6 +114,8 @@ export class SimNode {
   #quotaBytes: number | null;
   #plan: ActiveFaultRules = NO_ACTIVE_FAULT_RULES;
   #atCrashPoint: () => void = () => {};
+  /** The process that replays its log slowly, and the time that each entry takes. */
+  #slowReplay: { readonly life: number; readonly entryMs: number } | null = null;
 
   constructor(options: SimNodeOptions) {
     const { id, queue, random, syncMs } = options;
@@ -164,6 +169,10 @@ export class SimNode {
     return this.#process !== null;
   }
 
+  get isStopping(): boolean {
+    return this.#stoppingLife === this.#life;
+  }
+
   /** The timers of the running process, which end with it. */
   get processClock(): Clock {
     assert(this.#process !== null, 'only a running node has timers');
@@ -195,6 +204,23 @@ export class SimNode {
       this.folder.isOfFirstStart = true;
     }
     this.start();
+  }
+
+  /** Starts a process that applies its log as slowly as a large store does. */
+  startWithSlowReplay(entryMs: number): void {
+    if (this.isRunning || this.#isDisabled) return;
+    this.#slowReplay = { life: this.#life + 1, entryMs };
+    this.start();
+  }
+
+  endSlowReplay(): void {
+    this.#slowReplay = null;
+  }
+
+  get isReplayingSlowly(): boolean {
+    if (this.#slowReplay?.life !== this.#life || this.#parts === null) return false;
+    const { appliedIndex, log } = this.#parts.replica;
+    return log.commitIndex - appliedIndex > REPLAYED_WITHIN_ENTRIES;
   }
 
   /** Stops the node, and keeps its supervisor from starting it until `enable`. */
@@ -407,7 +433,8 @@ export class SimNode {
     const { leaseMs } = replicaSettings;
     const lease =
       leaseMs === undefined ? {} : { leaseMs: (leaseMs * electionMs) / LIMITS.electionMs };
-    return { ...replicaSettings, ...lease, snapshotPolicy, features };
+    const slice = this.#slowReplay?.life === this.#life ? { applySlice: 1 } : {};
+    return { ...replicaSettings, ...lease, ...slice, snapshotPolicy, features };
   }
 
   /** Adds the simulator's checks to the ports and callbacks that the node has given its replica. */
@@ -467,7 +494,8 @@ export class SimNode {
       wallTime: () => this.clock.wallTime(),
       after: (delay, run) => self.after(delay, run),
       soon: (run) => {
-        queue.after(random.next() * TURN_MS, () =>
+        const replayMs = this.isReplayingSlowly ? (this.#slowReplay?.entryMs ?? 0) : 0;
+        queue.after(replayMs + random.next() * TURN_MS, () =>
           self.enter(() => {
             run();
             if (self.isAlive) onTurn(this);

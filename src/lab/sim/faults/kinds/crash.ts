@@ -49,6 +49,16 @@ export const SIM_PROCESS_FAULTS = {
     },
   }),
 
+  /** A follower restarts, and needs `entryMs` for each entry of its log that it applies again. */
+  'slow-replay': defineSimFault<{ readonly entryMs: number; readonly downMs: number }>({
+    inject: ({ downMs, entryMs }, { cluster, later }) => {
+      const node = cluster.voters.find((voter) => voter !== cluster.leader() && voter.isRunning);
+      if (node === undefined) return;
+      node.crash();
+      later(downMs, () => node.startWithSlowReplay(entryMs));
+    },
+  }),
+
   /**
    * The process ends just before a disk operation, after `steps` more operations on `file` have
    * succeeded.
