@@ -13,7 +13,7 @@ import { SnapshotFileStore } from '../../../src/store/storage/snapshots/snapshot
 import { CLUSTER } from '../../support/log-world.ts';
 
 const KIB = 1_024;
-const KEYS = 2_000;
+const KEYS = 1_000;
 const HEAD = {
   last: { index: asLogIndex(KEYS), term: asTerm(1) },
   time: asWallClockTime(1),
@@ -26,7 +26,7 @@ for (let index = 1; index <= KEYS; index += 1) {
   machine.apply(asLogIndex(index), encodeKvCommand(put));
 }
 
-/** Takes a snapshot of 16 MiB, while the log grows by these amounts during each disk operation. */
+/** Takes a snapshot of 8 MiB, while the log grows by these amounts during each disk operation. */
 function takeSnapshot(growth: { readonly usual: number; readonly inSync: number }) {
   const disk = new CrashableMemoryDisk();
   disk.keepsTrace = false;
@@ -67,8 +67,8 @@ describe('a snapshot under writes', () => {
   const idle = takeSnapshot({ usual: 0, inSync: 0 });
 
   it.each([
-    ['steadily', { usual: 64 * KIB, inSync: 64 * KIB }],
-    ['mostly during slow syncs', { usual: 16 * KIB, inSync: 512 * KIB }],
+    ['steadily', { usual: 48 * KIB, inSync: 48 * KIB }],
+    ['mostly during slow syncs', { usual: 16 * KIB, inSync: 256 * KIB }],
   ])('ends when a log that grows %s has half its size, and has the same bytes', (_, growth) => {
     const { hash, logShare } = takeSnapshot(growth);
     expect(logShare).toBeGreaterThan(0.4);

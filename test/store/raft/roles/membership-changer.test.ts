@@ -40,6 +40,7 @@ function leader(
       bytesAfter: (index: number, upTo: number) => (upTo - index) * entryBytes,
     },
     requiredFeatures: new Set(),
+    hasCaughtUp: () => true,
     membership: { current, since: 0 },
   };
 
