@@ -14,7 +14,7 @@ import {
   withoutNodes,
 } from './diagnosis/margin.ts';
 import { listLossyLinks } from './diagnosis/packet-loss.ts';
-import { isReporting } from './diagnosis/reports.ts';
+import { isReady, isReporting } from './diagnosis/reports.ts';
 import { describeRisk } from './diagnosis/risks.ts';
 
 export interface StopVerdict {
@@ -27,7 +27,10 @@ export interface StopVerdict {
   readonly reasons: readonly string[];
 }
 
-/** A voter counts only if it has the leader's log up to `neededIndex`. */
+/**
+ * A voter counts only if it has the leader's log up to `neededIndex`. If the leader stops, the voter
+ * must also have applied its log, since it may be the one that takes over.
+ */
 export function judgeStop(
   cluster: ClusterStatus,
   ids: readonly NodeId[],
@@ -44,7 +47,13 @@ export function judgeStop(
     .map(({ id }) => id);
 
   const lossy = listLossyLinks(cluster).map(({ ends }) => ends);
-  const working = withoutNodes(now, [...ids, ...leaderless, ...listLacking(cluster, neededIndex)]);
+  const stopsLeader = leader !== null && ids.includes(leader);
+  const behind = [
+    ...listLacking(cluster, neededIndex),
+    ...(stopsLeader ? listCatchingUp(cluster) : []),
+  ];
+
+  const working = withoutNodes(now, [...ids, ...leaderless, ...behind]);
   const cuts = new Set([...now.cuts, ...lossy.map((pair) => pair.join('>'))]);
   const after = withoutNodes({ ...working, cuts }, risky);
   const others = cluster.nodes.filter(
@@ -107,7 +116,7 @@ export function judgeStop(
   }
 
   const stay = `${list(remaining)} ${remaining.length === 1 ? 'keeps' : 'keep'} the quorum, and the cluster then ${formatTolerated(countTolerated(after))}`;
-  const election = ids.includes(leader)
+  const election = stopsLeader
     ? ` ${leader} leads, so writes pause while another node takes over.`
     : '';
 
@@ -120,6 +129,9 @@ function listLacking({ leader, nodes }: ClusterStatus, index: number): readonly 
     Math.max(status?.commitIndex ?? 0, peers.find((peer) => peer.id === id)?.matchIndex ?? 0);
   return nodes.filter((node) => lastIndexOf(node) < index).map(({ id }) => id);
 }
+
+const listCatchingUp = ({ nodes }: ClusterStatus): readonly NodeId[] =>
+  nodes.filter((node) => isReporting(node) && !isReady(node)).map(({ id }) => id);
 
 const isOnlyHeard = ({ route, silence, state }: ObservedNode): boolean =>
   state === 'up' && silence !== undefined && route?.isUnsupported === true;

@@ -44,7 +44,8 @@ export const FINDING_MEANINGS = {
   unknown: 'A node [cannot be reached](#unknown-nodes), but may be running.',
   moving: 'A member has not moved to its new address yet.',
   link: 'A link between followers is closed, or has been silent for 2.5 s.',
-  'disk-low': "Less than 5 % of a disk's space is free, and less than 20 GiB.",
+  'disk-low':
+    "Less than 5 % of a disk's space is free, and less than 20 GiB. Or the next snapshot will not fit.",
   memory: "A node's cgroup, or a parent, uses 90 % of its limit.",
   'client-fault': 'An injected [fault of clients](client-faults.md#faults) is active.',
   repairing: 'A node has lost log entries, and needs them back from the leader.',

@@ -121,3 +121,18 @@ describe('a voter that lags by a few entries', () => {
     });
   });
 });
+
+it.each<readonly [string, Partial<MemberStatus>]>([
+  ['has not finished its start', { isCatchingUp: true }],
+  ['has many entries left to apply', { commitIndex: asLogIndex(50_000) }],
+])('keeps the leader while a voter that could take over %s', (_, status) => {
+  const cluster = withN3(status);
+  expect(judgeStop(cluster, ids('n1'))).toMatchObject({
+    canStop: false,
+    reasons: ['n3 is still catching up.'],
+  });
+
+  // It stores new entries meanwhile, which is all that a leader needs.
+  expect(judgeStop(cluster, ids('n2')).canStop).toBe(true);
+  expect(judgeStop(withNode(fakeClusterStatus(5), 'n3', {}, status), ids('n1')).canStop).toBe(true);
+});

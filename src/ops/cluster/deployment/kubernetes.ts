@@ -22,6 +22,7 @@ import {
   STATE_DIR,
   yaml,
 } from './layout.ts';
+import { diskBytesFor, memoryBytesFor } from './node-sizes.ts';
 import type { DeploymentOn } from './platform.ts';
 import { podOf } from './pod-names.ts';
 
@@ -236,9 +237,8 @@ function objects(
     `[${ports.map(([id, port]) => `{ name: ${id}, ${field}: ${port} }`).join(', ')}]`;
   const probe = (path: string): string => `httpGet: { scheme: HTTPS, port: raftkv, path: ${path} }`;
 
-  // docs/reference/operations.md explains these sizes.
-  const memory = `${256 + Math.ceil((3 * quotaBytes) / MIB)}Mi`;
-  const storage = `${Math.max(10, 1 + Math.ceil((2 * quotaBytes) / GIB))}Gi`;
+  const memory = `${Math.ceil(memoryBytesFor(quotaBytes) / MIB)}Mi`;
+  const storage = `${Math.max(10, Math.ceil(diskBytesFor(quotaBytes) / GIB))}Gi`;
   return `# Edit this file as you need, and apply it with kubectl apply -k. kustomization.yaml adds the members and the Secret.
 ${hasManualRollout ? MANUAL_ROLLOUT_NOTE : ROLLOUT_WARNING}
 apiVersion: v1

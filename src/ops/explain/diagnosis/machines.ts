@@ -22,7 +22,8 @@ import {
   recoverFromLostDisks,
   refillNodes,
 } from './remedies.ts';
-import { isReporting, type ReportingNode } from './reports.ts';
+import { chooseSuccessor, isReporting, type ReportingNode } from './reports.ts';
+import { adviseMoreRoom, describeSnapshotRoom, lacksRoomForSnapshot } from './snapshot-room.ts';
 
 const GIB = 1_024 ** 3;
 
@@ -72,11 +73,14 @@ export function findMachineProblems(cluster: ClusterStatus): readonly Finding[] 
     .flatMap((node) => checks.flatMap((check) => check(cluster, node) ?? []));
 }
 
-function findLowSpace(
-  cluster: ClusterStatus,
-  { id, status: { fullDisk, space } }: ReportingNode,
-): Finding | null {
-  if (space === undefined || fullDisk !== undefined || !lacksBytes(space, WARNING)) return null;
+function findLowSpace(cluster: ClusterStatus, { id, status }: ReportingNode): Finding | null {
+  const { fullDisk, snapshotFailure, space } = status;
+  if (space === undefined || fullDisk !== undefined) return null;
+
+  // The finding of a failed snapshot names the room that it needs.
+  const lacksRoom = snapshotFailure === undefined && lacksRoomForSnapshot(status);
+  if (!lacksRoom && !lacksBytes(space, WARNING)) return null;
+
   const percent = Math.floor(100 * (1 - space.freeBytes / Math.max(1, space.totalBytes)));
   return {
     kind: 'disk-low',
@@ -85,8 +89,15 @@ function findLowSpace(
     text: `The disk of ${id} is ${percent} % full (${space.dir}).`,
     evidence: [
       `${formatByteSize(space.freeBytes)} of ${formatByteSize(space.totalBytes)} are free. On a full disk, ${id} cannot store new writes.`,
+      ...(lacksRoom ? [describeSnapshotRoom(status)] : []),
     ],
-    remedy: [onMachines(cluster, [id], 'free space on that disk, or enlarge it')],
+    remedy: [
+      onMachines(
+        cluster,
+        [id],
+        lacksRoom ? adviseMoreRoom(status) : 'free space on that disk, or enlarge it',
+      ),
+    ],
   };
 }
 
@@ -184,7 +195,7 @@ function replaceDamagedFiles(cluster: ClusterStatus, id: string): readonly Remed
   );
   if (intact.length < majority(voters.length)) return recoverFromMemory(cluster);
 
-  const [successor] = intact;
+  const successor = chooseSuccessor(intact);
   const handOver =
     id === cluster.leader && successor !== undefined ? [runCommand('transfer', successor.id)] : [];
   return [

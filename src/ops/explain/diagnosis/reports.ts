@@ -3,6 +3,7 @@ import type { NodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { majority } from '../../../base/majority.ts';
 import { isReplacedFailure } from '../../../store/net/connect-problem.ts';
+import { describeNodeUnreadiness } from '../../../store/node/report/readiness.ts';
 import {
   hasHarmfulDamage,
   isPeerSilent,
@@ -236,3 +237,11 @@ export function hasWholeMajority(cluster: ClusterStatus): boolean {
   );
   return voters.length - lost.length >= majority(voters.length);
 }
+
+/** Whether the node passes `/readyz`. After a restart, it must first apply its log again. */
+export const isReady = (node: ObservedNode): boolean =>
+  isReporting(node) && describeNodeUnreadiness(node.status) === null;
+
+/** The node to name in a `transfer`, which obeys even if writes then wait for a replay. */
+export const chooseSuccessor = (candidates: readonly ObservedNode[]): ObservedNode | undefined =>
+  candidates.find(isReady) ?? candidates[0];

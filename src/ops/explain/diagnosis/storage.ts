@@ -26,6 +26,7 @@ import {
 import { isOfNewerRelease, listAwaited } from '../node-texts.ts';
 import { describePlannedRestart, onMachines, onPlatform, startNodes } from './remedies.ts';
 import {
+  chooseSuccessor,
   electionTimeoutMsOf,
   isDiskStalled,
   isReporting,
@@ -34,6 +35,7 @@ import {
   type ReportingNode,
 } from './reports.ts';
 import { findShortage } from './shortage.ts';
+import { adviseMoreRoom, describeSnapshotRoom, lacksRoomForSnapshot } from './snapshot-room.ts';
 
 /** The duration of an fsync above which etcd's guide calls a disk too slow for the log. */
 const SLOW_SYNC_MS = 10;
@@ -252,17 +254,16 @@ function findSnapshotFailure(
   if (isOfNewerRelease(error)) return describeOldRelease(cluster, id, error);
 
   const logSize = formatCountWithNoun(status.lastIndex - status.compactedIndex, 'entry', 'entries');
+  const lacksRoom = lacksRoomForSnapshot(status);
   const evidence = [
     `${formatCountWithNoun(count, 'attempt')} failed. Its log has ${logSize} and grows until a snapshot succeeds.`,
+    ...(lacksRoom ? [describeSnapshotRoom(status)] : []),
   ];
 
-  const remedy = [
-    onMachines(
-      cluster,
-      [id],
-      `remove the cause of that error of ${id}; the next snapshot clears this`,
-    ),
-  ];
+  const step = error.includes('ENOSPC')
+    ? adviseMoreRoom(status)
+    : `remove the cause of that error of ${id}`;
+  const remedy = [onMachines(cluster, [id], `${step}; the next snapshot clears this`)];
 
   return {
     kind: 'snapshot',
@@ -311,11 +312,14 @@ function findOverdueSnapshot(
     'In the first term, a leader of release 0.5.0 or one with a larger snapshotEntries can cause this. An election ends it.',
   ];
 
-  const successor = listVoters(cluster).find((voter) => voter !== cluster.leader);
+  const voters = listVoters(cluster);
+  const successor = chooseSuccessor(
+    cluster.nodes.filter((node) => voters.includes(node.id) && node.id !== cluster.leader),
+  );
   const remedy = [
     successor === undefined
       ? onMachines(cluster, [id], describePlannedRestart(cluster, [id]))
-      : runCommand('transfer', successor),
+      : runCommand('transfer', successor.id),
   ];
 
   return {

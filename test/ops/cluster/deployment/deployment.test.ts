@@ -328,3 +328,8 @@ it.each([
   );
   expect(text('kubernetes.yaml').includes('starts a rollout')).toBe(!isManual);
 });
+
+it('claims five times the quota and 1 GB for each pod', async () => {
+  await init('--for kubernetes --namespace shop --quota 4GiB');
+  expect(text('kubernetes.yaml')).toContain('storage: 21Gi');
+});

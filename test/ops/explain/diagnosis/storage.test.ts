@@ -100,3 +100,40 @@ it('tells doctor of a follower that is not ready, unless it has just started', (
 
   expect(examine(lagging)).toEqual([]);
 });
+
+const MIB = 2 ** 20;
+
+function withRoom(freeMib: number, error?: string): ClusterStatus {
+  return withNode(
+    { ...fakeClusterStatus(3), dir: null },
+    'n3',
+    {},
+    {
+      keys: 1_000,
+      dataBytes: 900 * MIB,
+      quotaBytes: 1_024 * MIB,
+      space: { dir: '/data', freeBytes: freeMib * MIB, totalBytes: 3_000 * MIB },
+      ...(error !== undefined && { snapshotFailure: { error, count: 2 } }),
+    },
+  );
+}
+
+it.each([
+  ['disk-low', undefined],
+  ['snapshot', 'ENOSPC: no space left on device, write'],
+])('says how much room the next snapshot needs, in the finding %s', (kind, error) => {
+  const findings = examine(withRoom(500, error));
+  expect(findings).toMatchObject([{ kind, fix: expect.stringContaining('needs up to 5.9 GiB') }]);
+  expect(JSON.stringify(findings)).toContain('needs about 900 MiB, but only 500 MiB are free');
+});
+
+it('is silent about a snapshot that fits', () => {
+  expect(examine(withRoom(1_000))).toEqual([]);
+});
+
+it('advises no transfer to a node that replays its log', () => {
+  const overdue = withNode(fakeClusterStatus(3), 'n1', {}, { isSnapshotOverdue: true });
+  expect(examine(withNode(overdue, 'n2', {}, { isCatchingUp: true }))).toMatchObject([
+    { fix: expect.stringContaining('transfer n3') },
+  ]);
+});

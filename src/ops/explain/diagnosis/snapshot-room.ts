@@ -1,0 +1,26 @@
+/** Says how much room a node's next snapshot needs, and how to make it. */
+import { formatByteSize } from '../../../base/text/byte-size.ts';
+import { KEY_OVERHEAD_BYTES } from '../../../store/kv/versions.ts';
+import type { MemberStatus } from '../../../store/replica/status.ts';
+import { diskBytesFor } from '../../cluster/deployment/node-sizes.ts';
+
+/** What a snapshot stores for a key besides its name and value. The quota counts more. */
+const RECORD_HEAD_BYTES = 25;
+
+const estimateSnapshotBytes = ({ dataBytes = 0, keys }: MemberStatus): number =>
+  Math.max(0, dataBytes - keys * (KEY_OVERHEAD_BYTES - RECORD_HEAD_BYTES));
+
+export const lacksRoomForSnapshot = (status: MemberStatus): boolean =>
+  status.space !== undefined && status.space.freeBytes < estimateSnapshotBytes(status);
+
+export function describeSnapshotRoom(status: MemberStatus): string {
+  const needed = formatByteSize(estimateSnapshotBytes(status));
+  const free = formatByteSize(status.space?.freeBytes ?? 0);
+  return `Its next snapshot needs about ${needed}, but only ${free} are free. The older snapshots stay until it is complete.`;
+}
+
+export function adviseMoreRoom({ dataBytes = 0, quotaBytes }: MemberStatus): string {
+  const size = formatByteSize(diskBytesFor(quotaBytes ?? dataBytes));
+  const basis = quotaBytes === undefined ? 'these data' : 'this quota';
+  return `free space on that disk, or enlarge it: a node with ${basis} needs up to ${size}`;
+}
