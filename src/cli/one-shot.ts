@@ -26,6 +26,7 @@ import { canPromptUser, confirm } from '../ops/terminal/ask.ts';
 import { installInterruptHandler } from '../ops/terminal/interrupt.ts';
 import type { CliCommandInvocation, CliIo } from '../ops/terminal/io.ts';
 import { printCommandResult, printPartialResult } from '../ops/terminal/print.ts';
+import { ProgressBar } from '../ops/terminal/progress-bar.ts';
 import { readStdinTransaction, readStdinValue } from '../ops/terminal/standard-input.ts';
 import { refuseStopped } from '../ops/terminal/stopped-cluster.ts';
 import { awaitCluster } from './await-cluster.ts';
@@ -73,6 +74,7 @@ export async function runOneShot(
       isInteractive: io.out.isTTY === true && !globals.json,
       signal: interrupt.signal,
       emit: (part) => printPartialResult(io, globals, part),
+      startProgress: () => new ProgressBar(io.err, globals.quiet),
       runExternalProgram: (command, options) => {
         // While the command runs another program, Ctrl-C ends that program, not the command itself.
         interrupt.done();

@@ -165,6 +165,17 @@ it('lets doctor advise recover for stopped nodes of which most have lost their l
   );
 });
 
+it('warns before a line of sh kills the last copy', async () => {
+  const cluster = await nodeWithoutLog();
+  await until(async () => (await cli(cluster, 'status')).out.includes('halted'));
+
+  const { err, exit } = await runCommand(['sh', '--quiet', 'kill n1'], {
+    RAFTKV_HOME: cluster.home,
+  });
+  expect(err).toMatch(/^warning: this discards the memory of n1/);
+  expect(exit).toBe(0);
+});
+
 it('warns a script that kills the last copy, after which doctor and start advise a restore', async () => {
   const cluster = await nodeWithoutLog();
   await until(async () => (await cli(cluster, 'status')).out.includes('halted'));
@@ -226,7 +237,7 @@ it('says which log doctor reads once that has taken long', async () => {
   onTestFinished(() => void vi.useRealTimers());
 
   const onProgress = vi.fn();
-  const audit = auditCluster(client, stopped, 1_000, undefined, onProgress);
+  const audit = auditCluster(client, stopped, 1_000, undefined, { onProgress });
   while (!(await Promise.race([audit, setImmediate(false)]))) vi.advanceTimersByTime(1_000);
   expect(onProgress.mock.calls).toEqual([['reading the log of n1']]);
 });

@@ -117,7 +117,8 @@ describe.each(listSamples('format'))('the data folder %s', (name) => {
     expect(found, ADVICE).toMatchObject({ isWhole: true, damage: [], tornBytes: 0 });
     expect(found.snapshot?.snapshot.last.index ?? 0, ADVICE).toBeGreaterThan(0);
     expect(found.hardState).toMatchObject({ term: found.last.term, votedFor: 'n1' });
-    expect(replayLog(found, asLogIndex(checkpoint.index)).hash(), ADVICE).toBe(checkpoint.hash);
+    const machine = await replayLog(found, asLogIndex(checkpoint.index));
+    expect(machine.hash(), ADVICE).toBe(checkpoint.hash);
   });
 
   it('has entries that are still written in the same way, as older nodes need', async () => {

@@ -3,6 +3,7 @@
  * a backup is complete and undamaged.
  */
 
+import { stat } from 'node:fs/promises';
 import type { NodeId } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
@@ -20,7 +21,7 @@ import {
 import { describeLostRevision } from '../cluster/saving/revision-reader.ts';
 import { commandResultFromError } from '../commands/failure.ts';
 import { installInterruptHandler } from '../terminal/interrupt.ts';
-import type { CliCommandInvocation } from '../terminal/io.ts';
+import type { CliCommandInvocation, CliIo } from '../terminal/io.ts';
 import { printCommandResult, printLinesOrJson } from '../terminal/print.ts';
 import { ProgressBar } from '../terminal/progress-bar.ts';
 import { warnIfStopped } from '../terminal/stopped-cluster.ts';
@@ -143,7 +144,7 @@ const toJson = ({ keys, revision, time, keysHash, mayBeStale }: BackupSummary): 
 
 async function verify({ io, globals }: CliCommandInvocation, path: string): Promise<number> {
   try {
-    const found = await verifyBackupFile(path, io);
+    const found = await verifyWithProgress(path, io, globals.quiet);
     await printLinesOrJson(
       io,
       globals,
@@ -162,6 +163,18 @@ async function verify({ io, globals }: CliCommandInvocation, path: string): Prom
     if (error instanceof UsageError) throw error;
     return printCommandResult(io, globals, { ...commandResultFromError(error, false), exit: 5 });
   }
+}
+
+/** The size of a compressed file, a stream or a folder does not tell how much there is to read. */
+async function verifyWithProgress(path: string, io: CliIo, quiet: boolean): Promise<BackupSummary> {
+  const file = path === '-' ? null : await stat(path).catch(() => null);
+  const progress = new ProgressBar(io.err, quiet);
+  let done = 0;
+  return verifyBackupFile(path, io, async (bytes, isCompressed) => {
+    done += bytes.length;
+    const total = file?.isFile() === true && !isCompressed ? file.size : null;
+    progress.update({ done, total, count: Math.floor(done / 1e6), noun: 'megabytes' });
+  }).finally(() => progress.end());
 }
 
 interface BackupWork extends BackupCopy {
@@ -184,7 +197,9 @@ async function writeBackup(
       progress.update({ done: keys, total, count: keys, noun: 'keys' }),
     );
     const kept =
-      target.restart === null ? null : await keepNewerBackup(args[0] ?? '-', made.revision, io);
+      target.restart === null
+        ? null
+        : await keepNewerBackup(args[0] ?? '-', made.revision, io, work.signal);
     await target.finish();
     return { ...made, kept, logEnd };
   } catch (error) {

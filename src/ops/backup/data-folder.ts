@@ -37,7 +37,7 @@ export async function* encodeDataFolder(
 
   let time: number = found.snapshot?.snapshot.time ?? 0;
   for (const entry of found.entries) time = entry.time;
-  yield* encodeMachine(replayLog(found), time);
+  yield* encodeMachine(await replayLog(found), time);
 }
 
 export function* encodeMachine(machine: KvMachine, time: number): Generator<Buffer> {

@@ -4,6 +4,7 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import { joinWithConjunction as list } from '../../base/text/wording.ts';
+import type { KvMachine } from '../../store/kv/machine.ts';
 import { hasLostFiles } from '../../store/replica/halt.ts';
 import { hasDamagedLog, hasHarmfulDamage } from '../../store/replica/status.ts';
 import { clusterIdOf, type RecoveryState } from '../../store/wire/recovery-methods.ts';
@@ -21,8 +22,8 @@ import { DROPPED_BY_BACKUP, describeChoice } from './wording.ts';
 /** The upload sends each part as one call. */
 const PART_BYTES = 256 * 1_024;
 
-function* encodeInParts(plan: DiskPlan): Generator<Buffer> {
-  for (const bytes of encodeMachine(buildState(plan), plan.best.lastTime ?? 0)) {
+function* encodeInParts(machine: KvMachine, plan: DiskPlan): Generator<Buffer> {
+  for (const bytes of encodeMachine(machine, plan.best.lastTime ?? 0)) {
     for (let at = 0; at < bytes.length; at += PART_BYTES) yield bytes.subarray(at, at + PART_BYTES);
   }
 }
@@ -66,7 +67,8 @@ export class LiveSources {
 
     const findBetterData = async (plan: LivePlan): Promise<Iterable<Buffer> | null> => {
       this.#copies = await chooseCopies(folder, plan);
-      return this.#copies.plan === null ? null : encodeInParts(this.#copies.plan);
+      const better = this.#copies.plan;
+      return better === null ? null : encodeInParts(await buildState(better), better);
     };
     return { withDamagedFiles, findBetterData };
   }

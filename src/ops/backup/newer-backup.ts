@@ -4,6 +4,7 @@
  */
 import { stat } from 'node:fs/promises';
 import { UsageError } from '../../base/usage-error.ts';
+import { throwIfInterrupted } from '../cluster/action-handlers.ts';
 import { keepFile } from '../transfer/keep-file.ts';
 import { type Streams, verifyBackupFile } from './backup-file.ts';
 
@@ -21,9 +22,12 @@ export async function keepNewerBackup(
   path: string,
   revision: number,
   io: Streams,
+  signal: AbortSignal,
 ): Promise<KeptBackup | null> {
   if ((await stat(path).catch(() => null))?.isFile() !== true) return null;
-  const old = await verifyBackupFile(path, io).catch((error: unknown) => {
+  const stopIfInterrupted = async (): Promise<void> => throwIfInterrupted(signal);
+  const old = await verifyBackupFile(path, io, stopIfInterrupted).catch((error: unknown) => {
+    throwIfInterrupted(signal);
     if (!(error instanceof UsageError)) return null;
     throw new UsageError(error.message, {
       next: 'it may be a newer backup, so it stays; move it, or name another file',

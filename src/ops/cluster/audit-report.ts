@@ -58,3 +58,10 @@ export interface ReplacedNode {
   readonly url: string;
   readonly clusterId: string | undefined;
 }
+
+/** For the audit of a stopped cluster, whose logs may take a minute to read. */
+export interface LogReadOptions {
+  readonly onProgress?: (line: string) => void;
+  /** Ends the reading. The audit then lacks what the logs would have shown. */
+  readonly signal?: AbortSignal;
+}

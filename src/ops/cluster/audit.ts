@@ -16,7 +16,7 @@ import { checkNextStart } from '../../store/node/check/start-check.ts';
 import { fingerprintAuthorities, fingerprintTokens } from '../../store/node/config/fingerprints.ts';
 import { readRuns } from '../../store/node/health/run-history.ts';
 import type { NodeCheck } from '../../store/replica/status.ts';
-import type { BlockedPort, ClusterAudit } from './audit-report.ts';
+import type { BlockedPort, ClusterAudit, LogReadOptions } from './audit-report.ts';
 import { describeTcpReachability, parseUrlHostAndPort } from './connection-steps.ts';
 import type { ClusterStatus, ObservedNode, OwnNode } from './driver.ts';
 import { clusterFilePaths } from './files/directory.ts';
@@ -40,7 +40,7 @@ export async function auditCluster(
   cluster: ClusterStatus,
   timeoutMs: number,
   ownNode?: OwnNode,
-  onProgress?: (line: string) => void,
+  reading: LogReadOptions = {},
 ): Promise<ClusterAudit> {
   const answering = cluster.nodes.filter(
     ({ silence, state, unknown }) => state === 'up' && (silence ?? unknown) === undefined,
@@ -97,7 +97,7 @@ export async function auditCluster(
     names: await resolving,
     blockedEtcdPorts: (await dialling).flat(),
   };
-  const nextStep = await judgeStoppedCluster(cluster, onProgress);
+  const nextStep = await judgeStoppedCluster(cluster, reading);
   if (nextStep !== 'start') return { ...found, needs: nextStep };
 
   const dir = cluster.operatorDir;
@@ -130,7 +130,7 @@ function hasMoved({ dir }: ClusterStatus, { id, status }: ObservedNode): boolean
 
 async function judgeStoppedCluster(
   { dir, nodes }: ClusterStatus,
-  onProgress?: (line: string) => void,
+  { onProgress, signal }: LogReadOptions,
 ): Promise<NextStep> {
   if (dir === null || nodes.some(({ state }) => state !== 'down')) return 'start';
 
@@ -142,7 +142,7 @@ async function judgeStoppedCluster(
     const delayMs = Math.max(0, quietUntil - performance.now());
     timer = setTimeout(() => onProgress?.(`reading the log of ${id}`), delayMs);
   };
-  return findNextStep(dir, announce)
+  return findNextStep(dir, { onRead: announce, signal })
     .catch((): NextStep => 'start')
     .finally(() => clearTimeout(timer));
 }

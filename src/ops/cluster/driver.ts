@@ -13,7 +13,7 @@ import type { ClientSummary } from '../../store/net/api/service.ts';
 import type { RaftEvent } from '../../store/raft/messages.ts';
 import type { AddressAnswer, LogRow, MemberStatus } from '../../store/replica/status.ts';
 import type { ActionGroup, ActionOptions, ClusterAction, ClusterActionResult } from './actions.ts';
-import type { ClusterAudit } from './audit-report.ts';
+import type { ClusterAudit, LogReadOptions } from './audit-report.ts';
 import type { Deployment } from './deployment/platform.ts';
 import type { DriverChecks } from './safety-checks.ts';
 import type { ClusterDebugger } from './trace/debugger.ts';
@@ -303,9 +303,10 @@ export interface LastCopies {
   readonly failures: readonly string[];
   /**
    * Call it once the stop has ended or was given up, since writes wait until then. Resolves with
-   * the advice on how to continue.
+   * the advice on how to continue. That may take a look at the stopped logs, which `signal` ends.
+   * The default is the signal of the stop.
    */
-  readonly finish: () => Promise<readonly string[]>;
+  readonly finish: (signal?: AbortSignal) => Promise<readonly string[]>;
 }
 
 /** One level of the key hierarchy. Prefixes are user data: escape them before drawing. */
@@ -510,12 +511,9 @@ export interface ClusterDriver {
   readonly clients?: () => Promise<ClientList>;
   /**
    * Asks each node that answers for its credentials, with the admin token. If no node of a local
-   * cluster runs, it reads their logs, and `onProgress` gets lines if that takes long.
+   * cluster runs, it reads their logs.
    */
-  readonly audit?: (
-    timeoutMs: number,
-    onProgress?: (line: string) => void,
-  ) => Promise<ClusterAudit>;
+  readonly audit?: (timeoutMs: number, reading?: LogReadOptions) => Promise<ClusterAudit>;
   /**
    * Compares the data of the running nodes, and puts the result into the status. It is absent if
    * the nodes compare it.

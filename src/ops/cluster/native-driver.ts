@@ -23,7 +23,7 @@ import {
   throwIfInterrupted,
 } from './action-handlers.ts';
 import type { ActionGroup, ClusterAction, ClusterActionResult, RepairAction } from './actions.ts';
-import type { ClusterAudit } from './audit-report.ts';
+import type { ClusterAudit, LogReadOptions } from './audit-report.ts';
 import { listClients, readUsage, warnOfUnknownClient } from './callers.ts';
 import type {
   ClientList,
@@ -210,10 +210,7 @@ export class NativeDriver implements ClusterDriver {
     );
   }
 
-  readonly audit = async (
-    timeoutMs: number,
-    onProgress?: (line: string) => void,
-  ): Promise<ClusterAudit> => {
+  readonly audit = async (timeoutMs: number, reading?: LogReadOptions): Promise<ClusterAudit> => {
     const { auditCluster } = await import('./audit.ts');
     await this.#watch.awaitAnswers('all');
     const audit = await auditCluster(
@@ -221,7 +218,7 @@ export class NativeDriver implements ClusterDriver {
       this.#statuses.status,
       timeoutMs,
       this.#remote?.ownNode,
-      onProgress,
+      reading,
     );
     return { ...audit, replacedNodes: await this.#remote?.findReplacedNodes?.() };
   };

@@ -61,6 +61,25 @@ export interface CommandArgs<F extends Flags = Flags> {
   readonly flags: FlagValues<F>;
 }
 
+export interface ProgressState {
+  /**
+   * Work that a long command has finished, in the same unit as `total`, which is null if unknown.
+   */
+  readonly done: number;
+  readonly total: number | null;
+  /**
+   * The number that a command's progress bar shows, such as records; `noun` names its unit, and
+   * begins with a regular plural.
+   */
+  readonly count: number;
+  readonly noun: string;
+}
+
+export interface ProgressDisplay {
+  update(state: ProgressState): void;
+  end(): void;
+}
+
 export interface CommandContext {
   readonly driver: ClusterDriver;
   /**
@@ -77,6 +96,10 @@ export interface CommandContext {
    * results are not shown.
    */
   readonly emit?: (part: PartialCommandResult) => Promise<void> | void;
+  /** Starts a bar on standard error. It is absent at a prompt, which shows partial results. */
+  readonly startProgress?: () => ProgressDisplay;
+  /** Prints a warning in a script, which is not asked before a risky command. */
+  readonly warn?: (text: string) => void;
   /**
    * Shows `lines` and asks the user whether the command may continue. It is absent without a
    * terminal.

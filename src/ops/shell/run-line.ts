@@ -238,7 +238,11 @@ function adviseHelp(line: string, surface: CommandSurface): string {
 /** Runs a command line of the shell without asking for confirmation. For scripts. */
 export async function runShellLine(line: string, context: CommandContext): Promise<CommandResult> {
   const prepared = await prepareShellLine(line, context);
-  return prepared.ok ? prepared.command.run() : prepared.problem;
+  if (!prepared.ok) return prepared.problem;
+
+  const warning = prepared.command.consequence?.warning;
+  if (warning !== undefined) context.warn?.(warning);
+  return prepared.command.run();
 }
 
 /**

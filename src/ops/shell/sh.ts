@@ -16,6 +16,7 @@ import type { LastFailure } from '../explain/explanation-context.ts';
 import { installInterruptHandler } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printCommandResult, printPartialResult } from '../terminal/print.ts';
+import { ProgressBar } from '../terminal/progress-bar.ts';
 import { shellHistoryPath } from '../terminal/settings-file.ts';
 import { readLines } from '../terminal/standard-input.ts';
 import { runShellLine } from './run-line.ts';
@@ -85,6 +86,8 @@ async function runScript(
         marked: [],
         cursor: null,
         clusterFlags: globals.clusterFlags,
+        startProgress: () => new ProgressBar(io.err, globals.quiet),
+        warn: (warning) => void io.err.write(`warning: ${escapeForTerminal(warning)}\n`),
         signal: interrupt.signal,
         output,
         lastFailure,

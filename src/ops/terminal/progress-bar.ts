@@ -6,31 +6,18 @@
 import { renderProgressBar } from '../../base/text/columns.ts';
 import { formatPreciseTime } from '../../base/text/measured-time.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
+import type { ProgressDisplay, ProgressState } from '../commands/command.ts';
 import type { TextSink } from './io.ts';
 import { StatusLine } from './status-line.ts';
 
 const LIVE_MS = 100;
 const PLAIN_MS = 3_000;
 
-export interface ProgressBarState {
-  /**
-   * Work that a long command has finished, in the same unit as `total`, which is null if unknown.
-   */
-  readonly done: number;
-  readonly total: number | null;
-  /**
-   * The number that a command's progress bar shows, such as records; `noun` names its unit, and
-   * begins with a regular plural.
-   */
-  readonly count: number;
-  readonly noun: string;
-}
-
-interface Sample extends ProgressBarState {
+interface Sample extends ProgressState {
   readonly at: number;
 }
 
-export class ProgressBar {
+export class ProgressBar implements ProgressDisplay {
   readonly #line: StatusLine;
   readonly #now: () => number;
   readonly #startedAt: number;
@@ -46,7 +33,7 @@ export class ProgressBar {
   }
 
   /** Updates the progress bar. Cheap enough to call for every record. */
-  update(state: ProgressBarState): void {
+  update(state: ProgressState): void {
     const now = this.#now();
     this.#first ??= { ...state, at: now };
     if (now - this.#shownAt < (this.#line.isLive ? LIVE_MS : PLAIN_MS)) return;
@@ -58,7 +45,7 @@ export class ProgressBar {
     this.#line.end();
   }
 
-  #text({ done, total, count, noun }: ProgressBarState, now: number, first: Sample): string {
+  #text({ done, total, count, noun }: ProgressState, now: number, first: Sample): string {
     const elapsedMs = now - first.at;
     const rate =
       elapsedMs > 0 ? `  ${formatWithCommas(((count - first.count) / elapsedMs) * 1_000)}/s` : '';

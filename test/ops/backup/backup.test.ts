@@ -3,11 +3,12 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { asLogIndex } from '../../../src/base/brand.ts';
 import { RpcError } from '../../../src/base/errors.ts';
 import { toAbortError } from '../../../src/client/call-errors.ts';
 import { loadBackupFile } from '../../../src/ops/backup/backup-file.ts';
+import { keepNewerBackup } from '../../../src/ops/backup/newer-backup.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type { KvCommand } from '../../../src/store/kv/commands.ts';
 import { cli } from '../../cli/fake-io.ts';
@@ -161,6 +162,24 @@ describe('backup', () => {
       [3, 3_000, ['lock/3']],
       [7, 7_000, ['lock/7']],
     ]);
+  });
+
+  it('stops checking the file that it would replace when it is interrupted', async () => {
+    await cli(['backup', file], { cluster: changingStore(10, () => {}).cluster });
+    const io = { input: process.stdin, err: process.stderr };
+    await expect(keepNewerBackup(file, 0, io, AbortSignal.abort())).rejects.toThrow('interrupted');
+  });
+
+  it('shows the progress of a slow --verify, unless it is quiet', async () => {
+    await cli(['backup', file], { cluster: changingStore(10, () => {}).cluster });
+    let nowMs = 0;
+    const clock = vi.spyOn(performance, 'now').mockImplementation(() => {
+      nowMs += 5_000;
+      return nowMs;
+    });
+    onTestFinished(() => clock.mockRestore());
+    expect((await cli(['backup', '--verify', file])).err).toContain('100%  0 megabytes');
+    expect((await cli(['backup', '--verify', file, '--quiet'])).err).toBe('');
   });
 
   it('saves an empty store', async () => {

@@ -145,7 +145,7 @@ it('replaces a store that has keys only with --replace, and keeps its data', asy
   const { members, revision } = JSON.parse((await cli([...advice.split(' '), '--json'])).out);
   expect(await call('n1', 'kv.range')).toMatchObject({ kvs: [{ key: 'saved' }], revision });
   expect(revision).toBeGreaterThan(7);
-  expect(replayLog(await readStoppedNodeData(members[0].keptIn)).get('old')).not.toBeNull();
+  expect((await replayLog(await readStoppedNodeData(members[0].keptIn))).get('old')).not.toBeNull();
 });
 
 /** Runs the line that `text` advises. */

@@ -68,7 +68,7 @@ async function isWholeToRecover(cluster: DamagedCluster, id: string) {
   if (remains.state !== 'whole') return false;
   if (cluster.ids.length === 1) return true;
   const { source } = await planFromFolders(new Map([[id, cluster.data(id)]]), cluster.ids);
-  expect(replayLog(source).size).toBe(KEY_COUNT + 1);
+  expect((await replayLog(source)).size).toBe(KEY_COUNT + 1);
   return true;
 }
 

@@ -20,11 +20,12 @@ export interface StoppedLaunch {
 
 export const NOTHING_SAVED: StoppedLaunch = { notes: [], advice: [] };
 
-/** A node may have lost its files while it was starting. */
+/** A node may have lost its files while it was starting. `signal` never cuts the saving short. */
 export async function saveAndStop(
   dir: string,
   nodes: readonly string[],
   stop: () => Promise<void>,
+  signal?: AbortSignal,
 ): Promise<StoppedLaunch> {
   const { saveLastCopies } = await import('../saving/last-copies.ts');
   const { failures, finish, notes } = await saveLastCopies(dir, { nodes, awaitsSilent: false });
@@ -33,7 +34,7 @@ export async function saveAndStop(
   try {
     await stop();
   } finally {
-    advice = await finish();
+    advice = await finish(signal);
   }
   return { notes: [...failures, ...notes], advice };
 }
@@ -43,6 +44,7 @@ export async function endFailedStart(
   dir: string,
   error: unknown,
   { advice, notes }: StoppedLaunch,
+  signal?: AbortSignal,
 ): Promise<unknown> {
   if (!(error instanceof ClusterError)) return error;
   const config = await readClusterConfig(dir).catch(() => null);
@@ -51,9 +53,9 @@ export async function endFailedStart(
   const isDown = await isClusterDown(dir, config).catch(() => false);
   const isLost =
     hasLostMajority(dir, config, error) ||
-    (isDown && advice.length === 0 && (await isRecoveryPending(dir)));
+    (isDown && advice.length === 0 && (await isRecoveryPending(dir, signal)));
   const choices = error instanceof LostDataError ? error.otherChoices : [];
-  const steps = isLost ? await adviseAfterLoss(dir, config, isDown) : advice;
+  const steps = isLost ? await adviseAfterLoss(dir, config, isDown, signal) : advice;
   const lines = [...notes, ...steps, ...choices];
   return lines.length === 0
     ? error
@@ -64,20 +66,21 @@ async function adviseAfterLoss(
   dir: string,
   config: ClusterConfig,
   isDown: boolean,
+  signal?: AbortSignal,
 ): Promise<readonly string[]> {
   if (!isDown) return adviseRecovery(dir, true);
 
   const { adviseRestore, findNextStep } = await import('../saving/next-steps.ts');
-  const step = await findNextStep(dir).catch(() => 'recover');
+  const step = await findNextStep(dir, { signal }).catch(() => 'recover');
   return step === 'restore' ? adviseRestore(dir, config) : adviseRecovery(dir);
 }
 
 /** A start that has failed for another reason does not wait for the logs to be read. */
-async function isRecoveryPending(dir: string): Promise<boolean> {
+async function isRecoveryPending(dir: string, signal?: AbortSignal): Promise<boolean> {
   if (!hasMemoryList(dir)) return false;
 
   const { findNextStep } = await import('../saving/next-steps.ts');
-  return (await findNextStep(dir).catch(() => 'start')) !== 'start';
+  return (await findNextStep(dir, { signal }).catch(() => 'start')) !== 'start';
 }
 
 function hasLostMajority(dir: string, { nodes }: ClusterConfig, error: ClusterError): boolean {

@@ -133,7 +133,7 @@ export async function startCluster(
   const launched = await withClusterFolderLock(dir, () =>
     launchClusterNodes(dir, options, created, onProgress),
   ).catch(async (error: unknown) => {
-    throw await endFailedStart(dir, error, NOTHING_SAVED);
+    throw await endFailedStart(dir, error, NOTHING_SAVED, options.signal);
   });
 
   const { file, hold, wasEmptied } = launched;
@@ -177,10 +177,10 @@ export async function startCluster(
       withClusterFolderLock(dir, () => stopNodes(dir, launched.launched));
     const mayHaveLostFiles = error instanceof ClusterError && created === null;
     const outcome = mayHaveLostFiles
-      ? await saveAndStop(dir, launched.launched, stop)
+      ? await saveAndStop(dir, launched.launched, stop, options.signal)
       : await stop().then(() => NOTHING_SAVED);
     hold?.guard.release();
-    throw await endFailedStart(dir, error, outcome);
+    throw await endFailedStart(dir, error, outcome, options.signal);
   }
 }
 

@@ -16,6 +16,9 @@ import { mayHoldData } from '../files/data-files.ts';
 import type { DiskFacts } from './plan.ts';
 import { NodeStillRunningError, readStoppedNodeData } from './stopped-node.ts';
 
+/** A replay lets the process handle signals and keys this often. */
+const REPLAY_TURN_MS = 50;
+
 export interface SurvivingNodeData {
   readonly id: string;
   /**
@@ -52,15 +55,21 @@ export interface FolderReading {
 
 export type ReplayableLog = Pick<DataDirectoryInspection, 'snapshot' | 'entries' | 'last'>;
 
-/** Keeps neither the log nor the keys in memory. Rejects only if the node is running. */
+/**
+ * Keeps neither the log nor the keys in memory. Rejects only if the node is running, or if `signal`
+ * is aborted.
+ */
 export async function readFolder(
   id: string,
   dir: string,
   members: readonly string[],
+  signal?: AbortSignal,
 ): Promise<FolderReading> {
   try {
-    return describeFolder(id, await readStoppedNodeData(dir), members);
+    const found = await readStoppedNodeData(dir, '', signal);
+    return describeFolder(id, found, await replayLog(found, found.commitIndex, signal), members);
   } catch (error) {
+    signal?.throwIfAborted();
     if (error instanceof NodeStillRunningError) throw error;
     const remains: SurvivingNodeData = {
       id,
@@ -76,6 +85,7 @@ export async function readFolder(
 function describeFolder(
   id: string,
   found: DataDirectoryInspection,
+  { leases, size }: KvMachine,
   members: readonly string[],
 ): FolderReading {
   const { dir, hardState, last, owner } = found;
@@ -85,7 +95,6 @@ function describeFolder(
   // A log under repair has intact files, but lacks entries that its node has acknowledged.
   const canVote = found.start === 'starts' && repairFrom === null;
   const disk = files === 'whole' && !canVote ? 'damaged' : files;
-  const { leases, size } = replayLog(found, found.commitIndex);
   const facts: DiskFacts = {
     id: asNodeId(id),
     configuredId: owner.clusterId,
@@ -180,14 +189,24 @@ const lookUpFrom =
  * Applies the log to the snapshot's state, which is changed. By default that includes entries that
  * may not be committed.
  */
-export function replayLog(found: ReplayableLog, through: LogIndex = found.last.index): KvMachine {
+export async function replayLog(
+  found: ReplayableLog,
+  through: LogIndex = found.last.index,
+  signal?: AbortSignal,
+): Promise<KvMachine> {
   const { entries, snapshot } = found;
   const machine = snapshot?.machine ?? new KvMachine();
   const from = snapshot?.snapshot.last.index ?? 0;
+  let turnEndsAt = performance.now() + REPLAY_TURN_MS;
   for (const { index, kind, data, time } of entries) {
-    if (index > from && index <= through && kind === 'command') {
-      machine.applyEntry(index, data, time);
-    }
+    if (index <= from || index > through || kind !== 'command') continue;
+    machine.applyEntry(index, data, time);
+    if (performance.now() < turnEndsAt) continue;
+
+    await new Promise((resolve) => setImmediate(resolve));
+    signal?.throwIfAborted();
+    turnEndsAt = performance.now() + REPLAY_TURN_MS;
   }
+
   return machine;
 }

@@ -2,9 +2,9 @@
 
 import { statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { ClusterError } from '../../../base/cluster-error.ts';
+import { ClusterError, toError } from '../../../base/cluster-error.ts';
 import type { LogEntryId } from '../../../store/raft/stored-state.ts';
-import type { ErrorFirstResultCallback } from '../../../store/storage/disk.ts';
+import type { Disk, DiskFile, ErrorFirstResultCallback } from '../../../store/storage/disk.ts';
 import { HARD_STATE_FILE_NAMES } from '../../../store/storage/hard-state.ts';
 import {
   type DataDirectoryInspection,
@@ -28,12 +28,14 @@ export class NodeStillRunningError extends ClusterError {
 export async function readStoppedNodeData(
   dir: string,
   advice = '',
+  signal?: AbortSignal,
 ): Promise<DataDirectoryInspection> {
   const data = dataDirIn(resolve(dir), advice);
   await assertStopped(data);
   const found = await toPromise<DataDirectoryInspection>((done) =>
-    inspectDataDirectory(readOnlyNodeFsDisk, data, done),
+    inspectDataDirectory(abortableDisk(signal), data, done),
   );
+  signal?.throwIfAborted();
   // Checks again that the node is stopped: a node that has started meanwhile may have changed the
   // data that were read.
   await assertStopped(data);
@@ -56,6 +58,34 @@ export async function readNewestSnapshot(
   throw new ClusterError(
     `Nothing was changed: the snapshots in ${dir} have changed while they were read. Try again.`,
   );
+}
+
+/** Its reads fail once `signal` is aborted, so that the rest of a large folder is not read. */
+function abortableDisk(signal: AbortSignal | undefined): Disk {
+  const disk = readOnlyNodeFsDisk;
+  if (signal === undefined) return disk;
+
+  const refuse = (done: (error: Error, result: null) => void): void =>
+    done(toError(signal.reason), null);
+  const abortableFile = (file: DiskFile): DiskFile => ({
+    path: file.path,
+    read: (position, count, done, room) =>
+      signal.aborted ? queueMicrotask(() => refuse(done)) : file.read(position, count, done, room),
+    write: (...args) => file.write(...args),
+    writeDurably: (...args) => file.writeDurably(...args),
+    sync: (done) => file.sync(done),
+    truncate: (...args) => file.truncate(...args),
+    close: (done) => file.close(done),
+  });
+
+  return {
+    ...disk,
+    read: (path, done) => (signal.aborted ? refuse(done) : disk.read(path, done)),
+    open: (path, done) =>
+      disk.open(path, (...[error, file]) =>
+        error === null ? done(null, abortableFile(file)) : done(error, null),
+      ),
+  };
 }
 
 export const readDataOwner = (dir: string): Promise<StorageOwner> =>

@@ -68,7 +68,7 @@ export interface LocalSources {
 /**
  * The state from which the new cluster starts. Call it once, since it changes the plan's snapshot.
  */
-export const buildState = (plan: FolderPlan): KvMachine =>
+export const buildState = async (plan: FolderPlan): Promise<KvMachine> =>
   'memory' in plan ? plan.memory.machine : replayLog(plan.source);
 
 /**
@@ -120,6 +120,12 @@ export async function planFromFolders(
   return { ...plan, ...unused };
 }
 
+export interface FolderReadOptions {
+  /** Gets each node before its files are read, which takes as long as a start. */
+  readonly onRead?: ((id: string) => void) | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
 /**
  * Judges a stopped cluster as `recover` would. With an `intact` majority, it only needs a start. An
  * `unreadable` folder may be intact, and so may not need a recovery either. If all is `empty`,
@@ -128,9 +134,9 @@ export async function planFromFolders(
 export async function judgeMajority(
   dirs: ReadonlyMap<string, string>,
   memory: readonly SavedMemory[],
-  onRead?: (id: string) => void,
+  options: FolderReadOptions = {},
 ): Promise<'intact' | 'unreadable' | 'lost' | 'empty'> {
-  const { readings } = await readSources(dirs, [...dirs.keys()], memory, onRead);
+  const { readings } = await readSources(dirs, [...dirs.keys()], memory, options);
   try {
     if (hasIntactQuorum(planUpToDamage(readings))) return 'intact';
   } catch (error) {
@@ -181,13 +187,13 @@ async function readSources(
   dirs: ReadonlyMap<string, string>,
   members: readonly string[],
   memory: readonly SavedMemory[],
-  onRead?: (id: string) => void,
+  { onRead, signal }: FolderReadOptions = {},
 ): Promise<Sources> {
   const found: FolderReading[] = [];
   // Only one folder is in memory at a time, since each may need as much as a node.
   for (const [id, dir] of dirs) {
     onRead?.(id);
-    found.push(await readFolder(id, dir, members));
+    found.push(await readFolder(id, dir, members, signal));
   }
 
   const stale = findStaleCopies(memory, found);

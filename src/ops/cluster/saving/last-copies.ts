@@ -54,7 +54,8 @@ export async function saveLastCopies(dir: string, request: StopRequest): Promise
   const { onProgress, signal = new AbortController().signal } = request;
   try {
     const danger = await survey.findDanger(config);
-    const finish = (): Promise<readonly string[]> => undo().then(() => reviewList(dir, config));
+    const finish: LastCopies['finish'] = (until = signal) =>
+      undo().then(() => reviewList(dir, config, until));
     if (danger === null || signal.aborted) return { ...NONE, finish };
     if (!mayNeedRecovery(danger)) {
       return { ...NONE, failures: danger.silent.map(describeSilent), finish };
@@ -67,12 +68,16 @@ export async function saveLastCopies(dir: string, request: StopRequest): Promise
 }
 
 /** An earlier command may have saved the memory that the nodes no longer have. */
-async function reviewList(dir: string, config: ClusterConfig): Promise<readonly string[]> {
+async function reviewList(
+  dir: string,
+  config: ClusterConfig,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
   if (!hasMemoryList(dir)) return [];
 
   const { prepareNextSteps } = await import('./next-steps.ts');
   const none = { saved: [], memory: [], warnings: [], lastRuns: [], isHarmless: true };
-  return prepareNextSteps(dir, config, none);
+  return prepareNextSteps(dir, config, none, signal);
 }
 
 const mayNeedRecovery = ({ endangered, members }: Danger): boolean =>
@@ -110,10 +115,15 @@ async function saveEndangered(
       saved.filter(({ node }) => node === member.id).map((copy) => describeSaved(member, copy)),
     ),
     failures: [...silent.map(describeSilent), ...unheld.map(describeUnheld), ...failures],
-    finish: async () => {
+    finish: async (until = rescue.signal) => {
       await hold.release();
       await rescue.undo();
-      return prepareNextSteps(dir, config, { saved, memory, warnings, lastRuns, isHarmless });
+      return prepareNextSteps(
+        dir,
+        config,
+        { saved, memory, warnings, lastRuns, isHarmless },
+        until,
+      );
     },
   };
 }

@@ -13,7 +13,7 @@ import { clusterFilePaths, readClusterConfig } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { isClusterDown } from '../files/find-cluster.ts';
 import { cliCommandForCluster, clusterFlagsOfFolder, findUnusedClusterDir } from '../files/home.ts';
-import { adviseWithoutData, judgeMajority } from '../recovery/survivors.ts';
+import { adviseWithoutData, type FolderReadOptions, judgeMajority } from '../recovery/survivors.ts';
 import { endMemoryList } from './memory-list.ts';
 import { adviseRecovery, listRestoreSteps, listSavedFiles } from './saved-files.ts';
 import {
@@ -44,6 +44,7 @@ export async function prepareNextSteps(
   dir: string,
   config: ClusterConfig,
   nodes: SavedNodes,
+  signal?: AbortSignal,
 ): Promise<readonly string[]> {
   const { isHarmless, saved, warnings } = nodes;
   const asBackup =
@@ -52,7 +53,7 @@ export async function prepareNextSteps(
       : [...warnings, ...adviseSecondCluster(dir, config, saved)];
   try {
     return await withClusterFolderLock(dir, async () => {
-      if (await isClusterDown(dir, config)) return handOver(dir, config, nodes);
+      if (await isClusterDown(dir, config)) return handOver(dir, config, nodes, signal);
 
       await addWhileRunning(dir, config, nodes.memory);
       return asBackup.length === 0 ? [] : [adviseDoctor(dir), ...asBackup];
@@ -79,11 +80,17 @@ async function handOver(
   dir: string,
   config: ClusterConfig,
   { lastRuns, memory: latest, saved, warnings }: SavedNodes,
+  signal: AbortSignal | undefined,
 ): Promise<readonly string[]> {
   // A restarted node may have ended again.
   const added = hasStartedSince(dir, config, lastRuns) ? latest.map(markRunSince) : latest;
   const memory = [...(await readSavedMemory(dir, config)), ...added];
-  const verdict = await judgeMajority(listDataDirs(dir, config), memory);
+  const verdict = await judgeMajority(listDataDirs(dir, config), memory, { signal }).catch(
+    (error: unknown) => {
+      if (signal?.aborted !== true) throw error;
+      return 'interrupted' as const;
+    },
+  );
   if (verdict === 'intact') {
     await endMemoryList(dir);
     return saved.length === 0 ? [] : adviseStart(dir);
@@ -93,6 +100,7 @@ async function handOver(
   await writeSavedMemory(dir, config, memory).catch((error: unknown) => {
     if (added.length > 0) throw error;
   });
+  if (verdict === 'interrupted') return [...warnings, adviseCheck(dir)];
   return [...warnings, ...(verdict === 'empty' ? adviseRestore(dir, config) : adviseRecovery(dir))];
 }
 
@@ -101,11 +109,8 @@ const listDataDirs = (dir: string, { nodes }: ClusterConfig): ReadonlyMap<string
 
 export type NextStep = 'start' | 'recover' | 'restore';
 
-/**
- * Call it while no node runs. Reading the logs takes as long as a start, so `onRead` gets each node
- * before its files are read.
- */
-export async function findNextStep(dir: string, onRead?: (id: string) => void): Promise<NextStep> {
+/** Call it while no node runs. */
+export async function findNextStep(dir: string, options?: FolderReadOptions): Promise<NextStep> {
   const config = await readClusterConfig(dir);
   if (config === null || config.engine !== undefined) return 'start';
 
@@ -117,7 +122,7 @@ export async function findNextStep(dir: string, onRead?: (id: string) => void): 
     return hasFolder ? 'start' : 'restore';
   }
 
-  const verdict = await judgeMajority(dataDirs, memory, onRead);
+  const verdict = await judgeMajority(dataDirs, memory, options);
   if (verdict === 'empty') return 'restore';
   return verdict === 'lost' || (verdict === 'unreadable' && memory.length > 0)
     ? 'recover'
@@ -138,6 +143,9 @@ export function adviseRestore(dir: string, { createdAt, nodes }: ClusterConfig):
 
 const adviseDoctor = (dir: string): string =>
   `If the cluster does not serve again, run: ${cliCommandForCluster(dir, 'doctor')}`;
+
+const adviseCheck = (dir: string): string =>
+  `The check of the disks was interrupted. Before you start the cluster, run: ${cliCommandForCluster(dir, 'doctor')}`;
 
 const adviseStart = (dir: string): readonly string[] => [
   'The cluster needs no recovery, since its disks have all that a start needs. To continue, run:',

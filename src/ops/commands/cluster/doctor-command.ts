@@ -1,4 +1,5 @@
 /** The `doctor` command: lists the problems of a cluster, the worst first, each with its remedy. */
+import { throwIfInterrupted } from '../../cluster/action-handlers.ts';
 import { listUncompared } from '../../explain/diagnosis/drift.ts';
 import { listRecentErrors, reportOnMembers } from '../../explain/diagnosis/member-report.ts';
 import { describeFatalErrors } from '../../explain/diagnosis/restarts.ts';
@@ -42,8 +43,10 @@ export const DOCTOR_COMMAND = defineCommand({
     await context.driver.refresh(REFRESH_MS);
     const onProgress = (notice: string): void =>
       void context.emit?.({ lines: [notice], json: null, raw: '', notice });
-    const audit = await context.driver.audit?.(3 * REFRESH_MS, onProgress);
-    await context.driver.compareData?.(context.signal);
+    const { signal } = context;
+    const audit = await context.driver.audit?.(3 * REFRESH_MS, { onProgress, signal });
+    throwIfInterrupted(signal);
+    await context.driver.compareData?.(signal);
     const problems = listProblems({ ...readDiagnosisContext(context.driver, context.wall), audit });
     const status = context.driver.status();
 

@@ -36,19 +36,21 @@ export interface NodeDataDifference {
 export async function compareDataWithLeader(
   driver: ClusterDriver,
   node: NodeId,
+  options: Pick<ReadOptions, 'signal'> = {},
 ): Promise<NodeDataDifference> {
   const { kv } = driver;
   const status = driver.status().nodes.find(({ id }) => id === node)?.status ?? null;
   const there: ReadOptions = {
     node,
     consistency: 'stale',
+    ...options,
     ...(hasWithdrawn(status) ? { diverged: true } : {}),
   };
 
   const { revision } = await kv.range({ countOnly: true }, there);
   const onLeader = await leaderAt(kv, revision);
   const own = rows(kv, { ...there, revision });
-  const others = rows(kv, { revision: onLeader });
+  const others = rows(kv, { revision: onLeader, ...options });
   const keys: DivergentKey[] = [];
   let missing = 0;
   let mine = await own.next();

@@ -54,7 +54,7 @@ export const REFILL_NODE_COMMAND = defineCommand({
     }
 
     const isUp = nodes.some(({ id, state }) => id === node && state === 'up');
-    const own = isUp ? await compareDataWithLeader(driver, node) : null;
+    const own = isUp ? await compareDataWithLeader(driver, node, { signal: context.signal }) : null;
     const uncomparedEntries = own === null ? null : countUncompared(driver.status(), node);
     const report =
       own === null

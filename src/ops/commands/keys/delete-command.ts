@@ -267,16 +267,21 @@ async function planUnseen(context: CommandContext, args: Args, range: KeyRange):
   const options = callOptions(context, args);
   const { inBatches } = args.flags;
   const least = inBatches ? 'keys' : 'count';
+  const progress = context.startProgress?.();
+  const onRead = (count: number): void =>
+    progress?.update({ done: count, total: null, count, noun: 'keys found' });
   try {
     return await planRangeDelete(
       kv,
       range,
-      { inBatches, reads: context.isInteractive ? 'values' : least },
+      { inBatches, reads: context.isInteractive ? 'values' : least, onRead },
       options,
     );
   } catch (error) {
     if (inBatches || !(error instanceof RpcError) || error.kind !== 'FORBIDDEN') throw error;
     return planRangeDelete(kv, range, { inBatches, reads: 'nothing' }, options);
+  } finally {
+    progress?.end();
   }
 }
 

@@ -75,7 +75,7 @@ const plan = (...memory: readonly SavedMemory[]) =>
 async function recover(...memory: readonly SavedMemory[]) {
   const planned = await plan(...memory);
   const source = `${'memory' in planned ? 'memory' : 'disk'} of ${planned.best.id}`;
-  return [source, buildState(planned).size, ...planned.reasons.map(({ kind }) => kind)];
+  return [source, (await buildState(planned)).size, ...planned.reasons.map(({ kind }) => kind)];
 }
 
 describe('saved memory', () => {

@@ -55,7 +55,7 @@ describe('the plan of a recovery', () => {
       false,
     ]);
     expect(nodes.map(({ state }) => state)).toEqual(['lost', 'whole', 'lost', 'whole', 'lost']);
-    const state = replayLog(source);
+    const state = await replayLog(source);
     expect([state.size, state.revision, state.get('k3')?.value]).toEqual([3, 3, 'of term 3']);
   });
 

@@ -110,3 +110,23 @@ it('advises no start if the logs are gone but the terms are not, since it would 
   rmSync(data, { recursive: true });
   expect(await findNextStep(cluster.dir)).toBe('start');
 });
+
+it('reads no further log once it is interrupted', async () => {
+  const cluster = await embeddedCluster();
+  for (const id of ['n1', 'n2', 'n3']) await cluster.stopNode(id);
+  const interrupt = new AbortController();
+  const onRead = vi.fn(() => interrupt.abort());
+  await expect(findNextStep(cluster.dir, { onRead, signal: interrupt.signal })).rejects.toThrow(
+    'aborted',
+  );
+  expect(onRead.mock.calls).toEqual([['n1']]);
+});
+
+it('advises doctor if the check after a stop is interrupted', async () => {
+  const { cluster, file } = await openSingleNode();
+  await cluster.stopNode('n1');
+  const nodes = { saved: [], memory: [], warnings: [], lastRuns: [], isHarmless: true };
+  expect(await prepareNextSteps(cluster.dir, file, nodes, AbortSignal.abort())).toEqual([
+    expect.stringMatching(/was interrupted.*run: raftkv-tui doctor/),
+  ]);
+});

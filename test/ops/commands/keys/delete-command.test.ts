@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { runShellLine } from '../../../../src/ops/shell/run-line.ts';
 import { contextOf, fakeCluster } from '../fake-cluster.ts';
 
@@ -71,9 +71,17 @@ describe('del', () => {
       '--in-batches',
     );
     expect(cluster.store.size).toBe(10_001);
-    expect((await runShellLine('del --all --in-batches', contextOf(cluster))).lines).toEqual([
+    const progress = { update: vi.fn(), end: vi.fn() };
+    const context = contextOf(cluster, { startProgress: () => progress });
+    expect((await runShellLine('del --all --in-batches', context)).lines).toEqual([
       '(integer) 10001',
     ]);
+    expect(progress.update.mock.calls.flat().slice(-3)).toMatchObject([
+      { noun: 'keys found', total: null },
+      { done: 5_000, total: 10_001 },
+      { done: 10_000, total: 10_001 },
+    ]);
+    expect(progress.end).toHaveBeenCalledTimes(2);
     expect(cluster.store.size).toBe(0);
   });
 });

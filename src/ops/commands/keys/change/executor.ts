@@ -184,17 +184,27 @@ export async function conclude(kv: KvClient, run: Run, options: CallOptions): Pr
 
 /** Runs the whole plan for a command. */
 export async function execute(
-  { driver: { kv }, emit, isInteractive }: CommandContext,
+  { driver: { kv }, emit, isInteractive, startProgress }: CommandContext,
   plan: Plan,
   options: CallOptions,
 ): Promise<Outcome> {
+  const total = countKeys(plan.changes);
+  const progress = startProgress?.();
   let run = startRun(plan);
   for (let sent = 1; !isOver(run); sent += 1) {
     run = await advance(kv, run, options);
-    if (!isInteractive || sent % TRANSACTIONS_PER_REPORT !== 0) continue;
-    const line = `${formatWithCommas(countDone(run))} of ${formatWithCommas(countKeys(plan.changes))} done`;
-    await emit?.({ lines: [line], json: null, raw: '' });
+    if (isOver(run)) break;
+
+    const done = countDone(run);
+    if (progress !== undefined) {
+      progress.update({ done, total, count: done, noun: 'keys' });
+    } else if (isInteractive && sent % TRANSACTIONS_PER_REPORT === 0) {
+      const line = `${formatWithCommas(done)} of ${formatWithCommas(total)} done`;
+      await emit?.({ lines: [line], json: null, raw: '' });
+    }
   }
+
+  progress?.end();
   return conclude(kv, run, options);
 }
 

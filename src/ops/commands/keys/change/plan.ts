@@ -178,7 +178,13 @@ export async function planRangeDelete(
   {
     inBatches,
     reads,
-  }: { readonly inBatches: boolean; readonly reads: 'nothing' | 'count' | 'keys' | 'values' },
+    onRead,
+  }: {
+    readonly inBatches: boolean;
+    readonly reads: 'nothing' | 'count' | 'keys' | 'values';
+    /** Gets the number of keys that were read so far, if more follow. */
+    readonly onRead?: (keys: number) => void;
+  },
   options: CallOptions,
 ): Promise<Plan> {
   const partFrom = (key: string) => ({
@@ -206,6 +212,7 @@ export async function planRangeDelete(
       part.replacedBytes += sizeOf(each);
       if (each.lease !== undefined) part.leases.push(each.lease);
     }
+    if (page.more) onRead?.(sumOf(parts, ({ keyCount }) => keyCount));
   }
 
   const changes = parts.map((each, i): PlannedChange => {

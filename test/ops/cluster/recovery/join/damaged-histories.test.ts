@@ -108,15 +108,17 @@ async function planBothWays({ members }: WrittenHistory) {
   }
 }
 
-function expectRealLog(
+async function expectRealLog(
   history: WrittenHistory,
   { best, reasons, source }: DiskPlan,
   label: string,
-) {
+): Promise<void> {
   const log = history.logEndingWith(best.last) ?? expect.fail(`${label}: that entry never existed`);
   const everything = rangeQueryOf({ start: '' });
   expect([...source.entries], label).toEqual(log.slice(log.length - source.entries.length));
-  expect(replayLog(source).range(everything), label).toEqual(stateOf(log).range(everything));
+  expect((await replayLog(source)).range(everything), label).toEqual(
+    stateOf(log).range(everything),
+  );
   expect(best.configuration, label).toEqual(history.configurationOf(log));
   expect(
     reasons.filter(({ kind }) => kind !== 'lost-header' && kind !== 'unproved-replacement'),
@@ -139,7 +141,7 @@ it('recovers only logs that existed, and never fewer committed entries than with
     const intact = new Set(history.members.flatMap((member) => damageLog(member, damage, random)));
     const planned = await planBothWays(history);
     if (planned === null) continue;
-    if (planned.plan !== null) expectRealLog(history, planned.plan, `seed ${seed}`);
+    if (planned.plan !== null) await expectRealLog(history, planned.plan, `seed ${seed}`);
     const kept = countCommitted(history, planned.plan?.best);
     const keptWithoutJoin = countCommitted(history, planned.plain.best);
     expect(kept, `seed ${seed}`).toBeGreaterThanOrEqual(keptWithoutJoin);
