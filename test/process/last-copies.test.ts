@@ -169,7 +169,7 @@ it('warns before a line of sh kills the last copy', async () => {
   const cluster = await nodeWithoutLog();
   await until(async () => (await cli(cluster, 'status')).out.includes('halted'));
 
-  const { err, exit } = await runCommand(['sh', '--quiet', 'kill n1'], {
+  const { err, exit } = await runCommand(['sh', '--quiet', '-c', 'kill n1'], {
     RAFTKV_HOME: cluster.home,
   });
   expect(err).toMatch(/^warning: this discards the memory of n1/);

@@ -22,15 +22,16 @@ import { Peaks } from './peaks.ts';
 
 const DEADLINE_MS = 120_000;
 const WRITE_PAUSE_MS = 20;
+/** The full data take four fifths of it, as in a cluster that has some room left. */
+const QUOTA_MIB = 600;
 const VALUE_BYTES = 10_000;
 const BULK_WRITERS = 128;
 const LAST_VERSION = 3;
 
 const { values } = parseArgs({ options: { megabytes: { type: 'string', default: '500' } } });
 const megabytes = Number(values.megabytes);
-assert(Number.isInteger(megabytes) && megabytes >= 10, '--megabytes needs an integer from 10 on');
+assert(Number.isInteger(megabytes) && megabytes > 0 && megabytes <= 500, '--megabytes is 1 to 500');
 const keys = (megabytes * 1e6) / VALUE_BYTES;
-const quotaBytes = Math.ceil(megabytes * 1.024) * 2 ** 20;
 
 const root = mkdtempSync(join(tmpdir(), 'raftkv-routine-'));
 const interrupt = installInterruptHandler();
@@ -84,7 +85,7 @@ async function keepWriting(signal: AbortSignal): Promise<void> {
 async function createCluster(): Promise<void> {
   const nodes: string[] = [];
   while (nodes.length < 3) nodes.push(`--node ${op.newName()}=${await site.newAddress()}`);
-  await run(`init ${nodes.join(' ')} --quota ${quotaBytes / 2 ** 20}MiB --out prod`);
+  await run(`init ${nodes.join(' ')} --quota ${QUOTA_MIB}MiB --out prod`);
   for (const id of op.members) site.install(id);
   await op.settle();
 }
@@ -160,7 +161,7 @@ async function followRoutine(): Promise<void> {
     await background;
   }
 
-  const verdicts = peaks.judge(quotaBytes);
+  const verdicts = peaks.judge(QUOTA_MIB * 2 ** 20);
   for (const { text } of verdicts) console.log(text);
   await checkWrites();
   assert.deepEqual(failedWrites, [], 'no write fails or has an unknown outcome');
