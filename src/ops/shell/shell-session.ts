@@ -93,7 +93,10 @@ export class ShellSession {
   #line: LineEditorState = EMPTY_LINE_EDITOR_STATE;
   #running: AbortController | null = null;
   #lastFailure: LastFailure | null = null;
-  readonly #editor: ValueEditor = { open: (text) => this.#openEditor(text), drafts: new Map() };
+  readonly #editor: ValueEditor = {
+    open: (text, key) => this.#openEditor(text, key),
+    drafts: new Map(),
+  };
   #journal: Journal = [];
   readonly #output: OutputFormatSetting;
   #answer: ((key: LineEditorInputEvent) => void) | null = null;
@@ -519,10 +522,10 @@ export class ShellSession {
     this.#replacePrompt(rows.join('') + mark);
   }
 
-  async #openEditor(text: string): Promise<EditorOutcome> {
+  async #openEditor(text: string, key: string): Promise<EditorOutcome> {
     this.#setRawMode(false);
     this.#io.input.pause();
-    const outcome = await editInExternalEditor(text, this.#io.env, this.#running?.signal);
+    const outcome = await editInExternalEditor(text, this.#io.env, this.#running?.signal, key);
     if (!this.#open) return outcome;
     this.#setRawMode(true);
     this.#io.input.resume();
