@@ -8,11 +8,11 @@ updates:
     groups:
       small-updates:
         update-types: [minor, patch]
-        # An update of Node also needs new checksums in build/executable/node.sha256.
-        exclude-patterns: [node]
     ignore:
+      # CONTRIBUTING.md has the steps for an update of Node, which also needs new checksums.
       - dependency-name: node
-        update-types: ['version-update:semver-major']
+      - dependency-name: 'node-*-x64'
+      - dependency-name: 'node-*-arm64'
       - dependency-name: '@types/node'
         update-types: ['version-update:semver-major']
   - package-ecosystem: github-actions

@@ -25,37 +25,22 @@ async function findEntry() {
   const built = new URL('../dist/cli/main.js', import.meta.url);
   if (!existsSync(built)) {
     fail(
-      'raftkv-tui is not built yet. In a clone, run `npm ci`; from a git URL, install it without --ignore-scripts.',
+      "raftkv-tui is not built yet. An install script builds it, unless npm's setting ignore-scripts is on. In a clone, run `npm ci --ignore-scripts=false`. From a git URL, install it again with that flag.",
     );
   }
   return built;
 }
 
 async function runOnLocalNode() {
-  const [{ existsSync }, { createRequire }, { dirname, join }, { fileURLToPath }] =
-    await Promise.all([
-      import('node:fs'),
-      import('node:module'),
-      import('node:path'),
-      import('node:url'),
-    ]);
+  const [{ createRequire }, { fileURLToPath }] = await Promise.all([
+    import('node:module'),
+    import('node:url'),
+  ]);
   const file = fileURLToPath(import.meta.url);
+  const tooOld = `raftkv-tui needs ${REQUIRED}; this is ${process.versions.node}.`;
   const node = newerNode(createRequire(import.meta.url));
-  if (node === null) {
-    const root = dirname(dirname(file));
-    const project = dirname(dirname(root));
-    const isInstalled = dirname(root).endsWith('node_modules');
-    // Folders for all projects, and those of npx, are npm's own: what is added there does not stay.
-    const isInProject =
-      isInstalled && existsSync(join(project, 'package.json')) && !project.includes('_npx');
-    let next = `Install one with: npm --prefix '${root}' install --no-save node@24`;
-    if (isInProject) {
-      next = `Install one with: npm --prefix '${project}' install node@24`;
-    } else if (isInstalled) {
-      next = `Upgrade Node, or run each command with: npx --package node@24 -- node '${file}'`;
-    }
-    fail(`raftkv-tui needs ${REQUIRED}; this is ${process.versions.node}. ${next}`);
-  }
+  if (node === null) fail(`${tooOld} Upgrade Node, or ${await adviseLocalNode(file)}`);
+
   const { spawn } = await import('node:child_process');
   // Arguments that are no UTF-8 are told by the bytes that only this process was given.
   const env = { ...process.env, RAFTKV_LAUNCHER_PID: String(process.pid) };
@@ -63,11 +48,41 @@ async function runOnLocalNode() {
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
     process.on(signal, () => signal !== 'SIGINT' && child.kill(signal));
   }
+  child.on('error', ({ code }) => {
+    fail(`${tooOld} The newer one in ${node} cannot run on this system (${code}). Upgrade Node.`);
+  });
   child.on('exit', (code, signal) => {
     if (signal) process.kill(process.pid, 'SIGKILL');
     // The first process of a container survives its own signal.
     process.exit(code ?? 1);
   });
+}
+
+/** How to get a newer Node from npm, into a place where this file finds it. */
+async function adviseLocalNode(file) {
+  const [{ existsSync }, { dirname, join }] = await Promise.all([
+    import('node:fs'),
+    import('node:path'),
+  ]);
+  const root = dirname(dirname(file));
+  if (existsSync(join(root, 'build/node'))) {
+    return `install the clone's own with: npm --prefix '${root}' ci --ignore-scripts=false`;
+  }
+
+  // The package `node` needs an install script, which some settings of npm break. These have none.
+  const platform = `${IS_WINDOWS ? 'win' : process.platform}-${process.arch}`;
+  const binary = `node-${platform === 'darwin-arm64' ? 'bin-' : ''}${platform}@24`;
+  if (!dirname(root).endsWith('node_modules')) {
+    return `install one with: npm --prefix '${root}' install --no-save node@npm:${binary}`;
+  }
+
+  // Folders for all projects, and those of npx, are npm's own: what is added there does not stay.
+  const project = dirname(dirname(root));
+  if (existsSync(join(project, 'package.json')) && !project.includes('_npx')) {
+    // As an optional dependency, it does not keep the project from installing on other platforms.
+    return `install one with: npm --prefix '${project}' install --save-optional --include=optional node@npm:${binary}`;
+  }
+  return `run each command with: npx --package ${binary} -- node '${file}'`;
 }
 
 function isNewEnough(version) {
@@ -84,9 +99,9 @@ function isNewEnough(version) {
  */
 function newerNode(require) {
   try {
-    // On Windows, bin/node is only a placeholder beside bin/node.exe.
-    const { bin, version } = require('node/package.json');
-    return isNewEnough(version) ? require.resolve(`node/${bin?.node ?? 'bin/node'}`) : null;
+    const { version } = require('node/package.json');
+    const program = IS_WINDOWS ? 'node/bin/node.exe' : 'node/bin/node';
+    return isNewEnough(version) ? require.resolve(program) : null;
   } catch {
     return null;
   }

@@ -16,5 +16,7 @@ if (process.platform === 'win32') {
 } else {
   runScript('lint');
   runScript('build', '--', '--noCheck');
-  run('vitest', ['run', ...process.argv.slice(2)], { ...process.env, TEST_BUNDLES: '1' });
+  // Some tests install into a project, where npm refuses a user's `allow-scripts` as a variable.
+  const env = { ...process.env, npm_config_allow_scripts: undefined, TEST_BUNDLES: '1' };
+  run('vitest', ['run', ...process.argv.slice(2)], env);
 }

@@ -57,36 +57,9 @@ describe('on Windows', () => {
     };
     expect(runScript('prepare', variables)).toMatchObject({
       status: 0,
-      stdout: 'npm run build -- --noCheck\n',
+      stdout: expect.stringMatching(/\nnpm run build -- --noCheck\n$/),
     });
   });
-
-  it.each([
-    ['links', ''],
-    [
-      'copies',
-      "fs.linkSync = () => fs.statSync('unsupported'); process.getBuiltinModule('module').syncBuiltinESMExports();",
-    ],
-  ])(
-    'npm ci %s node.exe to where npx finds it before the batch file, in place of an older one',
-    (version, breakLinks) => {
-      for (const folder of ['node/bin', '.bin']) {
-        mkdirSync(join(clone, 'node_modules', folder), { recursive: true });
-      }
-
-      rmSync(join(clone, 'node_modules/node/bin/node.exe'), { force: true });
-      writeFileSync(join(clone, 'node_modules/node/bin/node.exe'), version);
-      const variables = {
-        npm_command: 'ci',
-        npm_execpath: join(clone, 'npm-cli.js'),
-        npm_config_local_prefix: clone,
-      };
-
-      const preload = `data:text/javascript,import fs from 'node:fs'; ${breakLinks}`;
-      expect(runScript('prepare', variables, ['--import', preload])).toMatchObject({ status: 0 });
-      expect(readFileSync(join(clone, 'node_modules/.bin/node.exe'), 'utf8')).toBe(version);
-    },
-  );
 
   it('an installation that cannot start npm says so', () => {
     expect(runScript('prepare')).toMatchObject({
@@ -123,11 +96,19 @@ describe('on Windows', () => {
 });
 
 it('npm test lints, builds, and passes its arguments and the exit code on', () => {
-  writeFileSync(join(clone, 'vitest'), '#!/bin/sh\necho "vitest $* $TEST_BUNDLES"; exit 3', {
-    mode: 0o755,
-  });
+  writeFileSync(
+    join(clone, 'vitest'),
+    '#!/bin/sh\necho "vitest $* $TEST_BUNDLES$npm_config_allow_scripts"; exit 3',
+    {
+      mode: 0o755,
+    },
+  );
 
-  const env = { PATH: clone, npm_execpath: join(clone, 'npm-cli.js') };
+  const env = {
+    PATH: clone,
+    npm_execpath: join(clone, 'npm-cli.js'),
+    npm_config_allow_scripts: 'some-tool',
+  };
   expect(
     spawnSync(process.execPath, ['build/test.mjs', 'test/base'], {
       cwd: clone,

@@ -25,7 +25,7 @@ jobs:
       - name: Compare the pinned Node with Node's published checksums
         run: |
           pins=$PWD/build/executable/node.sha256
-          version=v$(jq -r .devDependencies.node package.json)
+          version=v$(jq -r .version build/node/package.json)
           cd "$(mktemp -d)"
           curl -fsSLO "https://nodejs.org/dist/$version/SHASUMS256.txt"
           for platform in linux-x64 linux-arm64; do

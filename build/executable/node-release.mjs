@@ -21,8 +21,9 @@ const VERSION = process.versions.node;
 export function readNodeRelease(platform) {
   const name = `node-v${VERSION}-${platform}`;
   if (!PINS.some((line) => line.includes(`  ${name}/`))) {
+    const [, pinned] = /node-v([\d.]+)-/.exec(PINS[0]);
     throw new Error(
-      `build/executable/node.sha256 has no checksums for Node ${VERSION}. Run npm ci, and then npm run executable. After an update of Node, pin its files there.`,
+      `build/executable/node.sha256 has checksums for Node ${pinned}, but this is Node ${VERSION}. Run npm ci, and then npm run executable. If npm has no Node ${pinned} for this system, install it yourself, and run: node build/executable.mjs FILE ${platform}`,
     );
   }
   const folder = join(CACHE, name);

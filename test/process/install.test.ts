@@ -16,6 +16,13 @@ import { expectExamples } from './run-examples.ts';
 
 needsBuild();
 
+/** The installation in npm's temporary clone inherits these, and must override them. */
+const UNUSUAL_SETTINGS = {
+  npm_config_allow_scripts: 'some-tool',
+  npm_config_install_strategy: 'linked',
+  npm_config_omit: 'optional',
+};
+
 const home = freshHome();
 const prefix = (): string => join(home.path, '.prefix');
 const run = promisify(execFile);
@@ -77,7 +84,7 @@ describe.runIf(RUNS_FULL_SEARCHES && existsSync(join(ROOT, '.git')))('a git URL'
     const unpacked = join(home.path, '.unpacked');
     const listAtBuild = `case "$2" in *build/build.mjs*) find '${prefix()}' -name package.json >>'${unpacked}' ;; esac`;
     await writeFile(scriptShell, `#!/bin/sh\n${listAtBuild}\nexec sh "$@"\n`, { mode: 0o755 });
-    await shell(gitLine(), { npm_config_script_shell: scriptShell });
+    await shell(gitLine(), { ...UNUSUAL_SETTINGS, npm_config_script_shell: scriptShell });
     expect(await readFile(unpacked, 'utf8')).toBe('');
     expect((await shell(`'${prefix()}/bin/raftkv-tui' --version`)).stdout).toBe(
       `${readProgramVersion()}\n`,

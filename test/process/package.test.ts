@@ -246,7 +246,7 @@ describe('on a Node that is too old', () => {
   const beside = (): string => join(folder, 'node_modules/node');
 
   it('tells how to install a newer one where it looks for it, also when the one there is too old itself', async () => {
-    const advice = `this is 20.11.1. Install one with: npm --prefix '${folder}' install node@24`;
+    const advice = `this is 20.11.1. Upgrade Node, or install one with: npm --prefix '${folder}' install --save-optional`;
     await expect(launch()).rejects.toMatchObject({
       code: 1,
       stderr: expect.stringContaining(advice),
