@@ -171,6 +171,11 @@ describe('npm ci', () => {
   });
 });
 
+it('an installation from git builds if only a flag has turned ignore-scripts off', () => {
+  rmSync(inClone('node_modules'), { recursive: true });
+  expect(prepare({}, 'install').stdout).toMatch(/^npm ci .* --ignore-scripts=false /);
+});
+
 it('npx does not try a linked Node again', () => {
   installBinary(`#!/bin/sh\necho tried >>'${inClone('tries')}'`);
   writeProgram('dist/cli/main.js', '');
