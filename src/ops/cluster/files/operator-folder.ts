@@ -30,7 +30,7 @@ export type SharedNodeSettings = z.infer<typeof SharedNodeSettings>;
  * `access.json`: the members' URLs, which the operator's commands use, and the settings of the
  * whole cluster.
  */
-const ConnectionConfig = z.strictObject({
+export const ConnectionConfig = z.strictObject({
   clusterName: z.string().min(1).max(64),
   clusterId: z.string().regex(/^[0-9a-f]{32}$/),
   members: z

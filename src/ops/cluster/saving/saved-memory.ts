@@ -45,7 +45,7 @@ export interface SavedMemory extends Readonly<Inferred<typeof memorySchema>> {
   readonly hasRunSince?: boolean;
 }
 
-const listSchema = lazyValue(() =>
+export const memoryListSchema = lazyValue(() =>
   z.object({
     clusterId: z.string(),
     lastRuns: z
@@ -63,7 +63,7 @@ const listSchema = lazyValue(() =>
       .describe('A node has run since these were saved. Release 0.12.0 ignores them.'),
   }),
 );
-type MemoryList = Inferred<typeof listSchema>;
+type MemoryList = Inferred<typeof memoryListSchema>;
 
 export async function readSavedMemory(
   dir: string,
@@ -125,7 +125,7 @@ function relocate(dir: string, copy: SavedMemory): SavedMemory {
 
 async function readList(dir: string): Promise<MemoryList | null> {
   const text = await readFile(clusterFilePaths.savedMemory(dir), 'utf8').catch(() => null);
-  return text === null ? null : parseJsonFileTextOrNull(listSchema(), text);
+  return text === null ? null : parseJsonFileTextOrNull(memoryListSchema(), text);
 }
 
 const writeList = (dir: string, list: MemoryList): Promise<void> =>

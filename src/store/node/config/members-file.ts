@@ -23,7 +23,7 @@ const members = z.array(z.strictObject({ id: z.string(), url: z.string() })).max
  * members.json. `members` are the current members; `configured` is what node.json listed at the
  * time.
  */
-const MembersFile = z.strictObject({ members, configured: members });
+export const MembersFile = z.strictObject({ members, configured: members });
 export type MembersFileContents = z.infer<typeof MembersFile>;
 
 /**

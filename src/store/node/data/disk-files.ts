@@ -48,7 +48,7 @@ export interface DataPlace {
   readonly clusterId: string;
 }
 
-const ownDiskSchema = lazyValue(() =>
+export const ownDiskSchema = lazyValue(() =>
   z.object({
     history: diskHistorySchema(),
     life: lifeSchema.optional(),
@@ -56,7 +56,7 @@ const ownDiskSchema = lazyValue(() =>
     outdated: haltSchema().optional(),
   }),
 );
-const peerDisksSchema = lazyValue(() =>
+export const peerDisksSchema = lazyValue(() =>
   z.object({
     peers: z.record(z.string(), knownDiskSchema()),
     lineage: lineageSchema().optional(),

@@ -16,7 +16,7 @@ const MAX_RUNS = 8;
 /** Even if JSON escapes each character, the error and the runs fit into the file. */
 const MAX_ERROR_LENGTH = 500;
 
-const storedRunsSchema = lazyValue(() =>
+export const storedRunsSchema = lazyValue(() =>
   z.object({
     count: z.int().min(0),
     runs: z.array(endedRunSchema()).max(MAX_RUNS),
