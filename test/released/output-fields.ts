@@ -50,9 +50,10 @@ export async function findLostFields(released: readonly string[], run: Run): Pro
 
 /** Adds the fields that every run has, without those that a longer line implies. */
 export async function recordFields(file: URL | string, run: Run): Promise<void> {
-  let lasting = new Set(await run());
+  let lasting = await run();
   for (let count = 1; count < RECORDING_RUNS; count += 1) {
-    lasting = lasting.intersection(new Set(await run()));
+    const found = new Set(await run());
+    lasting = lasting.filter((field) => found.has(field));
   }
 
   const released = readRecord(file);
