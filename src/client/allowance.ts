@@ -8,7 +8,7 @@ export const ALLOWED_CALLS = LIMITS.proposalQueue + WINDOW;
 export type CallKind = 'read' | 'write' | 'update';
 
 /**
- * For how long a full lane admits further calls. This is enough for a burst, but stops a server
+ * For how long a full lane admits further calls, as far as the heap holds them. This is enough for a burst, but stops a server
  * whose waiting requests would fill the heap. Writes get no such time, since they hold values.
  */
 const GRACE_MS: Readonly<Record<CallKind, number>> = {
@@ -37,7 +37,7 @@ export class Allowance {
   admits(bytes: number): boolean {
     const { callMemory, clock } = this.#runtime;
     if (this.#count < this.#calls || callMemory.hasRoomFor(bytes)) return true;
-    return clock.now() - this.#filledAt < this.#graceMs;
+    return clock.now() - this.#filledAt < this.#graceMs && !callMemory.wouldFillHeap(this.#count);
   }
 
   take(bytes: number): void {

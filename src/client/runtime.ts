@@ -3,7 +3,7 @@
  * own.
  */
 import { type Clock, realClock } from '../base/clock.ts';
-import { CallMemory, limitForHeap } from './call-memory.ts';
+import { CallMemory, findOldGenerationBytes, limitForHeap } from './call-memory.ts';
 
 export interface Runtime {
   readonly clock: Clock;
@@ -16,12 +16,20 @@ export interface Runtime {
   ) => void;
 }
 
+/** Few programs make a burst, and loading node:v8 would slow the start of every command. */
+const readHeapLimit = (): number =>
+  process.getBuiltinModule('node:v8').getHeapStatistics().heap_size_limit;
+
 export const REAL_RUNTIME: Runtime = {
   clock: realClock,
   random: () => Math.random(),
-  // Few programs make a burst, and loading node:v8 would slow the start of every command.
-  callMemory: new CallMemory(() =>
-    limitForHeap(process.getBuiltinModule('node:v8').getHeapStatistics().heap_size_limit),
+  callMemory: new CallMemory(
+    () => limitForHeap(readHeapLimit()),
+    () =>
+      findOldGenerationBytes(
+        readHeapLimit(),
+        [process.env['NODE_OPTIONS'], ...process.execArgv].join(' '),
+      ),
   ),
   warn: (message, options) => process.emitWarning(message, options),
 };

@@ -4,6 +4,7 @@
  */
 import { describe, expect, it, vi } from 'vitest';
 import { pause } from '../../src/base/wait.ts';
+import { CallMemory } from '../../src/client/call-memory.ts';
 import { REAL_RUNTIME } from '../../src/client/runtime.ts';
 import { kindOf, memoryFor, silent, times } from '../support/many-calls.ts';
 import { connect, type Network, outcomeOf, settle, slow } from '../support/one-node-client.ts';
@@ -54,6 +55,39 @@ describe('a server', () => {
     expect(new Set(await settle(patient))).toEqual(new Set(['applied']));
   });
 
+  it('keeps writing other keys while one key is overloaded, and that key too', async () => {
+    const { kv } = connect(slow(50), { maxRunningCalls: 80, sessionWindow: 4 });
+    const put = (key: string) => outcomeOf(kv.put(key, '', { signal: timeoutSignal(1_000) }));
+    const others: Promise<string>[] = [];
+    const hot = await offer(200, 50, 5, (id) => {
+      if (id % 7 === 0) others.push(put(`k${id}`));
+      return put('hot');
+    });
+
+    // The cluster completes one of the five puts to that key in each step.
+    const secondHalf = (await settle(hot)).slice(100 * 5);
+    expect(new Set(await settle(others))).toEqual(new Set(['applied']));
+    expect(secondHalf.filter((each) => each === 'applied').length).toBeGreaterThan(75);
+  });
+
+  it('says so if a write gives way long before its signal fires', async () => {
+    const { kv } = connect(slow(50), { maxRunningCalls: 8, sessionWindow: 4 });
+    const put = (id: number, ms: number) => kv.put(`k${id}`, '', { signal: timeoutSignal(ms) });
+    await offer(100, 50, 8, (id) => kindOf(put(id, 1_000)));
+    const generous = await offer(20, 50, 8, (id) =>
+      put(id, 30_000).then(
+        () => null,
+        (error) => error,
+      ),
+    );
+
+    expect((await settle(generous)).find(Boolean)).toMatchObject({
+      kind: 'OVERLOADED',
+      outcome: 'definite',
+      message: expect.stringContaining('gave way to later ones'),
+    });
+  });
+
   it('gets no error without a deadline or a signal, whatever its other calls have', async () => {
     const { kv } = connect(slow(50), { maxRunningCalls: 8, sessionWindow: 4 });
     const plain: Promise<string>[] = [];
@@ -84,6 +118,18 @@ describe('a program on a small heap', () => {
 
     expect(new Set(await settle(updates))).toEqual(ALL_OK);
     expect((await settle([kv.get('count/0')]))[0]?.kv?.value).toBe('50');
+  });
+
+  it('has reads refused before they could fill the heap', async () => {
+    const callMemory = new CallMemory(
+      () => 0,
+      () => 20 * 2 ** 20,
+    );
+    const { kv } = connect(slow(1), { runtime: { ...REAL_RUNTIME, callMemory } }, silent);
+    const gets = times(8_000, (id) => kindOf(kv.get(`k${id}`)));
+
+    const kinds = await settle(gets);
+    expect([kinds[6_000], kinds.at(-1)]).toEqual(['NO_QUORUM', 'OVERLOADED']);
   });
 
   it('is served by a healthy cluster while another one is silent', async () => {
