@@ -14,14 +14,10 @@ import {
   type LineEditorState,
   replaceEditorText,
 } from '../../ops/shell/line-editor.ts';
-import { describeSkipped, stopsCommandList } from '../../ops/shell/pasted-text.ts';
 import { keyName } from '../input/key-input.ts';
-import { emit, type Message, type Origin } from '../state/messages.ts';
+import { emit, type Message } from '../state/messages.ts';
 import type { Hint } from '../state/pane.ts';
-import { slot } from '../state/slot.ts';
-import { notify, type Severity, type State } from '../state/state.ts';
-import { askToQuit, runLine } from './commands.ts';
-import { perform } from './keys.ts';
+import type { Severity, State } from '../state/state.ts';
 
 export interface Prompt {
   readonly line: LineEditorState;
@@ -55,8 +51,6 @@ export const HISTORY_HINTS: readonly Hint[] = [
 export const suggestionFor = ({ line, isPrefilled }: Prompt, { history }: State): string =>
   isPrefilled === true ? '' : suggestFromHistory(line.text, history);
 
-const withoutColon = (line: string): string => line.replace(/^[:：]/, '');
-
 export const requestPreview = (state: State, line: string): State =>
   splitCommands(line).length > 1
     ? state
@@ -87,54 +81,6 @@ function applyKey(state: State, prompt: Prompt, key: LineEditorInputEvent): Line
     if (ghost !== '') return { state: replaceEditorText(line, line.text + ghost), effect: null };
   }
   return applyCommandInput(line, key, state.history);
-}
-
-/** Words that quit the console when they are typed as a command, as in vim, k9s and shells. */
-const QUIT_WORDS: readonly string[] = ['q', 'q!', 'wq', 'quit', 'exit'];
-
-/** The commands of a pasted list that wait for the transcript entry `running`. */
-const commandList = slot<{
-  readonly waiting: readonly string[];
-  readonly running: number;
-  readonly where: Origin;
-}>({
-  waiting: [],
-  running: 0,
-  where: 'shell',
-});
-
-/** A list of commands runs in the Shell view, which shows all their results. */
-export function submitLine(state: State, text: string, where: Origin): State {
-  // The colon that opens the prompt elsewhere is often typed in the shell too.
-  const commands = splitCommands(text).map(withoutColon);
-  return commands.length > 1
-    ? runFirst(perform(state, 'view-shell'), commands, 'shell')
-    : runFirst(state, commands, where);
-}
-
-function runFirst(state: State, [first, ...waiting]: readonly string[], where: Origin): State {
-  if (first === undefined) return state;
-  if (QUIT_WORDS.includes(first.trim())) return askToQuit(commandList.reset(state));
-  return runLine(
-    waiting.length === 0
-      ? state
-      : commandList.set(state, { waiting, running: state.nextId, where }),
-    first,
-    where,
-  );
-}
-
-/** Starts the next command of a list once the one before it has ended. */
-export function continueCommandList(state: State, message: Message): State {
-  const { waiting, running, where } = commandList.get(state);
-  if (waiting.length === 0) return state;
-  const result = state.transcript.find(({ id }) => id === running)?.result;
-  const isInterrupted = message.type === 'key' && keyName(message.key) === 'ctrl-c';
-  if (result === null && !isInterrupted) return state;
-  if (result == null || stopsCommandList(result.exit)) {
-    return notify(commandList.reset(state), describeSkipped(waiting.length), 'warn');
-  }
-  return runFirst(commandList.reset(state), waiting, where);
 }
 
 /**

@@ -15,6 +15,7 @@ import { strokes } from '../state/strokes.ts';
 import { renderFrame } from './frame.ts';
 import { interrupt } from './general-keys.ts';
 import { drainKeys, queueKey } from './key-queue.ts';
+import { screenKey, settleHeldKeys } from './rest-of-value.ts';
 import { overlayKey } from './route-key.ts';
 import { endTypingPause, finishTyping, takeTypedKey } from './typing.ts';
 
@@ -45,7 +46,12 @@ export function takePause(state: State): State {
 const takeOneKey = (state: State, key: LineEditorInputEvent): State =>
   queueKey(state, key, handleKey);
 
-function handleKey(before: State, key: LineEditorInputEvent): State {
+export const takeHeldKeys = (state: State): State => settleHeldKeys(state, actOnKey);
+
+const handleKey = (state: State, key: LineEditorInputEvent): State =>
+  screenKey(state, key, actOnKey);
+
+function actOnKey(before: State, key: LineEditorInputEvent): State {
   // An error stays on the status line until the next key.
   const state = before.flash?.severity === 'error' ? { ...before, flash: null } : before;
   const name = keyName(key);

@@ -20,7 +20,7 @@ import { RTT_JITTER_MS, RTT_REFRESH_MS, steadyRoundTrips } from '../state/round-
 import { toShownStatus } from '../state/shown-status.ts';
 import { expireNotice, notify, type State } from '../state/state.ts';
 import { setTheme, setWritable } from './general-keys.ts';
-import { takeClick, takeKey, takePause } from './input.ts';
+import { takeClick, takeHeldKeys, takeKey, takePause } from './input.ts';
 import { takeResult } from './take-back.ts';
 import { applyDebugStatus } from './virtual-time.ts';
 
@@ -33,6 +33,7 @@ export function update(before: State, message: Message): Step {
   for (const pane of registry.get(state).all) {
     state = pane.update?.(state, message, before) ?? state;
   }
+  state = takeHeldKeys(state);
 
   const isNew =
     DATA_MESSAGES.includes(message.type) ||

@@ -42,6 +42,7 @@ import {
   editAtEnd,
   type LineEditorInputEvent,
   type LineEditorState,
+  MAX_UNITS,
   replaceEditorText,
 } from './line-editor.ts';
 import { LineHistory } from './line-history.ts';
@@ -56,10 +57,17 @@ import {
   styleResultLine,
 } from './shell-view.ts';
 import { listenForTerminalKeys } from './terminal-keys.ts';
+import {
+  type DroppedLines,
+  describeDropped,
+  dropKey,
+  mayBePasted,
+  NO_DROPPED_LINES,
+  PASTE_PAUSE_MS,
+} from './unbracketed-paste.ts';
 
 const PASTE_ON = '\x1b[?2004h';
 const PASTE_OFF = '\x1b[?2004l';
-const MAX_TYPED_AHEAD = 4_096;
 const MAX_PENDING_LINES = 256;
 
 /** One command that runs on a driver of its own, through which its calls are observed. */
@@ -108,6 +116,8 @@ export class ShellSession {
   readonly #pendingLines: string[] = [];
   /** Keys pressed while a shell command runs. They are handled after it. */
   readonly #typedAhead: LineEditorInputEvent[] = [];
+  /** Set from the refusal of a value until the input pauses. */
+  #dropping: { lines: DroppedLines; readonly pause: NodeJS.Timeout } | null = null;
 
   constructor(
     io: CliIo,
@@ -153,6 +163,7 @@ export class ShellSession {
       return await this.#ended.promise;
     } finally {
       this.#open = false;
+      clearTimeout(this.#dropping?.pause);
       stopWatching?.();
       this.#running?.abort();
       stopListening();
@@ -199,16 +210,33 @@ export class ShellSession {
 
   #press(key: LineEditorInputEvent): void {
     const name = key.type === 'key' ? key.name : '';
-    if (this.#answer !== null) {
+    if (!mayBePasted(key)) this.#stopDropping();
+    if (this.#dropping !== null) {
+      this.#dropping.lines = dropKey(this.#dropping.lines, key);
+      this.#dropping.pause.refresh();
+    } else if (this.#answer !== null) {
       this.#answer(key);
     } else if (this.#running !== null) {
       if (name === 'ctrl-c') this.#stopRunning(this.#running);
-      else if (this.#typedAhead.length < MAX_TYPED_AHEAD) this.#typedAhead.push(key);
+      else if (this.#typedAhead.length < MAX_UNITS) this.#typedAhead.push(key);
     } else if (name === 'ctrl-z') {
       this.#suspend();
     } else {
       this.#edit(key);
     }
+  }
+
+  #startDropping(): void {
+    const pause = setTimeout(() => this.#stopDropping(), PASTE_PAUSE_MS);
+    this.#dropping = { lines: NO_DROPPED_LINES, pause };
+  }
+
+  #stopDropping(): void {
+    if (this.#dropping === null) return;
+    const { lines, pause } = this.#dropping;
+    clearTimeout(pause);
+    this.#dropping = null;
+    if (lines.count > 0) this.announce(describeDropped(lines));
   }
 
   #edit(key: LineEditorInputEvent): void {
@@ -309,8 +337,7 @@ export class ShellSession {
         this.#write(answer.map((line) => `${escapeForTerminal(line)}\n`).join(''));
       } else if (!(await this.#execute(text))) {
         if (i < commands.length - 1) this.#write(`${describeSkipped(commands.length - i - 1)}\n`);
-        // The keys that have arrived meanwhile may be further lines of the value.
-        if (isEndInDoubt) this.#typedAhead.length = 0;
+        if (isEndInDoubt) this.#startDropping();
         break;
       }
     }

@@ -155,8 +155,8 @@ describe('the shell at a terminal', () => {
   });
 
   it('drops the lines that arrive behind a refused value', async () => {
-    await type("put k 'Note\rIf it's full\rput ran 1\r");
-    await output.until((text) => text.includes('a letter or a digit follows'));
+    await type("put k 'Note\rIf it's full\rput ran 1\r", 'put late 1\r');
+    await output.until((text) => text.includes('2 more lines did not run'));
     expect(cluster.store.size).toBe(0);
   });
 

@@ -4,15 +4,14 @@ import { escapeForTerminal } from '../../../base/safe.ts';
 import { splitCommands } from '../../../ops/shell/command-reader.ts';
 import { replaceEditorText } from '../../../ops/shell/line-editor.ts';
 import { addEntry, ask, openCommandLine, promptText } from '../../actions/commands.ts';
+import { continueEnteredLines, submitLine } from '../../actions/entered-lines.ts';
 import { bind } from '../../actions/keys.ts';
 import {
-  continueCommandList,
   EMPTY_PROMPT,
   HISTORY_HINTS,
   type Prompt,
   type PromptField,
   requestPreview,
-  submitLine,
   suggestionFor,
   typeKey,
   updatePrompt,
@@ -133,7 +132,7 @@ export const commandLine: Overlay<CommandLine> = {
     return typeKey(state, fieldOf(state, own), key);
   },
   update: (before, message) => {
-    const state = continueCommandList(before, message);
+    const state = continueEnteredLines(before, message);
     const own = ownState(state, commandLine);
     return own === null ? state : updatePrompt(state, fieldOf(state, own), message);
   },

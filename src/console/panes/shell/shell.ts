@@ -9,6 +9,7 @@ import { truncateTextToWidth } from '../../../base/text/cell-width.ts';
 import { suggestFromHistory } from '../../../ops/shell/completion.ts';
 import { clearEditorLine } from '../../../ops/shell/line-editor.ts';
 import { promptText } from '../../actions/commands.ts';
+import { submitLine } from '../../actions/entered-lines.ts';
 import { bindingOfKey, LAST_VIEW } from '../../actions/keys.ts';
 import { moveByKey } from '../../actions/list.ts';
 import {
@@ -16,7 +17,6 @@ import {
   HISTORY_HINTS,
   type Prompt,
   type PromptField,
-  submitLine,
   typeKey,
   updatePrompt,
 } from '../../actions/prompt.ts';

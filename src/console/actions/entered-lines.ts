@@ -1,0 +1,119 @@
+/** Runs the commands that the user enters, in their order: in the shell and at the prompt. */
+
+import { COMMAND_REGISTRY, findCommand } from '../../ops/commands/registry.ts';
+import { readCommands } from '../../ops/shell/command-reader.ts';
+import { describeSkipped, stopsCommandList } from '../../ops/shell/pasted-text.ts';
+import { PASTE_PAUSE_MS } from '../../ops/shell/unbracketed-paste.ts';
+import { keyName } from '../input/key-input.ts';
+import { doubtfulEnd } from '../state/doubtful-end.ts';
+import type { Message, Origin } from '../state/messages.ts';
+import { slot } from '../state/slot.ts';
+import { notify, type State, type TranscriptEntry } from '../state/state.ts';
+import { askToQuit, runLine } from './commands.ts';
+import { perform } from './keys.ts';
+
+/** Words that quit the console when they are typed as a command, as in vim, k9s and shells. */
+const QUIT_WORDS: readonly string[] = ['q', 'q!', 'wq', 'quit', 'exit'];
+/** These may run until the user stops them, so only their own list waits for them. */
+const ENDLESS_COMMANDS: readonly string[] = ['watch', 'lock', 'claim'];
+
+interface EnteredLine {
+  readonly line: string;
+  readonly where: Origin;
+  /** Whether it belongs to the same pasted list as the line before it. */
+  readonly continuesList: boolean;
+}
+
+/** The lines that wait for the transcript entry `running`, and the time of the last Enter. */
+const queue = slot<{
+  readonly waiting: readonly EnteredLine[];
+  readonly running: number | null;
+  readonly enteredAt: number;
+}>({ waiting: [], running: null, enteredAt: -Infinity });
+
+const findRunning = (state: State): TranscriptEntry | undefined =>
+  state.transcript.find(({ id }) => id === queue.get(state).running);
+
+/** Whether the line that was entered last has failed; null until it has ended. */
+export function hasLastLineFailed(state: State): boolean | null {
+  const result = findRunning(state)?.result;
+  if (result === null || queue.get(state).waiting.length > 0) return null;
+  return result === undefined || stopsCommandList(result.exit);
+}
+
+/** A list of commands runs in the Shell view, which shows all their results. */
+export function submitLine(before: State, text: string, where: Origin): State {
+  const { commands } = readCommands(text);
+  const isList = commands.length > 1;
+  const lines = commands.map(
+    (command, i): EnteredLine => ({
+      // The colon that opens the prompt elsewhere is often typed in the shell too.
+      line: command.text.replace(/^[:：]/, ''),
+      where: isList ? 'shell' : where,
+      continuesList: i > 0,
+    }),
+  );
+  const [first] = lines;
+  if (first === undefined) return before;
+
+  const isInDoubt = commands.at(-1)?.isEndInDoubt === true;
+  const shown = isList ? perform(before, 'view-shell') : before;
+  const timed = queue.set(shown, { enteredAt: before.now });
+  const state = isInDoubt ? doubtfulEnd.reset(timed, { phase: 'holding' }) : timed;
+
+  const { waiting } = queue.get(state);
+  const joinsQueue = mustWait(before, first.line) || (waiting.length > 0 && (isList || isInDoubt));
+  if (joinsQueue) return queue.set(state, { waiting: [...waiting, ...lines] });
+  return waiting.length === 0 ? runFirst(state, lines) : start(state, first);
+}
+
+/**
+ * Lines that arrive without a pause run one after the other, and so do changes to keys. Any other
+ * line starts at once, since it may be the `heal` that an earlier one needs.
+ */
+function mustWait(state: State, line: string): boolean {
+  const { waiting, enteredAt } = queue.get(state);
+  const running = findRunning(state);
+  // In virtual time, a command ends only while the user steps.
+  if (running?.result !== null || state.debug !== null) return false;
+  if (ENDLESS_COMMANDS.includes(specOf(running.line)?.name ?? '')) return false;
+  if (state.now - enteredAt < PASTE_PAUSE_MS) return true;
+  return changesKeys(line) && [running, ...waiting].some((each) => changesKeys(each.line));
+}
+
+const specOf = (line: string): ReturnType<typeof findCommand> =>
+  findCommand(/\S+/.exec(line)?.[0].toLowerCase() ?? '', COMMAND_REGISTRY);
+
+/** `at` is left out: it is meant for writes that compete, one on each side of a partition. */
+function changesKeys(line: string): boolean {
+  const spec = specOf(line);
+  return spec?.group === 'keys and values' && spec.effect !== 'reads' && spec.name !== 'at';
+}
+
+function runFirst(state: State, [first, ...waiting]: readonly EnteredLine[]): State {
+  if (first === undefined) return queue.set(state, { waiting });
+  return start(queue.set(state, { waiting, running: state.nextId }), first);
+}
+
+const start = (state: State, { line, where }: EnteredLine): State =>
+  QUIT_WORDS.includes(line.trim()) ? askToQuit(queue.reset(state)) : runLine(state, line, where);
+
+/** Starts the next line once the one before it has ended. A failure skips the rest of its list. */
+export function continueEnteredLines(state: State, message: Message): State {
+  const { waiting } = queue.get(state);
+  if (waiting.length === 0) return state;
+  if (message.type === 'key' && keyName(message.key) === 'ctrl-c') {
+    return reportSkipped(queue.reset(state), waiting);
+  }
+
+  const result = findRunning(state)?.result;
+  if (result === null) return state;
+  if (result !== undefined && !stopsCommandList(result.exit)) return runFirst(state, waiting);
+
+  const next = waiting.findIndex(({ continuesList }) => !continuesList);
+  const end = next < 0 ? waiting.length : next;
+  return reportSkipped(runFirst(state, waiting.slice(end)), waiting.slice(0, end));
+}
+
+const reportSkipped = (state: State, lines: readonly EnteredLine[]): State =>
+  lines.length === 0 ? state : notify(state, describeSkipped(lines.length), 'warn');

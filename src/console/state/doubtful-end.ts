@@ -1,0 +1,12 @@
+/** The keys after a command whose value may continue. frame/rest-of-value.ts decides on them. */
+
+import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
+import { type DroppedLines, NO_DROPPED_LINES } from '../../ops/shell/unbracketed-paste.ts';
+import { slot } from './slot.ts';
+
+export const doubtfulEnd = slot<{
+  /** Keys are held until the command has ended, and dropped if it has failed. */
+  readonly phase: 'none' | 'holding' | 'dropping';
+  readonly held: readonly LineEditorInputEvent[];
+  readonly dropped: DroppedLines;
+}>({ phase: 'none', held: [], dropped: NO_DROPPED_LINES });

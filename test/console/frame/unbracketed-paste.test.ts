@@ -1,0 +1,58 @@
+import { describe, expect, it } from 'vitest';
+import { ConsoleSession } from '../../support/console-session.ts';
+
+const toKeys = (lines: readonly string[]): readonly string[] =>
+  lines.flatMap((line) => [...line, 'enter']);
+
+const listRun = ({ effects }: ConsoleSession): readonly string[] =>
+  effects.flatMap((effect) => (effect.type === 'run-line' ? effect.line : []));
+
+const read = async ({ driver }: ConsoleSession, key: string): Promise<string | undefined> =>
+  (await driver.kv.get(key))?.value;
+
+describe.each([
+  ['the Shell view', ['8'], ''],
+  ['the prompt', [], ':'],
+])('an unbracketed paste in %s', (_, opening, colon) => {
+  async function paste(lines: readonly string[], gapMs: number | null): Promise<ConsoleSession> {
+    const session = new ConsoleSession();
+    await session.press(...opening);
+    await session.type(toKeys(lines), gapMs === null ? null : () => gapMs);
+    return session;
+  }
+
+  it.each([
+    [["put rb 'Steps", "Don't panic"], null],
+    [["put rb 'Steps", "Don't panic"], 40],
+    [["put rb 'If it's full"], null],
+    [["put rb 'If it's full"], 40],
+  ])('drops and counts the lines after %j (gap %s)', async ([first, ...others], gapMs) => {
+    const rest = ['del canary', "end'", 'put z 1'];
+    const session = await paste(
+      [`${colon}put canary alive`, colon + first, ...others, ...rest],
+      gapMs,
+    );
+    expect(listRun(session)).toHaveLength(2);
+    expect(await read(session, 'canary')).toBe('alive');
+    expect(session.text).toContain('3 more lines did not run');
+    expect(session.text).toMatch(/follows the closing|unexpected argument/);
+
+    await session.pressApart(600, toKeys([`${colon}put z 2`]));
+    expect(await read(session, 'z')).toBe('2');
+  });
+
+  it('continues after a valid command whose quotes look open', async () => {
+    const session = await paste([`${colon}put a 'It's`, `${colon}put b 1`], null);
+    expect([await read(session, 'a'), await read(session, 'b')]).toEqual(['Its', '1']);
+  });
+
+  it('runs the lines in their order, also after one has failed', async () => {
+    const lines = ['put k 1', 'del k', 'bogus', 'put k 2'];
+    const session = await paste(
+      lines.map((line) => colon + line),
+      null,
+    );
+    expect(listRun(session)).toEqual(lines);
+    expect(await read(session, 'k')).toBe('2');
+  });
+});
