@@ -37,14 +37,15 @@ export class LineHistory {
   }
 
   /**
-   * Skips a repetition and a line that must not be saved. If the file cannot be written, the line
-   * stays in memory.
+   * Skips a repetition and a line that must not be saved. A command stays in memory only if it
+   * cannot be put on one line, or if the file cannot be written.
    */
   add(line: string): void {
     const flat = toSingleLine(line);
-    if (!isSavedInHistory(flat) || this.#lines.at(-1) === flat) return;
-    this.#lines = [...this.#lines.slice(-(MAX_HISTORY_LINES - 1)), flat];
-    if (this.#file === null) return;
+    const kept = flat ?? line;
+    if (!isSavedInHistory(kept) || this.#lines.at(-1) === kept) return;
+    this.#lines = [...this.#lines.slice(-(MAX_HISTORY_LINES - 1)), kept];
+    if (this.#file === null || flat === null) return;
     try {
       mkdirSync(dirname(this.#file), { recursive: true, mode: 0o700 });
       appendFileSync(this.#file, `${flat}\n`, { mode: 0o600 });

@@ -3,7 +3,6 @@
  * commands.
  */
 
-import { escapeForTerminal } from '../../base/safe.ts';
 import { type CommandLineWord, splitCommandLine } from '../../base/text/command-line-words.ts';
 import { quoteConsoleShellWord } from '../../base/text/quote.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
@@ -63,15 +62,16 @@ function hasStrayQuotes(text: string): boolean {
 }
 
 /**
- * The same command without control characters, for the history. A refused command keeps its quotes
- * as they were typed, so that it can be corrected.
+ * The same command without control characters, for the history file. Null for a refused command,
+ * since its words are unknown.
  */
-export function toSingleLine(command: string): string {
+export function toSingleLine(command: string): string | null {
   if (!/\p{Cc}/u.test(command)) return command;
-  if (findRefusal(command) !== null) return escapeForTerminal(command);
+  const words = wordsOf(command);
+  if (words === null || findRefusal(command) !== null) return null;
 
   let line = command;
-  for (const { text, start, end } of wordsOf(command)?.toReversed() ?? []) {
+  for (const { text, start, end } of words.toReversed()) {
     if (/\p{Cc}/u.test(line.slice(start, end))) {
       line = line.slice(0, start) + quoteConsoleShellWord(text) + line.slice(end);
     }

@@ -14,15 +14,15 @@ it('makes one exact value of lines that are pasted as an argument, also when it 
       const value = `name: app\nport${rest}`;
       const line = `put k ${quote}${fitPasteToCommand(`put k ${quote}`, value)}${quote}`;
       expect(splitCommands(line)).toEqual([line]);
-      for (const each of [line, toSingleLine(line)]) {
+      for (const each of [line, toSingleLine(line) ?? '']) {
         expect(splitCommandLine(each).map((word) => word.text)).toEqual(['put', 'k', value]);
       }
     }),
   );
 });
 
-it('keeps a refused command in the history as it was typed', () => {
-  expect(toSingleLine("put k 'Note\nit's\nfull")).toBe("put k 'Note\\nit's\\nfull");
+it('has no single line for a refused command', () => {
+  expect(toSingleLine("put k 'Note\nit's\nfull")).toBeNull();
 });
 
 it.each([

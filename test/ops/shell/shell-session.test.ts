@@ -160,6 +160,12 @@ describe('the shell at a terminal', () => {
     expect(cluster.store.size).toBe(0);
   });
 
+  it('recalls a refused command with its line ends, and leaves it out of the file', async () => {
+    await type("put k 'Steps\r", "Don't panic'\r", '\x1b[A', '\x1b[D'.repeat(9), '\\\r');
+    expect(cluster.store.get('k')?.value).toBe("Steps\nDon't panic");
+    expect(readFileSync(join(dir, 'history'), 'utf8')).toBe(`put k "Steps\\nDon't panic"\n`);
+  });
+
   it('lists the lines of a value whose quote was deleted before it runs them', async () => {
     await type('put k "\r', 'put ran 1', '\x1b[A\x05\x7f1', '\r');
     await output.until((text) => text.includes('Enter runs these 2 commands'));
