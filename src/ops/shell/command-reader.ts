@@ -40,7 +40,7 @@ export class CommandReader {
     if (!isJoined && isComment(line)) return { text: line, refusal: null, isEndInDoubt: false };
 
     const scanner = this.#scanner;
-    scanner.scan(line, isJoined);
+    scanner.scan(line, this.#text.length);
     this.#text += line;
     if (!isJoined && (!scanner.isOpen || scanner.mistake !== null || findError(line) === null)) {
       // A line that can be split into words is a whole command, whatever its quotes look like.
@@ -87,6 +87,13 @@ function findError(command: string): UsageError | null {
 
 const CLOSING_BRACKETS: Readonly<Record<string, string>> = { '{': '}', '[': ']' };
 
+/**
+ * A write up to its value. A quote after this opens that value far more often than it ends an earlier
+ * one. Other commands are left out, since a value's last line may well be `get the file `.
+ */
+const BEFORE_VALUE =
+  /^\s*:?(?:put|set|setnx|setex|cas)\s+(?:--\S+\s+(?:\w+\s+)?){0,3}\S+\s+(?:\d+\s+)?$/i;
+
 /** Follows the quotes and brackets of one command as its writer meant them. */
 class WordScanner {
   /** The first sign that a quote or a bracket is not what it seems. */
@@ -98,6 +105,8 @@ class WordScanner {
   readonly #brackets: string[] = [];
   /** Whether the present word began with a quote or a bracket, or has a quote after `=`. */
   #isWordQuoted = false;
+  /** Whether the open quote directly follows a single-quoted part, as in `'it'"'"'s'`. */
+  #isSpliced = false;
 
   get isOpen(): boolean {
     return this.#quote !== null || this.#brackets.length > 0;
@@ -110,12 +119,14 @@ class WordScanner {
     });
   }
 
-  scan(line: string, isJoined: boolean): void {
+  /** `offset` is where the line begins in its command. */
+  scan(line: string, offset: number): void {
+    const isJoined = offset > 0;
     let isInFirstWord = isJoined;
     for (let at = 0; at < line.length; at += 1) {
       if (this.#quote !== null) {
         if (this.#isEscape(line, at, isJoined)) at += 1;
-        else if (line[at] === this.#quote) this.#closeQuote(line.slice(at + 1, at + 3));
+        else if (line[at] === this.#quote) this.#closeQuote(line, at, offset);
       } else if (this.#brackets.length > 0) {
         this.#scanInBrackets(line.charAt(at));
       } else if (/\s/.test(line.charAt(at))) {
@@ -140,14 +151,32 @@ class WordScanner {
     return !closing.test(line);
   }
 
-  #closeQuote(following: string): void {
-    if (this.#brackets.length > 0 || !/^[\p{L}\p{N}]/u.test(following)) {
+  #closeQuote(line: string, at: number, offset: number): void {
+    const problem =
+      this.#brackets.length > 0 ? null : this.#doubtClosingQuote(line, at, offset > 0);
+    if (problem === null) {
       this.#quote = null;
       return;
     }
-    this.mistake ??= new UsageError(`a letter or a digit follows the closing ${this.#quote}`, {
-      next: `inside the value, write \\${this.#quote} for this quote`,
+    this.mistake ??= new UsageError(problem, {
+      column: offset + at,
+      next: `close the value on an earlier line, or write \\${this.#quote} for a quote inside it`,
     });
+  }
+
+  /** Why the quote at `at` probably does not end its value; null if it does. */
+  #doubtClosingQuote(line: string, at: number, isJoined: boolean): string | null {
+    const quote = this.#quote;
+    const following = line.slice(at + 1, at + 3);
+    const textFollows = `text follows the closing ${quote}`;
+    if (!isJoined) return /^[\p{L}\p{N}]/u.test(following) ? textFollows : null;
+
+    // A paste within single quotes puts its text into double quotes between them.
+    const isSplice = quote === "'" ? following[0] === '"' : this.#isSpliced && following[0] === "'";
+    if (/^\S/.test(following) && !isSplice) return textFollows;
+    return BEFORE_VALUE.test(line.slice(0, at))
+      ? `the closing ${quote} seems to begin the value of another command`
+      : null;
   }
 
   #scanInBrackets(character: string): void {
@@ -173,6 +202,7 @@ class WordScanner {
       this.#isWordQuoted = true;
     } else if (/["']/.test(character) && (beginsWord || previous === '=' || this.#isWordQuoted)) {
       this.#quote = character;
+      this.#isSpliced = previous === "'";
       this.#isWordQuoted = true;
     }
   }

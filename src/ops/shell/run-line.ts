@@ -378,14 +378,23 @@ function fixedCommand(result: CommandResult): ParsedLine {
   return { prepare: () => ({ ok: true, command: fixedResult(result) }) };
 }
 
-/** The first line of the result says where in the command the mistake is. */
-export function errorResult(line: string, error: unknown): CommandResult {
+/**
+ * The first line of the result says where in the command the mistake is. In a script, the command
+ * begins on `firstLine`.
+ */
+export function errorResult(
+  line: string,
+  error: unknown,
+  firstLine: number | null = null,
+): CommandResult {
   const result = commandResultFromError(error, false);
   if (!(error instanceof UsageError) || error.column === null) return result;
   const [first = '', ...others] = result.lines;
   const before = line.slice(0, error.column).split('\n');
   const column = `column ${(before.at(-1)?.length ?? 0) + 1}`;
-  const place = before.length === 1 ? column : `line ${before.length} of the command, ${column}`;
+  const row =
+    firstLine === null ? `${before.length} of the command` : firstLine + before.length - 1;
+  const place = before.length === 1 ? column : `line ${row}, ${column}`;
   return { ...result, lines: [`${first} (${place})`, ...others] };
 }
 

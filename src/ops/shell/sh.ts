@@ -104,7 +104,7 @@ async function runScript(
         emit: (part) => printPartialResult(io, globals, part),
       };
       const result =
-        refusal === null ? await runShellLine(text, context) : errorResult(text, refusal);
+        refusal === null ? await runShellLine(text, context) : errorResult(text, refusal, line);
 
       journal = updateJournal(journal, labelOfLine(text), result);
       lastFailure = toLastFailure(text, result, Date.now()) ?? lastFailure;

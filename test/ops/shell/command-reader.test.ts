@@ -15,7 +15,8 @@ it('splits commands only at line ends outside of quotes, JSON and comments', () 
     'put nail 5"',
     "put name/2 D'Arcy",
     'put env A="one\ntwo"',
-    `put parts "one\n"'two\nthree' --ttl 5s`,
+    `put parts 'one\n'"it's"'\nthree' --ttl 5s`,
+    'put prose "one\nput the kettle on "',
     "put dogs 'one\nthe dogs\\' tails\ntype \\'yes\\'\nend'",
     `put 'C:\\' "one\ntwo"`,
     "put drive 'C:\\'",
@@ -25,7 +26,7 @@ it('splits commands only at line ends outside of quotes, JSON and comments', () 
 });
 
 it.each([
-  ["put k 'Note\nIf it's full\ndel k\n'", 'a letter or a digit follows', false],
+  ["put k 'Note\nIf it's full\ndel k\n'", 'text follows the closing', false],
   ['put k "C:\\dir\ndel k\n"\nget k', 'invalid escape', false],
   ['put k {\n"a": [1}\ndel k', 'a } comes before the ]', false],
   ['put k "one\ndel k', 'a quote is never closed', true],

@@ -41,6 +41,15 @@ describe('a value of several lines', () => {
     expect(run.err).toMatch(/^raftkv-tui: line 3: .*stopped at line 3, because the end/ms);
   });
 
+  it.each(['"#!/bin/sh', '"/etc/x', '"', '" x', `"'x'`])(
+    'with a forgotten quote does not end at the %s of a later value',
+    async (start) => {
+      const run = await pipe(`put a 1\nput motd "hello\nput port 80\nput rb ${start}\ndel a\n"\n`);
+      expect([run.exit, run.store]).toEqual([2, { a: '1' }]);
+      expect(run.err).toMatch(/^raftkv-tui: line 2: .*\(line 4, column 8\)/);
+    },
+  );
+
   it('keeps characters that only look like the start or the end of a line', async () => {
     const value = 'a\u2028b\n\ufeffc';
     expect((await pipe(`\ufeffput k "${value}"`)).store).toEqual({ k: value });
