@@ -42,8 +42,7 @@ export class CommandReader {
     const scanner = this.#scanner;
     scanner.scan(line, this.#text.length);
     this.#text += line;
-    if (!isJoined && (!scanner.isOpen || scanner.mistake !== null || findError(line) === null)) {
-      // A line that can be split into words is a whole command, whatever its quotes look like.
+    if (!isJoined && (!scanner.isOpen || scanner.mistake !== null || isWholeCommand(line))) {
       return this.#end(null, scanner.isOpen);
     }
 
@@ -83,6 +82,23 @@ function findError(command: string): UsageError | null {
     if (!(error instanceof UsageError)) throw error;
     return error;
   }
+}
+
+const SET_OPTIONS = /^(?:ex|px|exat|pxat|nx|xx|get|keepttl)$/i;
+
+/**
+ * A line that can be split into words is a whole command, whatever its quotes look like. The
+ * exception is `put k 'the users\' data`, which would have an argument too many.
+ */
+function isWholeCommand(line: string): boolean {
+  if (findError(line) !== null) return false;
+  const [name = '', key = '', value = '', next] = splitCommandLine(line).map(({ start, end }) =>
+    line.slice(start, end),
+  );
+  const isWrite = /^:?(?:put|set)$/i.test(name) && !key.startsWith('-');
+  if (!isWrite || !value.endsWith("\\'") || value.startsWith('-') || next === undefined)
+    return true;
+  return next.startsWith('-') || (/set/i.test(name) && SET_OPTIONS.test(next));
 }
 
 const CLOSING_BRACKETS: Readonly<Record<string, string>> = { '{': '}', '[': ']' };

@@ -50,6 +50,16 @@ describe('a value of several lines', () => {
     },
   );
 
+  it.each(["Restart 'web' now", "Save the users' data"])('may begin with %s', async (first) => {
+    const run = await pipe(`put k '${first.replaceAll("'", "\\'")}\ndel k\nend'\n`);
+    expect([run.exit, run.store]).toEqual([0, { k: `${first}\ndel k\nend` }]);
+  });
+
+  it('does not begin on a line that is a valid command', async () => {
+    const run = await pipe("put a 'Restart \\'web\\'\nput 'C:\\' x\nset b 'C:\\' nx\nput c 1\n");
+    expect(run.store).toEqual({ a: "Restart 'web\\", 'C:\\': 'x', b: 'C:\\', c: '1' });
+  });
+
   it('keeps characters that only look like the start or the end of a line', async () => {
     const value = 'a\u2028b\n\ufeffc';
     expect((await pipe(`\ufeffput k "${value}"`)).store).toEqual({ k: value });
