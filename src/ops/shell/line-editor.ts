@@ -113,7 +113,20 @@ export function applyLineEditorInput(
   return withoutEffect(edit === undefined ? state : edit(state));
 }
 
-/** Like `applyLineEditorInput`, but Enter begins a new line while a word of the command is open. */
+/** A write whose key is complete, so that Tab has nothing left to complete in an open word. */
+const AFTER_KEY = /^\s*:?(?:put|set)\s+(?:"[^"]*"|'[^']*'|[^\s"'-][^\s"']*)\s/i;
+
+/** Whether the text ends inside a value that has several lines, or may get them. */
+function endsInValue(text: string): boolean {
+  const { commands, isOpen } = readCommands(text);
+  const last = commands.at(-1)?.text ?? '';
+  return isOpen && (last.includes('\n') || AFTER_KEY.test(last));
+}
+
+/**
+ * Like `applyLineEditorInput`, but Enter begins a new line while a word of the command is open, and
+ * Tab is text inside a value.
+ */
 export function applyCommandInput(
   state: LineEditorState,
   key: LineEditorInputEvent,
@@ -121,6 +134,9 @@ export function applyCommandInput(
 ): LineEditorResult {
   const result = applyLineEditorInput(state, key, history);
   const { text, cursor } = result.state;
+  if (result.effect === 'complete' && endsInValue(text.slice(0, cursor))) {
+    return withoutEffect(insert(result.state, '\t'));
+  }
   if (result.effect !== 'submit' || !readCommands(text).isOpen) return result;
 
   // Outside of a value, a line end would make two commands.

@@ -46,6 +46,12 @@ describe.each([
     expect([await read(session, 'a'), await read(session, 'b')]).toEqual(['Its', '1']);
   });
 
+  it('keeps the tabs inside a value', async () => {
+    const session = await paste([`${colon}put mk "all:`], null);
+    await session.type(['tab', ...toKeys(['gcc', '"'])], null);
+    expect(await read(session, 'mk')).toBe('all:\n\tgcc\n');
+  });
+
   it('runs the lines in their order, also after one has failed', async () => {
     const lines = ['put k 1', 'del k', 'bogus', 'put k 2'];
     const session = await paste(

@@ -128,7 +128,21 @@ async function enter(keys: string): Promise<Store> {
 }
 
 it('gives the same store whether a script is typed, pasted or piped', async () => {
-  const pieces = ['del a', 'quit', '# c', "O'Brien", "it's", '"', '5" ', '{', ']', '漢', ' ', '\n'];
+  const pieces = [
+    'del a',
+    'quit',
+    '# c',
+    "O'Brien",
+    "it's",
+    '"',
+    '5" ',
+    '{',
+    ']',
+    '漢',
+    ' ',
+    '\n',
+    '\t',
+  ];
   const texts = fc.string({ unit: fc.constantFrom(...pieces, '\n', '\n'), maxLength: 6 });
   const values = texts.chain((text) => {
     const json = JSON.stringify({ text }, null, 1);

@@ -148,6 +148,11 @@ describe('the shell at a terminal', () => {
     expect(readFileSync(join(dir, 'history'), 'utf8')).toBe('put k "one\\ndel k\\ntwo"\n');
   });
 
+  it('keeps the tabs inside a value', async () => {
+    await type('put mk "all:\ta.c\r\tgcc a.c\rx\ty\r"\r');
+    expect(cluster.store.get('mk')?.value).toBe('all:\ta.c\n\tgcc a.c\nx\ty\n');
+  });
+
   it('abandons an open value on Ctrl-C', async () => {
     await type('put k {\r', '"a": 1', '\x03');
     await shows('test n1*> put k {', '...> "a": 1^C', 'test n1*>');
