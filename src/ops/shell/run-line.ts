@@ -40,6 +40,7 @@ import { expandHome } from '../commands/typed-path.ts';
 import { findRefusal, isComment } from './command-reader.ts';
 import { answerArgumentGuess, answerCommandGuess, findNodeGuess } from './guesses.ts';
 import { formatCommandHelp, formatCommandList } from './help-text.ts';
+import { warnOfHereDocument } from './here-document.ts';
 import { advisePipe, findPipe } from './pipe-advice.ts';
 import { assertCommandRepeatable, parseRepeatCount, runCommandRepeatedly } from './repeat.ts';
 import {
@@ -131,7 +132,10 @@ function parseWithPipeAdvice(
   context: CommandContext,
 ): ParsedLine<PreparedCommand> {
   const pipe = findPipe(line, typed.words);
-  if (pipe === null) return parseWords(typed, specs, context, null);
+  if (pipe === null) {
+    const warning = context.isInteractive ? warnOfHereDocument(line) : null;
+    return parseWords(typed, specs, context, warning);
+  }
 
   const words = splitCommandLine(pipe.command);
   const advice = advisePipe(pipe, words, context);

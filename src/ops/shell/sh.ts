@@ -18,6 +18,7 @@ import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printCommandResult, printPartialResult } from '../terminal/print.ts';
 import { ProgressBar } from '../terminal/progress-bar.ts';
 import { shellHistoryPath } from '../terminal/settings-file.ts';
+import { warnOfHereDocument } from './here-document.ts';
 import { stopsCommandList } from './pasted-text.ts';
 import { errorResult, runShellLine } from './run-line.ts';
 import {
@@ -103,6 +104,8 @@ async function runScript(
         journal,
         emit: (part) => printPartialResult(io, globals, part),
       };
+      const warning = warnOfHereDocument(text);
+      if (warning !== null) context.warn?.(line === null ? warning : `line ${line}: ${warning}`);
       const result =
         refusal === null ? await runShellLine(text, context) : errorResult(text, refusal, line);
 

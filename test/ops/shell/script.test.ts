@@ -100,6 +100,12 @@ describe('a mistake', () => {
     expect((await pipe('', flag, '-c', 'bogus', '-c', 'put a 1')).store).toEqual({});
   });
 
+  it.each(['<<EOF', "<<'EOF'"])('such as %s is stored with a warning', async (word) => {
+    const run = await pipe(`put a "<<EOF"\nput rb ${word}\n`);
+    expect(run).toMatchObject({ exit: 0, out: 'OK\nOK\n', store: { rb: '<<EOF' } });
+    expect(run.err).toMatch(/^warning: line 2: this shell has no here-documents.*double quotes\n$/);
+  });
+
   it('has the same JSON in a script as after -c', async () => {
     const { out } = await pipe('', '--json', '-c', 'bogus');
     expect((await pipe('\nbogus\n', '--json')).out).toBe(out);

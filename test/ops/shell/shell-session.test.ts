@@ -153,6 +153,12 @@ describe('the shell at a terminal', () => {
     expect(cluster.store.get('mk')?.value).toBe('all:\ta.c\n\tgcc a.c\nx\ty\n');
   });
 
+  it('warns that there are no here-documents', async () => {
+    await type('put rb <<EOF\r');
+    await output.until((text) => text.includes('no here-documents'));
+    expect(cluster.store.get('rb')?.value).toBe('<<EOF');
+  });
+
   it('abandons an open value on Ctrl-C', async () => {
     await type('put k {\r', '"a": 1', '\x03');
     await shows('test n1*> put k {', '...> "a": 1^C', 'test n1*>');
