@@ -131,8 +131,21 @@ function readSingleQuoted(
 
   throw new UsageError('this quote is never closed', {
     column: start,
-    next: "end the text with '",
+    next: adviseOnSingleQuote(line, start),
   });
+}
+
+const MAX_ADVISED_UNITS = 40;
+
+/** Closing the apostrophe of O'Brien would store OBrien. */
+function adviseOnSingleQuote(line: string, at: number): string {
+  const before = /\S*$/.exec(line.slice(Math.max(0, at - MAX_ADVISED_UNITS), at))?.[0] ?? '';
+  if (!/[\p{L}\p{N}]$/u.test(before)) return "end the text with '";
+
+  const word = before + plainRun(line, at, /\S+/y);
+  const isPlain =
+    word.length <= MAX_ADVISED_UNITS && /^[^"\\]*$/.test(word) && !before.includes("'");
+  return isPlain ? `write "${word}" in double quotes` : 'put the text in double quotes';
 }
 
 function readDoubleQuoted(line: string, start: number): { text: string; end: number } {

@@ -1,7 +1,7 @@
 /** Runs the commands that the user enters, in their order: in the shell and at the prompt. */
 
 import { COMMAND_REGISTRY, findCommand } from '../../ops/commands/registry.ts';
-import { readCommands } from '../../ops/shell/command-reader.ts';
+import { isComment, readCommands } from '../../ops/shell/command-reader.ts';
 import { describeSkipped, stopsCommandList } from '../../ops/shell/pasted-text.ts';
 import { PASTE_PAUSE_MS } from '../../ops/shell/unbracketed-paste.ts';
 import { keyName } from '../input/key-input.ts';
@@ -115,5 +115,7 @@ export function continueEnteredLines(state: State, message: Message): State {
   return reportSkipped(runFirst(state, waiting.slice(end)), waiting.slice(0, end));
 }
 
-const reportSkipped = (state: State, lines: readonly EnteredLine[]): State =>
-  lines.length === 0 ? state : notify(state, describeSkipped(lines.length), 'warn');
+function reportSkipped(state: State, lines: readonly EnteredLine[]): State {
+  const { length } = lines.filter(({ line }) => !isComment(line));
+  return length === 0 ? state : notify(state, describeSkipped(length), 'warn');
+}

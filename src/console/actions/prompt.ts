@@ -12,6 +12,7 @@ import {
   type LineEditorInputEvent,
   type LineEditorResult,
   type LineEditorState,
+  OPEN_VALUE_HINT,
   replaceEditorText,
 } from '../../ops/shell/line-editor.ts';
 import { keyName } from '../input/key-input.ts';
@@ -66,6 +67,9 @@ export function typeKey(
   if (effect === 'submit') return submit(text);
   if (effect === 'end-of-input') return leave();
   if (effect === 'complete') return emit(state, { type: 'complete', line: text, cursor });
+  if (effect === 'explain-open-value') {
+    return set({ ...prompt, preview: { text: OPEN_VALUE_HINT, severity: 'warn' } });
+  }
   if (effect === 'redraw') return emit(state, { type: 'redraw' });
   if (line.text === text) return set({ ...prompt, line, candidates: [] });
   return requestPreview(set({ ...EMPTY_PROMPT, line }), line.text);

@@ -49,7 +49,18 @@ export interface LineEditorState {
   } | null;
 }
 
-export type LineEditorEffect = 'submit' | 'cancel' | 'end-of-input' | 'complete' | 'redraw' | null;
+export type LineEditorEffect =
+  | 'submit'
+  | 'cancel'
+  | 'end-of-input'
+  | 'complete'
+  | 'redraw'
+  | 'explain-open-value'
+  | null;
+
+/** The answer to Ctrl-D, with which other programs end a text of several lines. */
+export const OPEN_VALUE_HINT =
+  'The value is still open. Close its quote or bracket, or press Ctrl-C.';
 
 export interface LineEditorResult {
   readonly state: LineEditorState;
@@ -137,6 +148,9 @@ export function applyCommandInput(
   if (result.effect === 'complete' && endsInValue(text.slice(0, cursor))) {
     return withoutEffect(insert(result.state, '\t'));
   }
+  const isEndKey =
+    key.type === 'key' && key.name === 'ctrl-d' && state.cursor === state.text.length;
+  if (isEndKey && endsInValue(text)) return { ...result, effect: 'explain-open-value' };
   if (result.effect !== 'submit' || !readCommands(text).isOpen) return result;
 
   // Outside of a value, a line end would make two commands.

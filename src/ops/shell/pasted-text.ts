@@ -7,7 +7,7 @@ import { type CommandLineWord, splitCommandLine } from '../../base/text/command-
 import { quoteConsoleShellWord } from '../../base/text/quote.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { findRefusal, splitCommands } from './command-reader.ts';
+import { findRefusal, isComment, splitCommands } from './command-reader.ts';
 
 /**
  * Most terminals send each line end of a paste as CR. A paste that contains LF was not converted,
@@ -84,11 +84,14 @@ export function toSingleLine(command: string): string | null {
  * command.
  */
 export function listCommands(text: string, maxRows: number): readonly string[] {
-  const commands = splitCommands(text);
-  if (commands.length < 2) return [];
+  const lines = splitCommands(text);
+  const commands = lines.filter((line) => !isComment(line));
+  if (lines.length < 2 || commands.length === 0) return [];
   const shown = commands.length < maxRows ? commands : commands.slice(0, Math.max(0, maxRows - 2));
   return [
-    `Enter runs these ${commands.length} commands until one fails. Ctrl-C discards them.`,
+    commands.length === 1
+      ? 'Enter runs this command. Ctrl-C discards it.'
+      : `Enter runs these ${commands.length} commands until one fails. Ctrl-C discards them.`,
     ...shown.map((command, i) => `${String(i + 1).padStart(3)}  ${command}`),
     ...(shown === commands ? [] : [`     and ${commands.length - shown.length} more`]),
   ];

@@ -26,7 +26,7 @@ import type { LastFailure } from '../explain/explanation-context.ts';
 import { editInExternalEditor } from '../terminal/external-editor.ts';
 import type { CliIo, GlobalCliOptions } from '../terminal/io.ts';
 import { styleDimText } from '../terminal/print.ts';
-import { readCommands, splitCommands } from './command-reader.ts';
+import { isComment, readCommands, splitCommands } from './command-reader.ts';
 import { type CommandLayout, layOutEditedCommand, layOutEnteredCommand } from './command-rows.ts';
 import {
   completeCommandLine,
@@ -43,6 +43,7 @@ import {
   type LineEditorInputEvent,
   type LineEditorState,
   MAX_UNITS,
+  OPEN_VALUE_HINT,
   replaceEditorText,
 } from './line-editor.ts';
 import { LineHistory } from './line-history.ts';
@@ -255,6 +256,8 @@ export class ShellSession {
       void this.#submit();
     } else if (effect === 'complete') {
       void this.#complete();
+    } else if (effect === 'explain-open-value') {
+      this.announce(OPEN_VALUE_HINT);
     } else if (effect === 'cancel') {
       this.#cancel();
     } else if (effect === 'end-of-input') {
@@ -336,7 +339,8 @@ export class ShellSession {
       } else if (answer !== null) {
         this.#write(answer.map((line) => `${escapeForTerminal(line)}\n`).join(''));
       } else if (!(await this.#execute(text))) {
-        if (i < commands.length - 1) this.#write(`${describeSkipped(commands.length - i - 1)}\n`);
+        const skipped = commands.slice(i + 1).filter((each) => !isComment(each.text)).length;
+        if (skipped > 0) this.#write(`${describeSkipped(skipped)}\n`);
         if (isEndInDoubt) this.#startDropping();
         break;
       }

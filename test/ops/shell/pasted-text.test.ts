@@ -2,7 +2,11 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { splitCommandLine } from '../../../src/base/text/command-line-words.ts';
 import { splitCommands } from '../../../src/ops/shell/command-reader.ts';
-import { fitPasteToCommand, toSingleLine } from '../../../src/ops/shell/pasted-text.ts';
+import {
+  fitPasteToCommand,
+  listCommands,
+  toSingleLine,
+} from '../../../src/ops/shell/pasted-text.ts';
 import { anyCodePoint } from '../../support/code-points.ts';
 
 const pieces = fc.constantFrom('\n', '\r\n', '\t', '\x1b', '"', "'", '\\', '漢', '{', ' ');
@@ -43,3 +47,11 @@ it.each(['"a\nb" --ttl 5s', '{\n"name": "O\'Brien"\n}', "'a b'"])(
     expect(fitPasteToCommand('put k ', pasted)).toBe(pasted);
   },
 );
+
+it('does not count comments as commands', () => {
+  expect(listCommands('# a\nget a\n# b\nget b', 10)).toEqual([
+    expect.stringContaining('these 2 commands'),
+    '  1  get a',
+    '  2  get b',
+  ]);
+});

@@ -91,6 +91,7 @@ describe('a mistake', () => {
     const run = await pipe(script);
     expect(run).toMatchObject({ exit: 3, out: 'OK\nOK\n', store: { a: '1\n2', b: '1' } });
     expect(run.err).toContain('raftkv-tui: line 5: this quote is never closed (column 11)\n');
+    expect(run.err).toContain(`write "O'Brien" in double quotes`);
   });
 
   it.each(['-e', '--stop-on-error'])('stops the script with %s', async (flag) => {

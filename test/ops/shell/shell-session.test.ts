@@ -159,6 +159,12 @@ describe('the shell at a terminal', () => {
     expect(cluster.store.get('rb')?.value).toBe('<<EOF');
   });
 
+  it('answers Ctrl-D in an open value with a hint', async () => {
+    await type('put k "one\r', '\x04');
+    await output.until((text) => text.includes('The value is still open'));
+    await shows('test n1*> put k "one', '...>');
+  });
+
   it('abandons an open value on Ctrl-C', async () => {
     await type('put k {\r', '"a": 1', '\x03');
     await shows('test n1*> put k {', '...> "a": 1^C', 'test n1*>');
