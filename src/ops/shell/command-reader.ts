@@ -96,8 +96,9 @@ function isWholeCommand(line: string): boolean {
     line.slice(start, end),
   );
   const isWrite = /^:?(?:put|set)$/i.test(name) && !key.startsWith('-');
-  if (!isWrite || !value.endsWith("\\'") || value.startsWith('-') || next === undefined)
+  if (!isWrite || !value.endsWith("\\'") || value.startsWith('-') || next === undefined) {
     return true;
+  }
   return next.startsWith('-') || (/set/i.test(name) && SET_OPTIONS.test(next));
 }
 

@@ -104,8 +104,7 @@ async function runScript(
         journal,
         emit: (part) => printPartialResult(io, globals, part),
       };
-      const warning = warnOfHereDocument(text);
-      if (warning !== null) context.warn?.(line === null ? warning : `line ${line}: ${warning}`);
+      warnOfMistake(command, context);
       const result =
         refusal === null ? await runShellLine(text, context) : errorResult(text, refusal, line);
 
@@ -125,6 +124,11 @@ async function runScript(
   } finally {
     interrupt.done();
   }
+}
+
+function warnOfMistake({ text, line }: ScriptCommand, { warn }: CommandContext): void {
+  const warning = warnOfHereDocument(text);
+  if (warning !== null) warn?.(line === null ? warning : `line ${line}: ${warning}`);
 }
 
 /** Whether the script stops after a command, and what standard error says about the later ones. */

@@ -8,7 +8,7 @@ const listRun = ({ effects }: ConsoleSession): readonly string[] =>
   effects.flatMap((effect) => (effect.type === 'run-line' ? effect.line : []));
 
 const read = async ({ driver }: ConsoleSession, key: string): Promise<string | undefined> =>
-  (await driver.kv.get(key))?.value;
+  (await driver.kv.get(key)).kv?.value;
 
 describe.each([
   ['the Shell view', ['8'], ''],
