@@ -5,11 +5,13 @@ import { isComment, readCommands } from '../../ops/shell/command-reader.ts';
 import { describeSkipped, stopsCommandList } from '../../ops/shell/pasted-text.ts';
 import { PASTE_PAUSE_MS } from '../../ops/shell/unbracketed-paste.ts';
 import { keyName } from '../input/key-input.ts';
+import { lastAnswer } from '../state/answer.ts';
 import { doubtfulEnd } from '../state/doubtful-end.ts';
 import type { Message, Origin } from '../state/messages.ts';
 import { slot } from '../state/slot.ts';
 import { notify, type State, type TranscriptEntry } from '../state/state.ts';
-import { askToQuit, runLine } from './commands.ts';
+import { word } from '../state/word.ts';
+import { askToQuit, flashAnswer, runLine } from './commands.ts';
 import { perform } from './keys.ts';
 
 /** Words that quit the console when they are typed as a command, as in vim, k9s and shells. */
@@ -74,12 +76,15 @@ export function submitLine(before: State, text: string, where: Origin): State {
 function mustWait(state: State, line: string): boolean {
   const { waiting, enteredAt } = queue.get(state);
   const running = findRunning(state);
+  const earlier = running?.result === null && !isEndless(running) ? [running, ...waiting] : waiting;
   // In virtual time, a command ends only while the user steps.
-  if (running?.result !== null || state.debug !== null) return false;
-  if (ENDLESS_COMMANDS.includes(specOf(running.line)?.name ?? '')) return false;
+  if (earlier.length === 0 || state.debug !== null) return false;
   if (state.now - enteredAt < PASTE_PAUSE_MS) return true;
-  return changesKeys(line) && [running, ...waiting].some((each) => changesKeys(each.line));
+  return changesKeys(line) && earlier.some((each) => changesKeys(each.line));
 }
+
+const isEndless = ({ line }: TranscriptEntry): boolean =>
+  ENDLESS_COMMANDS.includes(specOf(line)?.name ?? '');
 
 const specOf = (line: string): ReturnType<typeof findCommand> =>
   findCommand(/\S+/.exec(line)?.[0].toLowerCase() ?? '', COMMAND_REGISTRY);
@@ -106,13 +111,23 @@ export function continueEnteredLines(state: State, message: Message): State {
     return reportSkipped(queue.reset(state), waiting);
   }
 
-  const result = findRunning(state)?.result;
-  if (result === null) return state;
-  if (result !== undefined && !stopsCommandList(result.exit)) return runFirst(state, waiting);
+  // An entry that begins within a word would be taken back with the word's shortcuts.
+  if (word.get(state).text !== '') return state;
 
-  const next = waiting.findIndex(({ continuesList }) => !continuesList);
+  const running = findRunning(state);
+  if (running?.result === null) {
+    return isEndless(running) && !waiting[0]?.continuesList ? runFirst(state, waiting) : state;
+  }
+
+  const hasFailed = running === undefined || stopsCommandList(running.result.exit);
+  const next = hasFailed ? waiting.findIndex(({ continuesList }) => !continuesList) : 0;
   const end = next < 0 ? waiting.length : next;
-  return reportSkipped(runFirst(state, waiting.slice(end)), waiting.slice(0, end));
+  const started = runFirst(state, waiting.slice(end));
+  const isAnswerReplaced = running !== undefined && lastAnswer.get(state).id === running.id;
+  return reportSkipped(
+    isAnswerReplaced ? flashAnswer(started, running) : started,
+    waiting.slice(0, end),
+  );
 }
 
 function reportSkipped(state: State, lines: readonly EnteredLine[]): State {

@@ -52,6 +52,16 @@ describe.each([
     expect(await read(session, 'mk')).toBe('all:\n\tgcc\n');
   });
 
+  it('does not wait for a watch', async () => {
+    const lines = ['put k 1', 'watch k', 'put k 2'];
+    const session = await paste(
+      lines.map((line) => colon + line),
+      null,
+    );
+    expect(listRun(session)).toEqual(lines);
+    await session.press('ctrl-c');
+  });
+
   it('runs the lines in their order, also after one has failed', async () => {
     const lines = ['put k 1', 'del k', 'bogus', 'put k 2'];
     const session = await paste(
