@@ -4,5 +4,5 @@ const HERE_DOCUMENT = /^[^"'#{[]*\s<<-? ?(["']?)[A-Za-z_]\w*\1(?:\s+--.*|\s*)$/;
 
 export const warnOfHereDocument = (line: string): string | null =>
   line.includes('<<') && HERE_DOCUMENT.test(line)
-    ? 'this shell has no here-documents, so the following lines run as commands; put a value of several lines in double quotes'
+    ? 'there are no here-documents: quote a value of several lines with ", or its lines run as commands'
     : null;

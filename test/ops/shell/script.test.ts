@@ -104,7 +104,7 @@ describe('a mistake', () => {
   it.each(['<<EOF', "<<'EOF'"])('such as %s is stored with a warning', async (word) => {
     const run = await pipe(`put a "<<EOF"\nput rb ${word}\n`);
     expect(run).toMatchObject({ exit: 0, out: 'OK\nOK\n', store: { rb: '<<EOF' } });
-    expect(run.err).toMatch(/^warning: line 2: this shell has no here-documents.*double quotes\n$/);
+    expect(run.err).toMatch(/^warning: line 2: there are no here-documents: quote a value.*\n$/);
   });
 
   it('has the same JSON in a script as after -c', async () => {
