@@ -3,12 +3,11 @@
  * commands.
  */
 
-import { escapeForTerminal } from '../../base/safe.ts';
 import { type CommandLineWord, splitCommandLine } from '../../base/text/command-line-words.ts';
 import { quoteConsoleShellWord } from '../../base/text/quote.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { findRefusal, splitCommands } from './command-reader.ts';
+import { findRefusal, isComment, splitCommands } from './command-reader.ts';
 
 /**
  * Most terminals send each line end of a paste as CR. A paste that contains LF was not converted,
@@ -63,15 +62,16 @@ function hasStrayQuotes(text: string): boolean {
 }
 
 /**
- * The same command without control characters, for the history. A refused command keeps its quotes
- * as they were typed, so that it can be corrected.
+ * The same command without control characters, for the history file. Null for a refused command,
+ * since its words are unknown.
  */
-export function toSingleLine(command: string): string {
+export function toSingleLine(command: string): string | null {
   if (!/\p{Cc}/u.test(command)) return command;
-  if (findRefusal(command) !== null) return escapeForTerminal(command);
+  const words = wordsOf(command);
+  if (words === null || findRefusal(command) !== null) return null;
 
   let line = command;
-  for (const { text, start, end } of wordsOf(command)?.toReversed() ?? []) {
+  for (const { text, start, end } of words.toReversed()) {
     if (/\p{Cc}/u.test(line.slice(start, end))) {
       line = line.slice(0, start) + quoteConsoleShellWord(text) + line.slice(end);
     }
@@ -84,11 +84,14 @@ export function toSingleLine(command: string): string {
  * command.
  */
 export function listCommands(text: string, maxRows: number): readonly string[] {
-  const commands = splitCommands(text);
-  if (commands.length < 2) return [];
+  const lines = splitCommands(text);
+  const commands = lines.filter((line) => !isComment(line));
+  if (lines.length < 2 || commands.length === 0) return [];
   const shown = commands.length < maxRows ? commands : commands.slice(0, Math.max(0, maxRows - 2));
   return [
-    `Enter runs these ${commands.length} commands until one fails. Ctrl-C discards them.`,
+    commands.length === 1
+      ? 'Enter runs this command. Ctrl-C discards it.'
+      : `Enter runs these ${commands.length} commands until one fails. Ctrl-C discards them.`,
     ...shown.map((command, i) => `${String(i + 1).padStart(3)}  ${command}`),
     ...(shown === commands ? [] : [`     and ${commands.length - shown.length} more`]),
   ];

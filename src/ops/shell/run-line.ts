@@ -40,6 +40,7 @@ import { expandHome } from '../commands/typed-path.ts';
 import { findRefusal, isComment } from './command-reader.ts';
 import { answerArgumentGuess, answerCommandGuess, findNodeGuess } from './guesses.ts';
 import { formatCommandHelp, formatCommandList } from './help-text.ts';
+import { warnOfHereDocument } from './here-document.ts';
 import { advisePipe, findPipe } from './pipe-advice.ts';
 import { assertCommandRepeatable, parseRepeatCount, runCommandRepeatedly } from './repeat.ts';
 import {
@@ -131,7 +132,10 @@ function parseWithPipeAdvice(
   context: CommandContext,
 ): ParsedLine<PreparedCommand> {
   const pipe = findPipe(line, typed.words);
-  if (pipe === null) return parseWords(typed, specs, context, null);
+  if (pipe === null) {
+    const warning = context.isInteractive ? warnOfHereDocument(line) : null;
+    return parseWords(typed, specs, context, warning);
+  }
 
   const words = splitCommandLine(pipe.command);
   const advice = advisePipe(pipe, words, context);
@@ -378,14 +382,23 @@ function fixedCommand(result: CommandResult): ParsedLine {
   return { prepare: () => ({ ok: true, command: fixedResult(result) }) };
 }
 
-/** The first line of the result says where in the command the mistake is. */
-export function errorResult(line: string, error: unknown): CommandResult {
+/**
+ * The first line of the result says where in the command the mistake is. In a script, the command
+ * begins on `firstLine`.
+ */
+export function errorResult(
+  line: string,
+  error: unknown,
+  firstLine: number | null = null,
+): CommandResult {
   const result = commandResultFromError(error, false);
   if (!(error instanceof UsageError) || error.column === null) return result;
   const [first = '', ...others] = result.lines;
   const before = line.slice(0, error.column).split('\n');
   const column = `column ${(before.at(-1)?.length ?? 0) + 1}`;
-  const place = before.length === 1 ? column : `line ${before.length} of the command, ${column}`;
+  const row =
+    firstLine === null ? `${before.length} of the command` : firstLine + before.length - 1;
+  const place = before.length === 1 ? column : `line ${row}, ${column}`;
   return { ...result, lines: [`${first} (${place})`, ...others] };
 }
 

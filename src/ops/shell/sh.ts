@@ -18,6 +18,7 @@ import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printCommandResult, printPartialResult } from '../terminal/print.ts';
 import { ProgressBar } from '../terminal/progress-bar.ts';
 import { shellHistoryPath } from '../terminal/settings-file.ts';
+import { warnOfHereDocument } from './here-document.ts';
 import { stopsCommandList } from './pasted-text.ts';
 import { errorResult, runShellLine } from './run-line.ts';
 import {
@@ -103,8 +104,9 @@ async function runScript(
         journal,
         emit: (part) => printPartialResult(io, globals, part),
       };
+      warnOfMistake(command, context);
       const result =
-        refusal === null ? await runShellLine(text, context) : errorResult(text, refusal);
+        refusal === null ? await runShellLine(text, context) : errorResult(text, refusal, line);
 
       journal = updateJournal(journal, labelOfLine(text), result);
       lastFailure = toLastFailure(text, result, Date.now()) ?? lastFailure;
@@ -122,6 +124,11 @@ async function runScript(
   } finally {
     interrupt.done();
   }
+}
+
+function warnOfMistake({ text, line }: ScriptCommand, { warn }: CommandContext): void {
+  const warning = warnOfHereDocument(text);
+  if (warning !== null) warn?.(line === null ? warning : `line ${line}: ${warning}`);
 }
 
 /** Whether the script stops after a command, and what standard error says about the later ones. */

@@ -26,7 +26,7 @@ import type { LastFailure } from '../explain/explanation-context.ts';
 import { editInExternalEditor } from '../terminal/external-editor.ts';
 import type { CliIo, GlobalCliOptions } from '../terminal/io.ts';
 import { styleDimText } from '../terminal/print.ts';
-import { readCommands, splitCommands } from './command-reader.ts';
+import { isComment, readCommands, splitCommands } from './command-reader.ts';
 import { type CommandLayout, layOutEditedCommand, layOutEnteredCommand } from './command-rows.ts';
 import {
   completeCommandLine,
@@ -42,6 +42,8 @@ import {
   editAtEnd,
   type LineEditorInputEvent,
   type LineEditorState,
+  MAX_UNITS,
+  OPEN_VALUE_HINT,
   replaceEditorText,
 } from './line-editor.ts';
 import { LineHistory } from './line-history.ts';
@@ -56,10 +58,17 @@ import {
   styleResultLine,
 } from './shell-view.ts';
 import { listenForTerminalKeys } from './terminal-keys.ts';
+import {
+  type DroppedLines,
+  describeDropped,
+  dropKey,
+  mayBePasted,
+  NO_DROPPED_LINES,
+  PASTE_PAUSE_MS,
+} from './unbracketed-paste.ts';
 
 const PASTE_ON = '\x1b[?2004h';
 const PASTE_OFF = '\x1b[?2004l';
-const MAX_TYPED_AHEAD = 4_096;
 const MAX_PENDING_LINES = 256;
 
 /** One command that runs on a driver of its own, through which its calls are observed. */
@@ -108,6 +117,8 @@ export class ShellSession {
   readonly #pendingLines: string[] = [];
   /** Keys pressed while a shell command runs. They are handled after it. */
   readonly #typedAhead: LineEditorInputEvent[] = [];
+  /** Set from the refusal of a value until the input pauses. */
+  #dropping: { lines: DroppedLines; readonly pause: NodeJS.Timeout } | null = null;
 
   constructor(
     io: CliIo,
@@ -153,6 +164,7 @@ export class ShellSession {
       return await this.#ended.promise;
     } finally {
       this.#open = false;
+      clearTimeout(this.#dropping?.pause);
       stopWatching?.();
       this.#running?.abort();
       stopListening();
@@ -199,16 +211,33 @@ export class ShellSession {
 
   #press(key: LineEditorInputEvent): void {
     const name = key.type === 'key' ? key.name : '';
-    if (this.#answer !== null) {
+    if (!mayBePasted(key)) this.#stopDropping();
+    if (this.#dropping !== null) {
+      this.#dropping.lines = dropKey(this.#dropping.lines, key);
+      this.#dropping.pause.refresh();
+    } else if (this.#answer !== null) {
       this.#answer(key);
     } else if (this.#running !== null) {
       if (name === 'ctrl-c') this.#stopRunning(this.#running);
-      else if (this.#typedAhead.length < MAX_TYPED_AHEAD) this.#typedAhead.push(key);
+      else if (this.#typedAhead.length < MAX_UNITS) this.#typedAhead.push(key);
     } else if (name === 'ctrl-z') {
       this.#suspend();
     } else {
       this.#edit(key);
     }
+  }
+
+  #startDropping(): void {
+    const pause = setTimeout(() => this.#stopDropping(), PASTE_PAUSE_MS);
+    this.#dropping = { lines: NO_DROPPED_LINES, pause };
+  }
+
+  #stopDropping(): void {
+    if (this.#dropping === null) return;
+    const { lines, pause } = this.#dropping;
+    clearTimeout(pause);
+    this.#dropping = null;
+    if (lines.count > 0) this.announce(describeDropped(lines));
   }
 
   #edit(key: LineEditorInputEvent): void {
@@ -227,6 +256,8 @@ export class ShellSession {
       void this.#submit();
     } else if (effect === 'complete') {
       void this.#complete();
+    } else if (effect === 'explain-open-value') {
+      this.announce(OPEN_VALUE_HINT);
     } else if (effect === 'cancel') {
       this.#cancel();
     } else if (effect === 'end-of-input') {
@@ -308,9 +339,9 @@ export class ShellSession {
       } else if (answer !== null) {
         this.#write(answer.map((line) => `${escapeForTerminal(line)}\n`).join(''));
       } else if (!(await this.#execute(text))) {
-        if (i < commands.length - 1) this.#write(`${describeSkipped(commands.length - i - 1)}\n`);
-        // The keys that have arrived meanwhile may be further lines of the value.
-        if (isEndInDoubt) this.#typedAhead.length = 0;
+        const skipped = commands.slice(i + 1).filter((each) => !isComment(each.text)).length;
+        if (skipped > 0) this.#write(`${describeSkipped(skipped)}\n`);
+        if (isEndInDoubt) this.#startDropping();
         break;
       }
     }

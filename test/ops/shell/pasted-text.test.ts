@@ -2,7 +2,11 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { splitCommandLine } from '../../../src/base/text/command-line-words.ts';
 import { splitCommands } from '../../../src/ops/shell/command-reader.ts';
-import { fitPasteToCommand, toSingleLine } from '../../../src/ops/shell/pasted-text.ts';
+import {
+  fitPasteToCommand,
+  listCommands,
+  toSingleLine,
+} from '../../../src/ops/shell/pasted-text.ts';
 import { anyCodePoint } from '../../support/code-points.ts';
 
 const pieces = fc.constantFrom('\n', '\r\n', '\t', '\x1b', '"', "'", '\\', '漢', '{', ' ');
@@ -14,15 +18,15 @@ it('makes one exact value of lines that are pasted as an argument, also when it 
       const value = `name: app\nport${rest}`;
       const line = `put k ${quote}${fitPasteToCommand(`put k ${quote}`, value)}${quote}`;
       expect(splitCommands(line)).toEqual([line]);
-      for (const each of [line, toSingleLine(line)]) {
+      for (const each of [line, toSingleLine(line) ?? '']) {
         expect(splitCommandLine(each).map((word) => word.text)).toEqual(['put', 'k', value]);
       }
     }),
   );
 });
 
-it('keeps a refused command in the history as it was typed', () => {
-  expect(toSingleLine("put k 'Note\nit's\nfull")).toBe("put k 'Note\\nit's\\nfull");
+it('has no single line for a refused command', () => {
+  expect(toSingleLine("put k 'Note\nit's\nfull")).toBeNull();
 });
 
 it.each([
@@ -43,3 +47,11 @@ it.each(['"a\nb" --ttl 5s', '{\n"name": "O\'Brien"\n}', "'a b'"])(
     expect(fitPasteToCommand('put k ', pasted)).toBe(pasted);
   },
 );
+
+it('does not count comments as commands', () => {
+  expect(listCommands('# a\nget a\n# b\nget b', 10)).toEqual([
+    expect.stringContaining('these 2 commands'),
+    '  1  get a',
+    '  2  get b',
+  ]);
+});

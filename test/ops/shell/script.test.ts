@@ -41,6 +41,25 @@ describe('a value of several lines', () => {
     expect(run.err).toMatch(/^raftkv-tui: line 3: .*stopped at line 3, because the end/ms);
   });
 
+  it.each(['"#!/bin/sh', '"/etc/x', '"', '" x', `"'x'`])(
+    'with a forgotten quote does not end at the %s of a later value',
+    async (start) => {
+      const run = await pipe(`put a 1\nput motd "hello\nput port 80\nput rb ${start}\ndel a\n"\n`);
+      expect([run.exit, run.store]).toEqual([2, { a: '1' }]);
+      expect(run.err).toMatch(/^raftkv-tui: line 2: .*\(line 4, column 8\)/);
+    },
+  );
+
+  it.each(["Restart 'web' now", "Save the users' data"])('may begin with %s', async (first) => {
+    const run = await pipe(`put k '${first.replaceAll("'", "\\'")}\ndel k\nend'\n`);
+    expect([run.exit, run.store]).toEqual([0, { k: `${first}\ndel k\nend` }]);
+  });
+
+  it('does not begin on a line that is a valid command', async () => {
+    const run = await pipe("put a 'Restart \\'web\\'\nput 'C:\\' x\nset b 'C:\\' nx\nput c 1\n");
+    expect(run.store).toEqual({ a: "Restart 'web\\", 'C:\\': 'x', b: 'C:\\', c: '1' });
+  });
+
   it('keeps characters that only look like the start or the end of a line', async () => {
     const value = 'a\u2028b\n\ufeffc';
     expect((await pipe(`\ufeffput k "${value}"`)).store).toEqual({ k: value });
@@ -72,6 +91,7 @@ describe('a mistake', () => {
     const run = await pipe(script);
     expect(run).toMatchObject({ exit: 3, out: 'OK\nOK\n', store: { a: '1\n2', b: '1' } });
     expect(run.err).toContain('raftkv-tui: line 5: this quote is never closed (column 11)\n');
+    expect(run.err).toContain(`write "O'Brien" in double quotes`);
   });
 
   it.each(['-e', '--stop-on-error'])('stops the script with %s', async (flag) => {
@@ -79,6 +99,12 @@ describe('a mistake', () => {
     expect([run.exit, run.store]).toEqual([2, { a: '1\n2' }]);
     expect(run.err).toMatch(/stopped at line 5\n$/);
     expect((await pipe('', flag, '-c', 'bogus', '-c', 'put a 1')).store).toEqual({});
+  });
+
+  it.each(['<<EOF', "<<'EOF'"])('such as %s is stored with a warning', async (word) => {
+    const run = await pipe(`put a "<<EOF"\nput rb ${word}\n`);
+    expect(run).toMatchObject({ exit: 0, out: 'OK\nOK\n', store: { rb: '<<EOF' } });
+    expect(run.err).toMatch(/^warning: line 2: there are no here-documents: quote a value.*\n$/);
   });
 
   it('has the same JSON in a script as after -c', async () => {
@@ -109,7 +135,21 @@ async function enter(keys: string): Promise<Store> {
 }
 
 it('gives the same store whether a script is typed, pasted or piped', async () => {
-  const pieces = ['del a', 'quit', '# c', "O'Brien", "it's", '"', '5" ', '{', ']', '漢', ' ', '\n'];
+  const pieces = [
+    'del a',
+    'quit',
+    '# c',
+    "O'Brien",
+    "it's",
+    '"',
+    '5" ',
+    '{',
+    ']',
+    '漢',
+    ' ',
+    '\n',
+    '\t',
+  ];
   const texts = fc.string({ unit: fc.constantFrom(...pieces, '\n', '\n'), maxLength: 6 });
   const values = texts.chain((text) => {
     const json = JSON.stringify({ text }, null, 1);

@@ -148,6 +148,23 @@ describe('the shell at a terminal', () => {
     expect(readFileSync(join(dir, 'history'), 'utf8')).toBe('put k "one\\ndel k\\ntwo"\n');
   });
 
+  it('keeps the tabs inside a value', async () => {
+    await type('put mk "all:\ta.c\r\tgcc a.c\rx\ty\r"\r');
+    expect(cluster.store.get('mk')?.value).toBe('all:\ta.c\n\tgcc a.c\nx\ty\n');
+  });
+
+  it('warns that there are no here-documents', async () => {
+    await type('put rb <<EOF\r');
+    await output.until((text) => text.includes('no here-documents'));
+    expect(cluster.store.get('rb')?.value).toBe('<<EOF');
+  });
+
+  it('answers Ctrl-D in an open value with a hint', async () => {
+    await type('put k "one\r', '\x04');
+    await output.until((text) => text.includes('The value is still open'));
+    await shows('test n1*> put k "one', '...>');
+  });
+
   it('abandons an open value on Ctrl-C', async () => {
     await type('put k {\r', '"a": 1', '\x03');
     await shows('test n1*> put k {', '...> "a": 1^C', 'test n1*>');
@@ -155,9 +172,15 @@ describe('the shell at a terminal', () => {
   });
 
   it('drops the lines that arrive behind a refused value', async () => {
-    await type("put k 'Note\rIf it's full\rput ran 1\r");
-    await output.until((text) => text.includes('a letter or a digit follows'));
+    await type("put k 'Note\rIf it's full\rput ran 1\r", 'put late 1\r');
+    await output.until((text) => text.includes('2 more lines did not run'));
     expect(cluster.store.size).toBe(0);
+  });
+
+  it('recalls a refused command with its line ends, and leaves it out of the file', async () => {
+    await type("put k 'Steps\r", "Don't panic'\r", '\x1b[A', '\x1b[D'.repeat(9), '\\\r');
+    expect(cluster.store.get('k')?.value).toBe("Steps\nDon't panic");
+    expect(readFileSync(join(dir, 'history'), 'utf8')).toBe(`put k "Steps\\nDon't panic"\n`);
   });
 
   it('lists the lines of a value whose quote was deleted before it runs them', async () => {
