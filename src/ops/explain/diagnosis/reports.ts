@@ -3,7 +3,7 @@ import type { NodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { majority } from '../../../base/majority.ts';
 import { isReplacedFailure } from '../../../store/net/connect-problem.ts';
-import { describeNodeUnreadiness } from '../../../store/node/report/readiness.ts';
+import { describeNodeUnreadiness } from '../../../store/replica/readiness.ts';
 import {
   hasHarmfulDamage,
   isPeerSilent,

@@ -8,9 +8,9 @@ import {
   type HttpPage,
   type HttpPageHandler,
 } from '../../net/http-pages.ts';
+import { describeNodeUnreadiness } from '../../replica/readiness.ts';
 import type { MemberStatus } from '../../replica/status.ts';
 import type { NodeMetrics } from './metrics.ts';
-import { describeNodeUnreadiness } from './readiness.ts';
 
 export interface StatusPageOptions {
   readonly version: string;

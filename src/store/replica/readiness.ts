@@ -1,7 +1,7 @@
-import { describeCatchUp } from '../../replica/lag-timer.ts';
-import { findWithdrawal } from '../../replica/not-serving.ts';
-import type { MemberStatus } from '../../replica/status.ts';
-import { describeStuck } from '../../replica/stuck-timer.ts';
+import { describeCatchUp } from './lag-timer.ts';
+import { findWithdrawal } from './not-serving.ts';
+import type { MemberStatus } from './status.ts';
+import { describeStuck } from './stuck-timer.ts';
 
 /** Maximum number of committed but unapplied entries with which a node still counts as ready. */
 const MAX_APPLY_BACKLOG = 5_000;
