@@ -17,6 +17,8 @@ interface PrivateUse {
   readonly examples: readonly string[];
   /** None may be found. */
   readonly allowed: readonly string[];
+  /** Files that only recognize what a user has set, and work without it. */
+  readonly readers?: readonly string[];
 }
 
 const PRIVATE_USES: readonly PrivateUse[] = [
@@ -69,6 +71,7 @@ const PRIVATE_USES: readonly PrivateUse[] = [
       "execArgv: ['--single-threaded']",
     ],
     allowed: ['node --enable-source-maps', 'raftkv-tui start --json', '--max-warnings'],
+    readers: ['src/client/old-generation.ts', 'test/client/old-generation.test.ts'],
   },
   {
     what: 'a module inside of Node or of a package',
@@ -104,11 +107,11 @@ const texts = new Map(
   ]),
 );
 
-describe.each(PRIVATE_USES)('$what', ({ pattern, examples, allowed }) => {
+describe.each(PRIVATE_USES)('$what', ({ pattern, examples, allowed, readers = [] }) => {
   it('is used nowhere', () => {
-    const found = [...texts].flatMap(([path, text]) =>
-      [...text.matchAll(pattern)].map(([use]) => `${path}: ${use}`),
-    );
+    const found = [...texts]
+      .filter(([path]) => !readers.includes(path))
+      .flatMap(([path, text]) => [...text.matchAll(pattern)].map(([use]) => `${path}: ${use}`));
     expect(found).toEqual([]);
   });
 

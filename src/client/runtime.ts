@@ -3,7 +3,8 @@
  * own.
  */
 import { type Clock, realClock } from '../base/clock.ts';
-import { CallMemory, findOldGenerationBytes, limitForHeap } from './call-memory.ts';
+import { CallMemory, limitForHeap } from './call-memory.ts';
+import { findOldGenerationBytes } from './old-generation.ts';
 
 export interface Runtime {
   readonly clock: Clock;

@@ -1,6 +1,6 @@
 /**
  * Plain programs that a released client completes, as bursts and as servers. Each resolves with
- * what it has achieved, or throws. run.ts starts each in a process of its own, on the heap of a
+ * what it has achieved, or throws. run.ts starts each in a thread of its own, on the heap of a
  * container.
  */
 import assert from 'node:assert/strict';

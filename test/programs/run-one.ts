@@ -1,12 +1,13 @@
-/** `node run-one.ts PACKAGE NAME PID…` runs one of the programs on the cluster in RAFTKV_HOME. */
+/** The thread in which run.ts runs one of the programs, on the cluster in RAFTKV_HOME. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
+import { parentPort, workerData } from 'node:worker_threads';
 import type * as Library from '../../src/cli/client-library.ts';
 import { PROGRAMS } from './programs.ts';
 
-const [folder = '', name = '', ...nodePids] = process.argv.slice(2);
+const { folder, name, nodePids }: { folder: string; name: string; nodePids: number[] } = workerData;
 const program = PROGRAMS[name];
 assert(program, `There is no program '${name}'.`);
 const library: typeof Library = await import(pathToFileURL(join(folder, 'dist/client.js')).href);
@@ -21,12 +22,10 @@ const result = await program.run({
   },
 
   async freezeNodes(ms) {
-    for (const pid of nodePids) process.kill(Number(pid), 'SIGSTOP');
+    for (const pid of nodePids) process.kill(pid, 'SIGSTOP');
     await sleep(ms);
-    for (const pid of nodePids) process.kill(Number(pid), 'SIGCONT');
+    for (const pid of nodePids) process.kill(pid, 'SIGCONT');
   },
 });
 
-// Some programs leave calls unfinished.
-console.log(result);
-process.exit(0);
+parentPort?.postMessage(result);

@@ -4,17 +4,19 @@
  * release, it shows what that release completes.
  */
 import { execFile } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs, promisify } from 'node:util';
+import { Worker } from 'node:worker_threads';
 import { DISTANT_CLIENT, PROGRAMS } from './programs.ts';
 
 /** A bound for what hangs, not for what is slow. */
 const TIMEOUT_MS = 180_000;
-const HEAP_FLAGS = {
-  512: ['--max-old-space-size=256', '--max-semi-space-size=1'],
-  2048: ['--max-old-space-size=1024', '--max-semi-space-size=4'],
+const HEAPS = {
+  512: { maxOldGenerationSizeMb: 256, maxYoungGenerationSizeMb: 3 },
+  2048: { maxOldGenerationSizeMb: 1_024, maxYoungGenerationSizeMb: 12 },
 };
 
 const { positionals, values } = parseArgs({
@@ -25,25 +27,28 @@ const folder = resolve(values.package);
 const home = mkdtempSync(join(tmpdir(), 'raftkv-programs-'));
 const env = { ...process.env, RAFTKV_HOME: home, XDG_CONFIG_HOME: home, XDG_STATE_HOME: home };
 
-async function node(...args: string[]): Promise<string> {
-  const options = { env, timeout: TIMEOUT_MS };
-  return (await promisify(execFile)(process.execPath, args, options)).stdout.trim();
+async function raftkv(...args: string[]): Promise<string> {
+  const line = [join(folder, 'bin/raftkv-tui.js'), ...args];
+  return (await promisify(execFile)(process.execPath, line, { env, timeout: TIMEOUT_MS })).stdout;
 }
 
-const raftkv = (...args: string[]) => node(join(folder, 'bin/raftkv-tui.js'), ...args);
+async function runProgram(name: string, nodePids: readonly number[]): Promise<void> {
+  const thread = new Worker(new URL('run-one.ts', import.meta.url), {
+    env,
+    resourceLimits: HEAPS[PROGRAMS[name]?.containerMiB ?? 512],
+    workerData: { folder, name, nodePids },
+  });
 
-async function runProgram(name: string, nodePids: readonly string[]): Promise<void> {
-  const flags = HEAP_FLAGS[PROGRAMS[name]?.containerMiB ?? 512];
-  const script = join(import.meta.dirname, 'run-one.ts');
   try {
-    console.log(`${name}: ${await node(...flags, script, folder, name, ...nodePids)}`);
+    const [result] = await once(thread, 'message', { signal: AbortSignal.timeout(TIMEOUT_MS) });
+    console.log(`${name}: ${result}`);
   } catch (error) {
-    const { killed, stderr } = error as { killed: boolean; stderr: string };
-    const cause = /^(\w*Error\b|FATAL ERROR).*/m.exec(stderr)?.[0] ?? stderr;
-    console.log(`FAILED ${name}: ${killed ? 'it did not end' : cause}`);
+    console.log(`FAILED ${name}: ${error}`);
     process.exitCode = 1;
-
-    for (const pid of nodePids) process.kill(Number(pid), 'SIGCONT');
+  } finally {
+    // Some programs leave calls unfinished, and one may have failed while the nodes were frozen.
+    await thread.terminate();
+    for (const pid of nodePids) process.kill(pid, 'SIGCONT');
   }
 }
 
@@ -51,7 +56,7 @@ try {
   await raftkv('start', '3', '--detach', '--quiet');
   await raftkv('fault', 'link', `client:${DISTANT_CLIENT}`, 'all', '--delay', '400ms');
   const { nodes }: { nodes: { pid: number }[] } = JSON.parse(await raftkv('nodes', '--json'));
-  const nodePids = nodes.map(({ pid }) => String(pid));
+  const nodePids = nodes.map(({ pid }) => pid);
 
   const names = positionals.length > 0 ? positionals : Object.keys(PROGRAMS);
   for (const name of names) await runProgram(name, nodePids);
