@@ -6,9 +6,15 @@ import { diskBytesFor } from '../../cluster/deployment/node-sizes.ts';
 
 /** What a snapshot stores for a key besides its name and value. The quota counts more. */
 const RECORD_HEAD_BYTES = 25;
+/** The file with a snapshot's history is usually no larger than this. */
+const HISTORY_FILE_BYTES = { usual: 25e6, withEtcdApi: 200e6 };
 
-const estimateSnapshotBytes = ({ dataBytes = 0, keys }: MemberStatus): number =>
-  Math.max(0, dataBytes - keys * (KEY_OVERHEAD_BYTES - RECORD_HEAD_BYTES));
+/** No status has the size of the history, so this assumes that each key was overwritten once. */
+function estimateSnapshotBytes({ dataBytes = 0, etcdApi, keys }: MemberStatus): number {
+  const keyBytes = Math.max(0, dataBytes - keys * (KEY_OVERHEAD_BYTES - RECORD_HEAD_BYTES));
+  const historyBytes = HISTORY_FILE_BYTES[etcdApi === undefined ? 'usual' : 'withEtcdApi'];
+  return keyBytes + Math.min(historyBytes, 2 * keyBytes);
+}
 
 export const lacksRoomForSnapshot = (status: MemberStatus): boolean =>
   status.space !== undefined && status.space.freeBytes < estimateSnapshotBytes(status);

@@ -124,7 +124,11 @@ it.each([
 ])('says how much room the next snapshot needs, in the finding %s', (kind, error) => {
   const findings = examine(withRoom(500, error));
   expect(findings).toMatchObject([{ kind, fix: expect.stringContaining('needs up to 5.9 GiB') }]);
-  expect(JSON.stringify(findings)).toContain('needs about 900 MiB, but only 500 MiB are free');
+  expect(JSON.stringify(findings)).toContain('needs about 924 MiB, but only 500 MiB are free');
+});
+
+it('counts the file with the history too', () => {
+  expect(examine(withRoom(910))).toMatchObject([{ kind: 'disk-low' }]);
 });
 
 it('is silent about a snapshot that fits', () => {
