@@ -26,15 +26,13 @@ export async function expectRpcOutcomes(
 
   const { faults, leader } = env.driver.status();
   const { versions } = await env.run(env.driver.kv.history('lesson:color'));
-  const [, applied, , first] = versions;
-  expect(versions).toMatchObject(
-    ['blue', 'red', 'white', 'red'].map((value) => ({ kv: { value } })),
-  );
+  const [, applied, first] = versions;
+  expect(versions).toMatchObject(['blue', 'green', 'red'].map((value) => ({ kv: { value } })));
   expect(faults).toEqual([]);
 
   const [local, follower, lost, retried] = outcomes.map(readFrames);
   const put = { jsonrpc: '2.0', method: 'kv.put', params: { key: 'lesson:color', value: 'red' } };
-  const numbered = { ...put, params: { ...put.params, sequence: 1 } };
+  const numbered = { ...put, params: { ...put.params, value: 'green', sequence: 1 } };
   expect(local).toMatchObject([put, { result: { revision: first?.revision } }]);
   expect(follower).toMatchObject([put, { error: { data: { kind: 'NOT_LEADER', leader } } }]);
   expect(lost).toMatchObject([numbered, null]);

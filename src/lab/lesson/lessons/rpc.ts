@@ -30,7 +30,7 @@ const LOCAL_LOOK: LessonPart = {
       scene: 'log',
       text: bilingual(
         "A program writes a key with await client.put('lesson:color', 'red'). That looks like any other function call, but the work is done by the leader, which is another process. This is a remote procedure call (RPC). The function put is only a stub: it sends a request, and waits for the reply.",
-        "程序用 await client.put('lesson:color', 'red') 写入一个键。这看起来和普通的函数调用一样，但真正干活的是领导者，它是另一个进程。这就是远程过程调用（RPC）。函数 put 只是一个存根（stub）：它发出请求，然后等待答复。",
+        "程序用 await client.put('lesson:color', 'red') 写入一个键。这看起来和普通的函数调用一样，但实际执行它的是领导者，它是另一个进程。这就是远程过程调用（RPC）。函数 put 只是一个存根（stub）：它发出请求，然后等待答复。",
       ),
     },
     {
@@ -107,8 +107,8 @@ const LOCAL_LOOK: LessonPart = {
       type: 'explain',
       scene: 'log',
       text: bilingual(
-        'The nodes use RPC too. Before the leader replied, it sent the write to its followers with AppendEntries, and an election uses RequestVote. Here these requests and their replies are JSON-RPC notifications, which have no id. The view above shows them, and m opens it at any time.',
-        '节点之间也使用 RPC。领导者在答复之前，先用 AppendEntries 把这次写入发给了跟随者；选举则使用 RequestVote。在这里，这些请求和它们的答复都是 JSON-RPC 通知，不带 id。上方的视图画出了它们，随时按 m 都能打开这个视图。',
+        'The nodes use RPC too. Before the leader replied, it sent the write to its followers with AppendEntries, and an election uses RequestVote. Here these requests and their replies are JSON-RPC notifications, which have no id. The view Messages shows this traffic, and m opens it at any time.',
+        '节点之间也使用 RPC。领导者在答复之前，先用 AppendEntries 把这次写入发给了跟随者；选举则使用 RequestVote。在这里，这些请求和它们的答复都是 JSON-RPC 通知，不带 id。Messages 视图会显示这些消息，随时按 m 都能打开它。',
       ),
     },
   ],
@@ -197,13 +197,13 @@ const LOST_REPLY: LessonPart = {
       id: 'silence',
       scene: 'keys',
       text: bilingual(
-        'A local call returns or throws. A remote call can also end in silence. We set lesson:color to white. Then the client writes red, while the fault lose-reply drops the reply of the leader. What does the client know when its deadline has passed?',
-        '本地调用要么返回，要么抛出异常；远程调用还可能毫无回音。键 lesson:color 先是 white，客户端要把它写成 red，而故障 lose-reply 会让领导者的答复丢失。超时之后，客户端知道什么？',
+        'A local call returns or throws. A remote call can also end in silence. The client writes green to lesson:color, while the fault lose-reply drops the reply of the leader. What does the client know when its deadline has passed?',
+        '本地调用要么返回，要么抛出异常；远程调用还可能毫无回音。客户端要把键 lesson:color 写成 green，而故障 lose-reply 会让领导者的答复丢失。超时之后，客户端知道什么？',
       ),
       choices: [
         {
           id: 'failed',
-          text: bilingual('The write has failed', '写入失败了'),
+          text: bilingual('It knows that the write has failed', '它知道写入失败了'),
           because: bilingual(
             'A timeout does not undo anything. Only the reply was lost.',
             '超时不会撤销任何操作。丢失的只是答复。',
@@ -211,7 +211,7 @@ const LOST_REPLY: LessonPart = {
         },
         {
           id: 'happened',
-          text: bilingual('The write has happened', '写入已经生效'),
+          text: bilingual('It knows that the write has happened', '它知道写入已经生效'),
           because: bilingual(
             'We know that, because we caused the fault. The client does not.',
             '故障是我们制造的，所以我们知道；客户端并不知道。',
@@ -232,10 +232,9 @@ const LOST_REPLY: LessonPart = {
         '注入故障，然后发起调用。客户端会等待五秒。',
       ),
       statements: [
-        'put lesson:color white',
         'let first = leader',
         'lose-reply clients $first --prefix lesson:',
-        `begin write: ${AT_LEADER}`,
+        'begin write: at $first put lesson:color green',
         'finish write',
         'end lose-reply',
         READ,
@@ -270,13 +269,13 @@ const LOST_REPLY: LessonPart = {
       id: 'retry',
       scene: 'keys',
       text: bilingual(
-        'Now another client writes blue. Then the first client retries its write of red, with the same "session" and "sequence" as before. What is the color afterwards?',
-        '现在另一个客户端写入 blue。随后第一个客户端重试它写入 red 的请求，session 和 sequence 都与上次相同。之后这个键的值是什么？',
+        'Now another client writes blue. Then the first client retries its write of green, with the same "session" and "sequence" as before. What is the color afterwards?',
+        '现在另一个客户端写入 blue。随后第一个客户端重试它写入 green 的请求，session 和 sequence 都与上次相同。之后这个键的值是什么？',
       ),
       choices: [
         {
-          id: 'red',
-          text: sameInBothLanguages('red'),
+          id: 'green',
+          text: sameInBothLanguages('green'),
           because: bilingual(
             'That would apply one write twice, and destroy the later write.',
             '那样同一次写入就执行了两遍，还会覆盖后来的写入。',
@@ -317,7 +316,7 @@ const LOST_REPLY: LessonPart = {
         if (answer === null || value === null) return null;
         if (answer !== 'OK') return unexpected(answer);
         return {
-          choice: ['red', 'blue'].find((color) => value === `"${color}"`) ?? null,
+          choice: ['green', 'blue'].find((color) => value === `"${color}"`) ?? null,
           text: bilingual(
             `The retry got OK, and the color is ${value}. The nodes remember the result for each session and sequence, and a retry gets that result instead of being applied again. The client library retries like this by itself.`,
             `重试得到了 OK，键的值是 ${value}。节点按 session 和 sequence 记住每次写入的结果；重试只会得到这个结果，不会再执行一遍。客户端库会自动这样重试。`,
