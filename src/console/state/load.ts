@@ -30,7 +30,7 @@ export const isStoreNewer = ({ status }: State, revision: number): boolean =>
 export const describeReadError = (error: unknown): string =>
   commandResultFromError(error, false).lines[0] ?? 'The read failed.';
 
-/** The task must only read. */
+/** The task must only read. No other slot may use its name, or the two would abort each other. */
 export function load<T>(state: State, into: Slot<Loading>, task: Omit<Task<T>, 'changes'>): State {
   const id = state.nextId;
   const done = (later: State, result: T): State =>

@@ -53,7 +53,7 @@ export function refreshResults(state: State, height: number): State {
   if (shown.length === 0 || !(isUrgent || (isOld && mayDiffer))) return state;
 
   return load(state, checked, {
-    name: 'keys',
+    name: 'found-keys',
     run: ({ driver, signal }) =>
       readOrStale(driver.kv, null, (kv, options) =>
         Promise.all(shown.map((listed) => readAgain(kv, listed, { ...options, signal }))),

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { asRevision } from '../../../../src/base/brand.ts';
 import { keyList } from '../../../../src/console/panes/keys/pages.ts';
 import { ConsoleSession } from '../../../support/console-session.ts';
@@ -86,6 +86,27 @@ describe('between two scans', () => {
     await session.press('e');
     await session.press('!', 'enter');
     expect(session.store.rows.get('user:1000')?.value).toBe('first!');
+  });
+
+  it('keeps the found key while a save repeats the scan', async () => {
+    const session = await inKeys();
+    await session.press('/', 'user:1500', 'enter');
+    await session.press('e');
+
+    // The store reports the save while the scan waits for its first page.
+    const { call } = session.store;
+    const pageRead = Promise.withResolvers<void>();
+    vi.spyOn(session.store, 'call').mockImplementation(async (method, params, options) => {
+      if (method === 'kv.range' && 'limit' in params) await pageRead.promise;
+      options.signal?.throwIfAborted();
+      return call(method, params, options);
+    });
+    await session.press('!', 'ctrl-s');
+    await passSecond(session);
+    pageRead.resolve();
+
+    expect(await session.expireTimers()).toMatch(/1 match in 2,101 keys[\s\S]*Saved/);
+    expect(keyList.get(session.state).failure).toBeNull();
   });
 });
 
