@@ -4,8 +4,13 @@ import { describe, expect, it } from 'vitest';
 import type { Span } from '../../src/console/drawing/rows.ts';
 import { ASCII_GLYPHS, UTF8_GLYPHS } from '../../src/console/drawing/theme.ts';
 import { renderFrame } from '../../src/console/frame/frame.ts';
+import { isFinal } from '../../src/console/frame/take-back.ts';
+import { typingDueAt } from '../../src/console/frame/typing.ts';
+import { update } from '../../src/console/frame/update.ts';
+import type { Effect, Message } from '../../src/console/state/messages.ts';
 import type { State } from '../../src/console/state/state.ts';
 import { buildKeymap } from '../../src/console/terminal/key-preferences.ts';
+import type { LineEditorInputEvent as Key } from '../../src/ops/shell/line-editor.ts';
 import { ConsoleSession } from '../support/console-session.ts';
 import { fakeClusterStatus, fakeFault } from '../support/fake-picture.ts';
 
@@ -42,9 +47,22 @@ const OPEN_KEY = ['4', 'enter'];
 const RESTORE = [...OPEN_KEY, 'left', 'r'];
 const UNDO = [':', 'revert k', 'enter'];
 
-const FORWARD = ['down', 'j', 'f', 'd', 'G', 'space', 'ctrl-f', 'ctrl-d', 'ctrl-e', 'ctrl-n'];
-const BACK = ['up', 'k', 'b', 'u', 'g', 'ctrl-b', 'ctrl-u', 'ctrl-y', 'ctrl-p', 'ctrl-k'];
-const OTHERS = [...'ynNHhlvpzFKRst', 'ctrl-g', 'ctrl-r', 'ctrl-v'];
+const FORWARD = [
+  'down',
+  'j',
+  'f',
+  'd',
+  'G',
+  'space',
+  'ctrl-f',
+  'ctrl-d',
+  'ctrl-e',
+  'ctrl-n',
+  'z',
+  '>',
+];
+const BACK = ['up', 'k', 'b', 'u', 'g', 'ctrl-b', 'ctrl-u', 'ctrl-y', 'ctrl-p', 'ctrl-k', 'w', '<'];
+const OTHERS = [...'ynNhlvpFKRst', 'ctrl-g', 'ctrl-r', 'ctrl-v'];
 
 /** The keys that open each kind of page, if `k` has two versions. */
 const PAGES: readonly (readonly [string, readonly string[]])[] = [
@@ -79,6 +97,104 @@ describe('the letters of less', () => {
     async (_, keys) => expectNoChange(await open([OLD, NEW], keys, faulty)),
   );
 
+  /** `e`, `E` and `r` open an editor or a preview, and `q` and `:` leave the page. */
+  const CHARACTERS = [...'0123456789bdfghjklmnpstuvwyzFGHJKNPRV<>%-_=+!|&/?[]{}()\'" '];
+  const ALL_KEYS: readonly Key[] = [
+    ...CHARACTERS.map((text) => ({ type: 'text', text }) as const),
+    ...['alt-v', 'alt-<', 'alt->', 'alt-n', 'alt-F'].map(
+      (name) => ({ type: 'key', name }) as const,
+    ),
+  ];
+  const ENTER: Key = { type: 'key', name: 'enter' };
+  const textKeys = (letters: string): readonly Key[] =>
+    [...letters].map((text) => ({ type: 'text', text }));
+
+  /** Runs only the reducer, so that hundreds of sequences can begin at the same state. */
+  function findHarm(start: State, keys: readonly Key[], gapMs: number): string | null {
+    let state = start;
+    const effects: Effect[] = [];
+    const take = (message: Message): void => {
+      const step = update(state, message);
+      state = step.state;
+      effects.push(...step.effects);
+    };
+    const pauseUntil = (end: number): void => {
+      for (let now = typingDueAt(state); now !== null && now <= end; now = typingDueAt(state)) {
+        take({ type: 'typing-pause', now, wall: state.wall });
+      }
+    };
+
+    for (const key of keys) {
+      const now = state.now + gapMs;
+      pauseUntil(now);
+      take({ type: 'key', key, now, wall: state.wall });
+    }
+    pauseUntil(Number.POSITIVE_INFINITY);
+
+    const isOnPage = [start.overlay?.type, 'help'].includes(state.overlay?.type);
+    const changes = effects.some((effect) => isFinal(effect));
+    if (isOnPage && !changes) return null;
+    return keys.map((key) => (key.type === 'key' ? key.name : key.text)).join(' ');
+  }
+
+  it.each(PAGES)('do not leave %s in sequences of two and three keys', async (name, keys) => {
+    const { state } = await open([OLD, NEW], keys, faulty);
+    const firsts = name.includes('preview') ? ALL_KEYS : [...ALL_KEYS, ENTER];
+    const sequences = firsts.flatMap((first) => [
+      ...[...textKeys('3 %<?zmk'), firsts.at(-1) ?? first].map((second) => [first, second]),
+      ...['fk', '0%'].map((rest) => [first, ...textKeys(rest)]),
+    ]);
+
+    for (const gapMs of [150, 1_100]) {
+      expect(sequences.flatMap((each) => findHarm(state, each, gapMs) ?? [])).toEqual([]);
+    }
+  });
+
+  it.each([[OPEN_KEY], [[':', 'help', 'enter']]])(
+    'scroll a row at Enter after %j',
+    async (keys) => {
+      const session = await open([OLD], keys);
+      expect(await pressSlowly(session, 'enter')).toContain('lines 2..');
+    },
+  );
+
+  it.each(PAGES)('say that Esc closes %s if they do nothing', async (_, keys) => {
+    const session = await open([OLD, NEW], keys);
+    expect(await pressSlowly(session, '3')).toContain('3 does nothing here. Esc closes the page.');
+  });
+
+  it.each([...PAGES, ['the undo of a deletion', ['4', 'x', 'y', 'U']] as const])(
+    'take a backward search and its Enter as text in %s',
+    async (_, keys) => {
+      const session = await open([OLD, NEW], keys);
+      const page = session.state.overlay?.type;
+      const { revision } = session.store.machine;
+      await pressSlowly(session, '?', ...'line', 'enter');
+      expect(session.state.overlay?.type).toBe(page);
+      expect(session.store.machine.revision).toBe(revision);
+    },
+  );
+
+  it('search backward from the bottom of the page, and n keeps the direction', async () => {
+    const session = await open([NEW], [...OPEN_KEY, 'G']);
+    expect(await session.press('?', 'changed', 'enter')).toContain('match 3 of 3');
+    expect(await pressSlowly(session, 'n')).toContain('match 2 of 3');
+    expect(await pressSlowly(session, 'N')).toContain('match 3 of 3');
+  });
+
+  it.each(PAGES)('are all that the help of %s lists, and it runs nothing', async (_, keys) => {
+    const session = await open([OLD, NEW], keys);
+    const page = session.state.overlay;
+    expect(session.text).toContain('H help');
+
+    const help = await pressSlowly(session, 'H');
+    expect(help).toMatch(/on this page[\s\S]*f b +Go a page down[\s\S]*Esc q +Close/);
+    expect(help).not.toMatch(/inject a fault|undo last fault/);
+
+    await pressSlowly(session, 'enter', 'enter', 'q');
+    expect(session.state.overlay).toBe(page);
+  });
+
   it('change nothing in a value of one line', async () =>
     expectNoChange(await open(['on'], OPEN_KEY, faulty)));
 
@@ -109,9 +225,8 @@ describe('the letters of less', () => {
     expect(placeOf(await turnWheel(session))).toBe(threeRowsDown);
   });
 
-  it('say how to reach the keys for faults, which work after a short answer', async () => {
+  it('leave the keys for faults to a short answer', async () => {
     const session = await open(['on'], OPEN_KEY, faulty);
-    expect(await pressSlowly(session, 'H')).toContain('Esc closes it');
     await pressSlowly(session, 'escape', ':', 'put a 1', 'enter', 'f');
     expect(session.state.overlay?.type).toBe('menu');
   });
@@ -129,8 +244,19 @@ describe('the letters of less', () => {
     expect(session.state.overlay?.type).toBe('menu');
   });
 
+  it.each([...'vne?H'])("leave %s to the user's key for the newer version", async (key) => {
+    const { keymap } = buildKeymap(new Map(Object.entries({ left: 'a', right: key })));
+    const session = await open([OLD, NEW], [...OPEN_KEY, 'a'], {
+      keymap,
+      size: { columns: 120, rows: 40 },
+    });
+    expect(session.text).toContain('VERSION 1 of 2');
+    expect(await pressSlowly(session, key)).toContain('VERSION 2 of 2');
+    expect(session.text.includes('v list')).toBe(key !== 'v');
+  });
+
   it('are in the help', async () => {
-    const session = await open([OLD], [...OPEN_KEY, '?'], { size: { columns: 120, rows: 40 } });
+    const session = await open([OLD], ['4', '?'], { size: { columns: 120, rows: 40 } });
     expect(session.text).toMatch(/in an open key[\s\S]*f b +turn the page[\s\S]*v +list versions/);
   });
 });
@@ -198,7 +324,7 @@ describe("the preview of the user's own edit", () => {
     expect(await pressSlowly(session, 'ctrl-g', 'ctrl-g')).toContain('change 3 of 3');
   });
 
-  it.each([...'njfqe '])('takes "%s" as a correction', async (letter) => {
+  it.each([...'njfqe?H '])('takes "%s" as a correction', async (letter) => {
     const session = await preview();
     await pressSlowly(session, letter, 'ctrl-s', 'enter');
     expect(session.store.rows.get('k')?.value).toBe(NEW + letter);

@@ -2,10 +2,19 @@
 
 import { measureTextWidth, sanitizeUntrustedText } from '../../base/text/cell-width.ts';
 import { activeBindings, OPEN } from '../actions/keys.ts';
+import { findHelpKey } from '../actions/page-help.ts';
 import { dim, type Row, span, textRow, truncateRow } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 import { type KeyBinding, keyFor, keyLabel } from '../input/keymap.ts';
-import { type Hint, homeOf, overlayOf, registry, type View, viewOf } from '../state/pane.ts';
+import {
+  type Hint,
+  homeOf,
+  isReading,
+  overlayOf,
+  registry,
+  type View,
+  viewOf,
+} from '../state/pane.ts';
 import { findPlayKey, hasNextStep, playback } from '../state/playback.ts';
 import { idleSearch } from '../state/search-field.ts';
 import type { State } from '../state/state.ts';
@@ -23,7 +32,9 @@ export function renderFooter(state: State, width: number, glyphs: Glyphs): Row {
   const overlay = overlayOf(state);
   if (overlay !== undefined && state.overlay !== null) {
     const note = overlay.footer?.(state.overlay) ?? null;
-    if (note === null) return renderHints(overlay.hints(state, state.overlay), [], width, glyphs);
+    const hasHelp = overlay.listKeys !== undefined && isReading(state);
+    const help: readonly Hint[] = hasHelp ? [[findHelpKey(state), 'help']] : [];
+    if (note === null) return renderHints(overlay.hints(state, state.overlay), help, width, glyphs);
     return textRow(
       ` ${sanitizeUntrustedText(note.text, width)}`,
       note.severity === 'info' ? 'dim' : NOTICE_STYLES[note.severity],

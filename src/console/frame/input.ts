@@ -3,12 +3,13 @@
 import { isEditingKey, type LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
 import { askToQuit } from '../actions/commands.ts';
 import { intercepted, perform } from '../actions/keys.ts';
+import { ALT_KEYS_OF_LESS } from '../actions/pager.ts';
 import { sizeClass } from '../drawing/layout.ts';
 import { type ClickTarget, findClickTarget } from '../drawing/rows.ts';
 import { UTF8_GLYPHS } from '../drawing/theme.ts';
 import { keyName } from '../input/key-input.ts';
 import { emit } from '../state/messages.ts';
-import { isInField, overlayOf, registry, show, viewOf } from '../state/pane.ts';
+import { isInField, isReading, overlayOf, registry, show, viewOf } from '../state/pane.ts';
 import { idleSearch } from '../state/search-field.ts';
 import { closed, type State } from '../state/state.ts';
 import { strokes } from '../state/strokes.ts';
@@ -25,6 +26,7 @@ export function takeKey(state: State, key: LineEditorInputEvent): State {
   if (text === undefined) return takeOneKey(state, key);
   const name = `alt-${text.toLowerCase()}`;
   if (hasFunction(state, name)) return takeOneKey(state, { type: 'key', name });
+  if (isReading(state) && ALT_KEYS_OF_LESS.includes(text)) return takeOneKey(state, key);
   return takeOneKey(takeOneKey(state, { type: 'key', name: 'escape' }), { type: 'text', text });
 }
 

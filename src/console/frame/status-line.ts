@@ -23,7 +23,7 @@ import type { Glyphs } from '../drawing/theme.ts';
 import { keyFor } from '../input/keymap.ts';
 import { describeWayOut, findingsOf, healthOf, problemsOf } from '../state/diagnosis.ts';
 import { shownOutage } from '../state/outage-reports.ts';
-import { isInField, overlayOf, viewOf } from '../state/pane.ts';
+import { isInField, isReading, overlayOf, viewOf } from '../state/pane.ts';
 import type { Moment } from '../state/recording-navigator.ts';
 import { idleSearch } from '../state/search-field.ts';
 import type { Severity, State } from '../state/state.ts';
@@ -52,7 +52,11 @@ export function renderStatusLine(state: State, width: number, glyphs: Glyphs, wa
   if (word.get(state).held.length > 0 && !(own && needsInput)) {
     return waitingRow(state, width, glyphs);
   }
-  return own || truncateRow(noticeRow(state, width, glyphs, wall), width, glyphs.ellipsis);
+  const hasNotice = state.flash !== null && isReading(state);
+  return (
+    (!hasNotice && own) ||
+    truncateRow(noticeRow(state, width, glyphs, wall), width, glyphs.ellipsis)
+  );
 }
 
 /** Stands in for the notice of an effect that has not begun. */

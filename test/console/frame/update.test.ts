@@ -163,12 +163,12 @@ describe('answers of commands', () => {
     ).toBeNull();
   });
 
-  it('give way to another view, the prompt and the help', () => {
+  it('give way to the next view, the prompt and the help', () => {
     const open = answer({ lines: [long], exit: 4 });
-    expect(press(open, ['3']).state).toMatchObject({ overlay: null, view: 'links' });
+    expect(press(open, ['tab']).state).toMatchObject({ overlay: null, view: 'log' });
     expect(press(open, [':']).state.overlay?.type).toBe('command');
-    expect(press(open, ['?']).state.overlay?.type).toBe('help');
-    expect(press(open, ['j']).state.overlay?.type).toBe('output');
+    expect(press(open, ['H']).state.overlay?.type).toBe('help');
+    expect(press(open, ['3']).state.overlay?.type).toBe('output');
   });
 
   it('keep the remark under a longer answer', () => {

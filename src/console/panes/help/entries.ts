@@ -6,7 +6,7 @@ import { listAvailableCommands } from '../../../ops/commands/registry.ts';
 import { openCommandLine } from '../../actions/commands.ts';
 import { activeBindings, perform } from '../../actions/keys.ts';
 import { keyLabel } from '../../input/keymap.ts';
-import { type HelpEntry, KEY_GROUPS, registry } from '../../state/pane.ts';
+import { type HelpEntry, KEY_GROUPS, type PageKey, registry } from '../../state/pane.ts';
 import { notify, type State } from '../../state/state.ts';
 
 /** If the keys of an action are longer together, the cheat sheet shows only the first. */
@@ -77,6 +77,11 @@ export function listHelp(state: State, filter: string, palette = false): readonl
   const isPhrase = (entry: HelpEntry): number => Number(textOf(entry).includes(wanted));
   return found.toSorted((a, b) => isPhrase(b) - isPhrase(a));
 }
+
+export const listPageHelp = (keys: readonly PageKey[], filter: string): readonly HelpEntry[] =>
+  keys
+    .filter((texts) => texts.join(' ').toLowerCase().includes(filter.trim().toLowerCase()))
+    .map(([left, right]) => ({ group: 'on this page', left, right, run: (state) => state }));
 
 /**
  * Returns the entries that match the typed text, the best first. Matches in the name come before

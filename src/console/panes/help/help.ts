@@ -12,6 +12,7 @@ import {
 import { editAtEnd } from '../../../ops/shell/line-editor.ts';
 import { bind } from '../../actions/keys.ts';
 import { moveHint, pageKey } from '../../actions/list.ts';
+import { SEARCH_KEYS, scrollByKey } from '../../actions/pager.ts';
 import { type Area, clampIndex, scrollTop } from '../../drawing/layout.ts';
 import { panelTitle, paragraph } from '../../drawing/panel.ts';
 import {
@@ -27,10 +28,16 @@ import {
 import { type Glyphs, UTF8_GLYPHS } from '../../drawing/theme.ts';
 import { keyName } from '../../input/key-input.ts';
 import { keyFor } from '../../input/keymap.ts';
-import { type HelpEntry, type List, type Overlay, viewArea } from '../../state/pane.ts';
-import { closed, type State, withOverlay } from '../../state/state.ts';
+import {
+  type HelpEntry,
+  type List,
+  type Overlay,
+  type PageKey,
+  viewArea,
+} from '../../state/pane.ts';
+import { closed, type OverlayState, type State, withOverlay } from '../../state/state.ts';
 import { textBeforeCursor } from '../../widgets/prompt.ts';
-import { listHelp } from './entries.ts';
+import { listHelp, listPageHelp } from './entries.ts';
 import {
   drawPage,
   entriesOf,
@@ -45,6 +52,11 @@ import {
 interface Help {
   readonly type: 'help';
   readonly palette: boolean;
+  /** For the help of a page of text. It lists only the keys of that page, and runs none of them. */
+  readonly page: {
+    readonly overlay: OverlayState | null;
+    readonly keys: readonly PageKey[];
+  } | null;
   readonly filter: string;
   readonly filtering: boolean;
   readonly cursor: number;
@@ -58,8 +70,11 @@ const SHEET_MOVES = ['left', 'right', 'page-up', 'page-down'];
 
 const idOf = ({ group, left, right }: HelpEntry): string => `${group} ${left} ${right}`;
 
+const listEntries = (state: State, { page, filter, palette }: Help): readonly HelpEntry[] =>
+  page === null ? listHelp(state, filter, palette) : listPageHelp(page.keys, filter);
+
 function select(state: State, own: Help, cursor = 0): State {
-  const entry = listHelp(state, own.filter, own.palette)[cursor];
+  const entry = listEntries(state, own)[cursor];
   return withOverlay(state, { ...own, cursor, entryId: entry === undefined ? null : idOf(entry) });
 }
 
@@ -70,10 +85,11 @@ function findCursor(entries: readonly HelpEntry[], { cursor, entryId }: Help): n
   return found >= 0 ? found : clampIndex(cursor, ids.length);
 }
 
-const open = (state: State, palette = false): State =>
+const open = (state: State, palette = false, page: Help['page'] = null): State =>
   select(state, {
     type: 'help',
     palette,
+    page,
     filter: '',
     filtering: palette,
     cursor: 0,
@@ -81,7 +97,7 @@ const open = (state: State, palette = false): State =>
   });
 
 function list(state: State, own: Help): List {
-  const entries = listHelp(state, own.filter, own.palette);
+  const entries = listEntries(state, own);
   return {
     cursor: findCursor(entries, own),
     count: entries.length,
@@ -95,7 +111,9 @@ export const helpPage: Overlay<Help> = {
   type: 'help',
   kind: 'menu',
   isField: ({ filtering }) => filtering,
+  isReading: ({ page, filtering }) => page !== null && !filtering,
   isFull: true,
+  opens: { pageHelp: (state, { keys }) => open(state, false, { overlay: state.overlay, keys }) },
   globalKeys: [
     {
       ...bind(
@@ -126,8 +144,12 @@ export const helpPage: Overlay<Help> = {
   list,
   onKey: (state, own, key) => {
     const name = keyName(key);
+    if (own.page !== null) {
+      const next = onPageHelpKey(state, own, name ?? '');
+      if (next !== null) return next;
+    }
     if (name === 'enter') {
-      const entries = listHelp(state, own.filter, own.palette);
+      const entries = listEntries(state, own);
       return entries[findCursor(entries, own)]?.run(closed(state)) ?? closed(state);
     }
     if (name === 'escape' || (!own.filtering && (name === 'q' || name === '?'))) {
@@ -142,16 +164,33 @@ export const helpPage: Overlay<Help> = {
 
     return select(state, { ...own, filter });
   },
-  hints: (state) => [['Enter', 'run'], ['/', 'filter'], moveHint(state), ['Esc', 'close']],
+  hints: (state, { page }) =>
+    page === null
+      ? [['Enter', 'run'], ['/', 'filter'], moveHint(state), ['Esc', 'close']]
+      : [['/', 'filter'], moveHint(state), ['Esc', 'back to the page']],
 };
+
+/** Null if the key belongs to the filter that is being typed. */
+function onPageHelpKey(state: State, own: Help, name: string): State | null {
+  if (name === 'enter') return withOverlay(state, { ...own, filtering: false });
+  if (name === 'escape' || (name === 'q' && !own.filtering)) {
+    return own.filter === '' && !own.filtering
+      ? { ...state, overlay: own.page?.overlay ?? null }
+      : open(state, false, own.page);
+  }
+  if (own.filtering) return null;
+  if (SEARCH_KEYS.has(name)) return withOverlay(state, { ...own, filtering: true });
+
+  return scrollByKey(state, list(state, own), name) ?? state;
+}
 
 /** `room` is the height of a page. Below it are a rule and the sentence of the selected key. */
 function planSheet(
   entries: readonly HelpEntry[],
-  { palette, filter }: Help,
+  { palette, filter, page }: Help,
   { width, height }: Area,
 ): { readonly pages: readonly Page[]; readonly room: number } {
-  if (palette || filter.trim() !== '') return { pages: [], room: 0 };
+  if (palette || page !== null || filter.trim() !== '') return { pages: [], room: 0 };
   const keys = entries.slice(
     0,
     entries.findIndex(({ short }) => short === undefined),
@@ -171,7 +210,7 @@ function moveInSheet(state: State, own: Help, name: string): State | null {
   const move = binding?.action ?? (name === 'space' ? 'page-down' : name);
   if (!SHEET_MOVES.includes(move)) return null;
 
-  const entries = listHelp(state, own.filter, own.palette);
+  const entries = listEntries(state, own);
   const cursor = findCursor(entries, own);
   const { pages } = planSheet(entries, own, viewArea(state));
   const shown = pages.map((page) => entriesOf(page.flat()));
@@ -263,7 +302,7 @@ function drawEntries(
   { width, height }: Area,
   glyphs: Glyphs,
 ): readonly Row[] {
-  const entries = listHelp(state, overlay.filter, overlay.palette);
+  const entries = listEntries(state, overlay);
   const cursor = findCursor(entries, overlay);
   const selected = entries[cursor];
   if (entries.length === 0) return [textRow(' Nothing matches.', 'dim')];
@@ -311,8 +350,7 @@ function helpView(state: State, overlay: Help, area: Area, glyphs: Glyphs): read
     : [
         span('/', 'key'),
         dim(' filter  '),
-        span('Enter', 'key'),
-        dim(' run  '),
+        ...(overlay.page === null ? [span('Enter', 'key'), dim(' run  ')] : []),
         span('Esc', 'key'),
         dim(' close'),
       ];

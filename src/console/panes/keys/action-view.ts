@@ -222,8 +222,8 @@ export function renderActionLine(action: KeyAction, width: number, glyphs: Glyph
   return textRow(` ${texts[stage]}`, 'dim');
 }
 
-export function listActionHints(state: State, action: KeyAction): readonly Hint[] {
-  const cancel: Hint = ['Esc', 'cancel'];
+/** The keys that answer a plan. */
+export function listChoices(action: KeyAction): readonly Hint[] {
   const override = countOverwrites(action) > 0 ? 'and overwrite' : 'anyway';
   const accept: Hint = needsOverride(action)
     ? ['O', `${action.verb} ${override}`]
@@ -239,8 +239,13 @@ export function listActionHints(state: State, action: KeyAction): readonly Hint[
     : [];
 
   const exportFirst: readonly Hint[] = action.revertProblem === null ? [] : [['X', 'export first']];
+  return [...(action.run.pending.length === 0 ? [] : [accept]), ...exportFirst, ...leases];
+}
+
+export function listActionHints(state: State, action: KeyAction): readonly Hint[] {
+  const cancel: Hint = ['Esc', 'cancel'];
   const finish: readonly Hint[] = action.run.stop === null ? [] : [['Enter', 'preview the rest']];
-  const choices = [...(action.run.pending.length === 0 ? [] : [accept]), ...exportFirst, ...leases];
+  const choices = listChoices(action);
   const scroll: Hint = ['Up Down', 'scroll'];
   const reading = readRevertedValue(state.size, action);
   if (reading !== null) {

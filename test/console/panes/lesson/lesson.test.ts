@@ -188,6 +188,7 @@ describe('the keys of a lesson', () => {
     const help = {
       type: 'help',
       palette: false,
+      page: null,
       filter: '',
       filtering: false,
       cursor: at,
