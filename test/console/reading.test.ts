@@ -285,6 +285,19 @@ describe('the changes', () => {
     expect(session.store.rows.get('k')?.value).toBe(OLD);
   });
 
+  it('are only those of the stored lines if one value is invalid JSON', async () => {
+    const valid = '{\n    "a": "\\u00e9",\n    "b": 2\n}\n';
+    for (const invalid of [valid.replace(',', ''), valid.replace('}', ')')]) {
+      for (const values of [
+        [valid, invalid],
+        [invalid, valid],
+      ]) {
+        const { text } = await open(values, OPEN_KEY);
+        expect(text.match(/^│[-+] /gm)).toEqual(['│- ', '│+ ']);
+      }
+    }
+  });
+
   it('are searched from the folded page that is shown', async () => {
     const session = await open([OLD, NEW], [...RESTORE, 'G']);
     expect(await session.press('/', 'changed', 'enter')).toContain('match 2 of 3');
