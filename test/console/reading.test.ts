@@ -285,6 +285,12 @@ describe('the changes', () => {
     expect(session.store.rows.get('k')?.value).toBe(OLD);
   });
 
+  it.each([80, 120, 200])('have a legend in a restore at %i columns', async (columns) => {
+    const { text } = await open([OLD, NEW], RESTORE, { size: { columns, rows: 24 } });
+    expect(text).toMatch(/- stored {2}\+ after the restore[\s\S]*lines 1\.\..*change 1 of 3/);
+    expect(text).toContain('Nothing is changed yet');
+  });
+
   it('are only those of the stored lines if one value is invalid JSON', async () => {
     const valid = '{\n    "a": "\\u00e9",\n    "b": 2\n}\n';
     for (const invalid of [valid.replace(',', ''), valid.replace('}', ')')]) {
