@@ -6,10 +6,6 @@ import { notify, type State } from '../state/state.ts';
 import { ownActionOf } from './keys.ts';
 import { moveHint } from './list.ts';
 
-/** `?` searches on a page, so the help has the key that it has in less. */
-export const findHelpKey = (state: State): string =>
-  ownActionOf(state, 'H') === undefined ? 'H' : 'F1';
-
 /** Null unless a page of text is open. */
 export function openPageHelp(state: State): State | null {
   const own = state.overlay && overlayOf(state)?.listKeys?.(state, state.overlay);

@@ -2,7 +2,6 @@
 
 import { measureTextWidth, sanitizeUntrustedText } from '../../base/text/cell-width.ts';
 import { activeBindings, OPEN } from '../actions/keys.ts';
-import { findHelpKey } from '../actions/page-help.ts';
 import { dim, type Row, span, textRow, truncateRow } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 import { type KeyBinding, keyFor, keyLabel } from '../input/keymap.ts';
@@ -32,8 +31,9 @@ export function renderFooter(state: State, width: number, glyphs: Glyphs): Row {
   const overlay = overlayOf(state);
   if (overlay !== undefined && state.overlay !== null) {
     const note = overlay.footer?.(state.overlay) ?? null;
+    // On a page, `?` searches.
     const hasHelp = overlay.listKeys !== undefined && isReading(state);
-    const help: readonly Hint[] = hasHelp ? [[findHelpKey(state), 'help']] : [];
+    const help: readonly Hint[] = hasHelp ? [['F1', 'help']] : [];
     if (note === null) return renderHints(overlay.hints(state, state.overlay), help, width, glyphs);
     return textRow(
       ` ${sanitizeUntrustedText(note.text, width)}`,

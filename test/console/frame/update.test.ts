@@ -163,11 +163,10 @@ describe('answers of commands', () => {
     ).toBeNull();
   });
 
-  it('give way to the next view, the prompt and the help', () => {
+  it('give way to the next view and the prompt', () => {
     const open = answer({ lines: [long], exit: 4 });
     expect(press(open, ['tab']).state).toMatchObject({ overlay: null, view: 'log' });
     expect(press(open, [':']).state.overlay?.type).toBe('command');
-    expect(press(open, ['H']).state.overlay?.type).toBe('help');
     expect(press(open, ['3']).state.overlay?.type).toBe('output');
   });
 
