@@ -1,5 +1,7 @@
 /** The rig for nodes with real sockets and files inside the test's own process. */
-import { appendFileSync } from 'node:fs';
+
+import { appendFileSync, existsSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { Writable } from 'node:stream';
 import { loadNodeConfig } from '../../src/store/node/config/load-config.ts';
 import type { NodeHost } from '../../src/store/node/host.ts';
@@ -20,7 +22,11 @@ interface NodeFiles {
 
 function logTo(file: string): Pick<NodeHost, 'createLogger'> {
   const log = new Writable({
-    write: (line, _encoding, done) => done(void appendFileSync(file, line, { mode: 0o600 })),
+    write: (line, _encoding, done) => {
+      // A stopped node may log a last line after its test has removed the folder.
+      if (existsSync(dirname(file))) appendFileSync(file, line, { mode: 0o600 });
+      done();
+    },
   });
   return { createLogger: (node) => createNodeLogger(node, log) };
 }
