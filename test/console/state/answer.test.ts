@@ -119,7 +119,7 @@ it.each(['2', 'tab', '?', 'enter'])('drops a success after %s, but keeps an erro
   expect(await success.press(':put color blue', 'enter', 'down')).toContain('› put color blue');
   expect(await success.press(key)).not.toContain('› put');
   expect(await success.press('escape', '8')).toMatch(/put color blue.*\n.*OK/);
-  expect(await error.press(':get a --bogus', 'enter', key)).toContain('› get a');
+  expect(await error.press(':get a --rev 999', 'enter', key)).toContain('› get a');
 });
 
 it('drops a success after a click on a tab', async () => {
