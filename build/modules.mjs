@@ -7,14 +7,17 @@ import { inDist } from './dist.mjs';
 import { notingPackages } from './notices.mjs';
 
 const SEED_THREAD = 'lab/commands/seed-thread.js';
+const YAML_THREAD = 'ops/transfer/formats/yaml-thread.js';
+const HOME_GUARD = 'cli/testing/home-guard.js';
+/**
+ * These need neither line numbers nor the names of local variables. A failed seed can be repeated
+ * without its thread, the thread for YAML is almost only its package, and the guard of a test's
+ * home prints to no terminal.
+ */
+const MINIFIED = [SEED_THREAD, YAML_THREAD, HOME_GUARD];
 
 /** The threads and processes that the program starts by their file names. */
-const ENTRIES = [
-  SEED_THREAD,
-  'ops/cluster/watch/check-thread.js',
-  'ops/transfer/formats/yaml-thread.js',
-  'cli/testing/home-guard.js',
-];
+const ENTRIES = [SEED_THREAD, 'ops/cluster/watch/check-thread.js', YAML_THREAD, HOME_GUARD];
 
 /**
  * Ink and its layout engine have a top-level await, so they cannot be scripts. This module exports
@@ -55,9 +58,7 @@ for (const file of ENTRIES) {
     // This module finds the package by its own location, so it cannot move into a deeper folder.
     external: /\/base\/package-files\.js$/,
     treeshake: { moduleSideEffects: 'no-external' },
-    // This thread is a second copy of the store. It needs neither line numbers nor the names of
-    // local variables, since a failed seed can be repeated without it.
-    minify: file === SEED_THREAD ? { compress: false, mangle: { toplevel: false } } : undefined,
+    minify: MINIFIED.includes(file) ? { compress: false, mangle: { toplevel: false } } : undefined,
   });
 }
 
