@@ -59,11 +59,18 @@ export class MembershipHistory {
   /**
    * Whether the member configuration at `index` is certain, because the log or a snapshot contains
    * it. The one with which the node was started may name later members. It is only certain if the
-   * members have never changed, a leader works with it, and this node, `led`, has a vote in it.
+   * log shows no other founders, the cluster has a leader, and this node, `led`, has a vote in it.
    */
   isProven(index: LogIndex, led: NodeId | null): boolean {
     const { configuration, from } = this.#inForceAt(index);
-    return from > 0 || (this.#history.length === 1 && led !== null && isVoter(configuration, led));
+    if (from > 0) return true;
+    if (led === null || !isVoter(configuration, led)) return false;
+
+    const { voters } = this.committedList(index);
+    return (
+      voters.length === configuration.voters.length &&
+      voters.every((id) => configuration.voters.includes(id))
+    );
   }
 
   /**

@@ -102,7 +102,7 @@ describe('the history of configurations', () => {
     ]);
   });
 
-  it('trusts the initial one only in a voter that has a leader, and only if the members have never changed', () => {
+  it('trusts the initial one only in a voter that has a leader, and only if the log shows no other founders', () => {
     const unchanged = new MembershipHistory(configuration('a'), []);
     expect([A, B, null].map((led) => unchanged.isProven(asLogIndex(2), led))).toEqual([
       true,
@@ -112,6 +112,21 @@ describe('the history of configurations', () => {
     expect([history().isProven(asLogIndex(2), A), history().isProven(asLogIndex(3), null)]).toEqual(
       [false, true],
     );
+  });
+
+  it.each([
+    ['adds a learner', { ...configuration('b', 'a'), learners: ['c'] }],
+    ['removes a voter', { ...configuration('a'), outgoing: ['a', 'b'] }],
+  ])('trusts the initial one before a first change that %s, if that starts from it', (_, first) => {
+    const isProven = (started: MembershipConfiguration, led = A as typeof A | null): boolean =>
+      new MembershipHistory(started, [entry(3, JSON.stringify(first))]).isProven(
+        asLogIndex(2),
+        led,
+      );
+
+    expect(isProven(configuration('a', 'b'))).toBe(true);
+    expect(isProven(configuration('a', 'b'), null)).toBe(false);
+    for (const voters of ['a', 'ac', 'abc']) expect(isProven(configuration(...voters))).toBe(false);
   });
 
   it('begins at a snapshot, whatever the log has before it or loses after it', () => {
