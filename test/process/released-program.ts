@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 
 const FIRST_RELEASE = 'c33900a';
-export const PREVIOUS_RELEASE = '18d239af';
+export const PREVIOUS_RELEASE = 'cb6de2b3';
 const REPOSITORY = resolve(import.meta.dirname, '../..');
 
 /**
