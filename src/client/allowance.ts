@@ -8,8 +8,9 @@ export const ALLOWED_CALLS = LIMITS.proposalQueue + WINDOW;
 export type CallKind = 'read' | 'write' | 'update';
 
 /**
- * For how long a full lane admits further calls, as far as the heap holds them. This is enough for a burst, but stops a server
- * whose waiting requests would fill the heap. Writes get no such time, since they hold values.
+ * For how long a full lane admits further calls, unless the heap is nearly full. This is enough for
+ * a burst, but stops a server under lasting overload. Writes get no such time, since they hold
+ * values.
  */
 const GRACE_MS: Readonly<Record<CallKind, number>> = {
   read: LIMITS.requestDeadlineMs,
@@ -37,7 +38,7 @@ export class Allowance {
   admits(bytes: number): boolean {
     const { callMemory, clock } = this.#runtime;
     if (this.#count < this.#calls || callMemory.hasRoomFor(bytes)) return true;
-    return clock.now() - this.#filledAt < this.#graceMs && !callMemory.wouldFillHeap(this.#count);
+    return clock.now() - this.#filledAt < this.#graceMs && !callMemory.isHeapNearlyFull();
   }
 
   take(bytes: number): void {

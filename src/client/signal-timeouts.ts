@@ -1,3 +1,4 @@
+import type { Clock } from '../base/clock.ts';
 import { LIMITS } from '../base/limits.ts';
 import type { ClientDeadline } from './deadline.ts';
 
@@ -9,13 +10,15 @@ const TOLERANCE = 0.9;
 /**
  * Learns after how long the signals of a backlog's calls time out, which an `AbortSignal` does not
  * tell. It assumes nothing if calls with a signal have waited longer and succeeded, and nothing
- * about a burst. The backlog reports each wait, success and failure, and when it has become empty.
+ * about a burst. The backlog reports each call, success and failure, and when it has become empty.
  */
 export class SignalTimeouts {
-  /** When a call has first waited with each signal. A signal of the whole program is soon old. */
+  /** When each signal has first come with a call. A signal of the whole program is soon old. */
   readonly #firstSeenAt = new WeakMap<AbortSignal, number>();
   #timeoutMs = 0;
   #count = 0;
+  /** How many of those calls had a `deadlineMs` too. */
+  #countWithDeadline = 0;
   #longestSuccessfulWaitMs = 0;
   #failedAt = Number.NEGATIVE_INFINITY;
 
@@ -23,8 +26,9 @@ export class SignalTimeouts {
     return this.#count >= MIN_TIMEOUTS && this.#fitsSuccesses(this.#timeoutMs);
   }
 
-  noteWait({ signal }: ClientDeadline, now: number): void {
-    if (signal !== null && !this.#firstSeenAt.has(signal)) this.#firstSeenAt.set(signal, now);
+  noteCall({ signal }: ClientDeadline, clock: Clock): void {
+    if (signal === null || this.#firstSeenAt.has(signal)) return;
+    this.#firstSeenAt.set(signal, clock.now());
   }
 
   noteSuccess({ isInBurst, signal }: ClientDeadline, waitedMs: number): void {
@@ -43,6 +47,7 @@ export class SignalTimeouts {
     // A signal that many calls share counts once.
     this.#firstSeenAt.delete(signal);
     this.#count += 1;
+    if (deadline.source === 'call') this.#countWithDeadline += 1;
     this.#timeoutMs = ageMs;
   }
 
@@ -50,6 +55,7 @@ export class SignalTimeouts {
   noteEmpty(now: number): void {
     if (now - this.#failedAt < this.#timeoutMs) return;
     this.#count = 0;
+    this.#countWithDeadline = 0;
     this.#longestSuccessfulWaitMs = 0;
   }
 
@@ -58,6 +64,9 @@ export class SignalTimeouts {
    * of another kind. The built-in deadline caps the time, since it runs too while no call succeeds.
    */
   isRunningOut(deadline: ClientDeadline, now: number): boolean {
+    // Beside a call's own deadline, a signal usually serves to cancel it.
+    if (deadline.source === 'call' && this.#countWithDeadline < MIN_TIMEOUTS) return false;
+
     const ageMs = this.areKnown ? this.#ageOf(deadline, now) : null;
     if (ageMs === null || TOLERANCE * ageMs > this.#timeoutMs) return false;
     return 2 * ageMs > Math.min(this.#timeoutMs, LIMITS.requestDeadlineMs);

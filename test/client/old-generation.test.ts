@@ -9,3 +9,8 @@ it.each([
 ])("takes the options '%s' for an old generation of %d MiB", (options, mebibytes) => {
   expect(findOldGenerationBytes(256 * 2 ** 20, options)).toBe(mebibytes * 2 ** 20);
 });
+
+it("takes the limit of a worker thread, unless Node's options have one", () => {
+  expect(findOldGenerationBytes(256 * 2 ** 20, '', 64)).toBe(64 * 2 ** 20);
+  expect(findOldGenerationBytes(256 * 2 ** 20, '--max-old-space-size=96', 64)).toBe(96 * 2 ** 20);
+});

@@ -40,13 +40,16 @@ describe('a server', () => {
     expect(new Set(await settle(gets))).toEqual(ALL_OK);
   });
 
-  it('keeps most of its throughput under overload if each put has a timeout signal', async () => {
+  it.each([
+    ['a timeout signal', {}],
+    ['a timeout signal and a generous deadline', { deadlineMs: 60_000 }],
+  ])('keeps most of its throughput under overload if each put has %s', async (_, options) => {
     const { kv } = connect(slow(50), { maxRunningCalls: 8, sessionWindow: 4 });
     const shutdown = new AbortController().signal;
     const patient: Promise<string>[] = [];
     const puts = await offer(200, 50, 8, (id) => {
       if (id % 80 === 0) patient.push(outcomeOf(kv.put(`p${id}`, '', { signal: shutdown })));
-      return outcomeOf(kv.put(`k${id}`, '', { signal: timeoutSignal(1_000) }));
+      return outcomeOf(kv.put(`k${id}`, '', { ...options, signal: timeoutSignal(1_000) }));
     });
 
     // The cluster completes four of the eight puts of each step.
@@ -88,6 +91,33 @@ describe('a server', () => {
     });
   });
 
+  it.each([
+    [
+      'have their own deadline',
+      () => ({ deadlineMs: 60_000, signal: new AbortController().signal }),
+    ],
+    ['share a signal that is older than the outage', (signal: AbortSignal) => ({ signal })],
+  ])('completes writes that %s, while an outage makes others time out', async (_, optionsWith) => {
+    let outage: Promise<unknown> = Promise.resolve();
+    const writes: Network = (serve, params) => outage.then(() => slow(10)(serve, params));
+    const { kv } = connect(writes, { maxRunningCalls: 8, sessionWindow: 4 });
+    const shutdown = new AbortController().signal;
+    await settle([kv.put('first', '', { signal: shutdown })]);
+    await vi.advanceTimersByTimeAsync(5_000);
+
+    outage = pause(2_000);
+    const patient: Promise<string>[] = [];
+    const impatient = await offer(60, 50, 8, (id) => {
+      if (id > 80 && id % 8 === 0) {
+        patient.push(kindOf(kv.put(`p${id}`, '', optionsWith(shutdown))));
+      }
+      return kindOf(kv.put(`k${id}`, '', { signal: timeoutSignal(1_500) }));
+    });
+
+    expect(await settle(impatient)).toContain('OVERLOADED');
+    expect(new Set(await settle(patient))).toEqual(ALL_OK);
+  });
+
   it('gets no error without a deadline or a signal, whatever its other calls have', async () => {
     const { kv } = connect(slow(50), { maxRunningCalls: 8, sessionWindow: 4 });
     const plain: Promise<string>[] = [];
@@ -121,15 +151,19 @@ describe('a program on a small heap', () => {
   });
 
   it('has reads refused before they could fill the heap', async () => {
+    let made = 0;
     const callMemory = new CallMemory(
       () => 0,
-      () => 20 * 2 ** 20,
+      () => made / 8_000,
     );
     const { kv } = connect(slow(1), { runtime: { ...REAL_RUNTIME, callMemory } }, silent);
-    const gets = times(8_000, (id) => kindOf(kv.get(`k${id}`)));
+    const gets = times(8_000, (id) => {
+      made += 1;
+      return kindOf(kv.get(`k${id}`));
+    });
 
     const kinds = await settle(gets);
-    expect([kinds[6_000], kinds.at(-1)]).toEqual(['NO_QUORUM', 'OVERLOADED']);
+    expect([kinds[4_700], kinds[4_900]]).toEqual(['NO_QUORUM', 'OVERLOADED']);
   });
 
   it('is served by a healthy cluster while another one is silent', async () => {

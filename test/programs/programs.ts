@@ -196,6 +196,26 @@ export const PROGRAMS: Readonly<Record<string, Program>> = {
     },
   },
 
+  'large-requests-while-the-nodes-hang': {
+    containerMiB: 512,
+    async run({ connect, freezeNodes }) {
+      const clients = await Promise.all([connect(PATIENT), connect(PATIENT)]);
+      const gets: Promise<unknown>[] = [];
+      const thawed = freezeNodes(5_000);
+      await offer(8_000, 5, (id) => {
+        // Each request of this server holds 8 kB while it waits.
+        const request = new Array(1_000).fill(id);
+        const get = clients[id % 2]?.get(`item/${id}`);
+        gets.push(Promise.resolve(get).then(() => request.length, ignore));
+      });
+      await thawed;
+
+      const succeeded = (await Promise.all(gets)).filter(Boolean).length;
+      assert(succeeded >= 10_000, `only ${succeeded} gets succeeded`);
+      return `${succeeded} gets succeeded, and the heap has held`;
+    },
+  },
+
   'polling-for-locks': {
     containerMiB: 2_048,
     async run({ connect }) {
