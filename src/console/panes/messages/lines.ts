@@ -104,22 +104,39 @@ function isFolded({ message, isRoutine, end }: MessageRow, isVirtual: boolean): 
   );
 }
 
+function isDecisive(row: TraceRow): boolean {
+  if (row.type !== 'message') {
+    return row.type === 'role' && (row.role === 'leader' || row.role === 'down');
+  }
+  return (
+    row.end?.type === 'received' && (row.message.kind === 'vote' || changesLog(row.end.verdict))
+  );
+}
+
+const isAppend = (row: TraceRow): boolean =>
+  row.type === 'message' && row.message.kind === 'append';
+
+const acknowledgesEntries = (row: TraceRow): boolean =>
+  row.type === 'message' &&
+  !row.isRoutine &&
+  row.end?.type === 'received' &&
+  row.end.verdict === 'matched';
+
 /**
  * The faults of a lesson cause a stream of retries. It would bury the messages that changed a log
  * or decided an election.
  */
 const listDecisiveRows = memoize(
   [],
-  (_, rows: readonly TraceRow[], since: number): readonly TraceRow[] =>
-    rows.filter((row) => {
-      if (row.time < since) return false;
-      if (row.type !== 'message') {
-        return row.type === 'role' && (row.role === 'leader' || row.role === 'down');
-      }
-      return (
-        row.end?.type === 'received' && (row.message.kind === 'vote' || changesLog(row.end.verdict))
-      );
-    }),
+  (_, rows: readonly TraceRow[], since: number): readonly TraceRow[] => {
+    const recent = rows.filter(({ time }) => time >= since);
+    const decisive = recent.filter(isDecisive);
+    // No reply is decisive if the leader's own disk completes the majority. The requests would then
+    // look unanswered.
+    return decisive.every(isAppend)
+      ? recent.filter((row) => isDecisive(row) || acknowledgesEntries(row))
+      : decisive;
+  },
 );
 
 const NO_ROWS: readonly TraceRow[] = [];

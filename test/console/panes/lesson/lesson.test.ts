@@ -4,18 +4,21 @@
  */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { asLogIndex, asNodeId, asTerm } from '../../../../src/base/brand.ts';
 import { wrapMultilingualText } from '../../../../src/base/text/cell-width.ts';
 import { plainText, rowWidth } from '../../../../src/console/drawing/rows.ts';
 import { ASCII_GLYPHS, UTF8_GLYPHS } from '../../../../src/console/drawing/theme.ts';
 import { renderFrame } from '../../../../src/console/frame/frame.ts';
 import { listHelp } from '../../../../src/console/panes/help/entries.ts';
 import { lessonKeys } from '../../../../src/console/panes/lesson/keys.ts';
+import { listTraceLines } from '../../../../src/console/panes/messages/lines.ts';
 import type { State } from '../../../../src/console/state/state.ts';
 import { buildKeymap } from '../../../../src/console/terminal/key-preferences.ts';
 import { LESSONS } from '../../../../src/lab/lesson/lessons.ts';
 import type { LessonPage } from '../../../../src/lab/lesson/shown.ts';
 import type { LessonLanguage } from '../../../../src/lab/lesson/text.ts';
 import { VirtualEnvironment } from '../../../../src/lab/scenario/virtual-environment.ts';
+import { MessageLog } from '../../../../src/ops/cluster/trace/message-log.ts';
 import { consoleState, press, screenText, send } from '../../../support/console-state.ts';
 import { fakeClusterStatus, fakeFault } from '../../../support/fake-picture.ts';
 import { expectScreen } from '../../../support/golden.ts';
@@ -323,4 +326,26 @@ it('explains a wrong letter and takes the answer after it, but no answer from a 
   expect(screenText(press(asked, ['i']).state)).toContain('i does nothing here.');
   expect(answersOf('ib')).toEqual([{ type: 'lesson', input: { type: 'choose', choice: 1 } }]);
   expect(answersOf('save')).toEqual([]);
+});
+
+it('shows the replies to new entries, even if none of them completes the majority', () => {
+  const log = new MessageLog();
+  const [term, index] = [asTerm(1), asLogIndex(5)];
+  const receiver = {
+    role: 'leader',
+    term,
+    votedFor: null,
+    lastIndex: index,
+    lastTerm: term,
+    commitIndex: index,
+  };
+  for (const [time, matchIndex] of [4, 4, 5, 5].entries()) {
+    const fields = { term: 1, matchIndex };
+    const message = { kind: 'append-reply', from: asNodeId('n2'), to: asNodeId('n1'), fields };
+    log.add({ type: 'received', time, isElection: false, message, verdict: 'matched', receiver });
+  }
+
+  const shown = shownIn(consoleState(), { log: { first: 5, since: 1, entries: [] } });
+  const { state } = send(shown, { type: 'trace', trace: log.trace });
+  expect(listTraceLines(state)).toMatchObject([{ row: { time: 2 } }]);
 });
