@@ -78,14 +78,14 @@ const PAGES: readonly (readonly [string, readonly string[]])[] = [
 describe('the letters of less', () => {
   const faulty = { status: { ...fakeClusterStatus(3), faults: [fakeFault(1, 'isolate n3')] } };
 
-  async function expectNoChange(session: ConsoleSession): Promise<void> {
+  async function expectNoChange(session: ConsoleSession, others = OTHERS): Promise<void> {
     const page = session.state.overlay?.type;
     const { revision } = session.store.machine;
     const earlier = session.effects.length;
     expect(page).toBeDefined();
 
     // The pairs would be a partition and a kill. They are pressed slowly and then briskly.
-    await session.type([...FORWARD, ...BACK, ...OTHERS, ...'fbfk'], () => 1_100);
+    await session.type([...FORWARD, ...BACK, ...others, ...'fbfk'], () => 1_100);
     await session.type([...'fbfkud'], () => 150);
     expect(session.state.overlay?.type).toBe(page);
     expect(
@@ -210,7 +210,19 @@ describe('the letters of less', () => {
     const many = new ConsoleSession(faulty);
     for (const key of LINES) many.store.put({ key, value: 'v' });
     await pressSlowly(many, '4', 'a', 'x');
-    await expectNoChange(many);
+    await expectNoChange(
+      many,
+      OTHERS.filter((key) => key !== 'n'),
+    );
+  });
+
+  it('leave n to refuse a long list of keys', async () => {
+    const session = new ConsoleSession();
+    for (const key of LINES) session.store.put({ key, value: 'v' });
+    await pressSlowly(session, '4', 'a', 'x');
+    expect(session.state.overlay?.type).toBe('key-action');
+    await pressSlowly(session, 'n', 'enter');
+    expect(session.store.rows.size).toBe(LINES.length);
   });
 
   it.each(PAGES)('scroll %s, and so does the wheel', async (_, keys) => {
