@@ -1,14 +1,14 @@
 /** Runs the commands that the user enters, in their order: in the shell and at the prompt. */
 
 import { COMMAND_REGISTRY, findCommand } from '../../ops/commands/registry.ts';
-import { isComment, readCommands } from '../../ops/shell/command-reader.ts';
+import { readCommands } from '../../ops/shell/command-reader.ts';
 import { describeSkipped, stopsCommandList } from '../../ops/shell/pasted-text.ts';
 import { PASTE_PAUSE_MS } from '../../ops/shell/unbracketed-paste.ts';
 import { keyName } from '../input/key-input.ts';
 import { lastAnswer } from '../state/answer.ts';
 import { doubtfulEnd } from '../state/doubtful-end.ts';
+import { countCommands, type EnteredLine, enteredLines } from '../state/entered-lines.ts';
 import type { Message, Origin } from '../state/messages.ts';
-import { slot } from '../state/slot.ts';
 import { notify, type State, type TranscriptEntry } from '../state/state.ts';
 import { word } from '../state/word.ts';
 import { askToQuit, flashAnswer, runLine } from './commands.ts';
@@ -16,30 +16,14 @@ import { perform } from './keys.ts';
 
 /** Words that quit the console when they are typed as a command, as in vim, k9s and shells. */
 const QUIT_WORDS: readonly string[] = ['q', 'q!', 'wq', 'quit', 'exit'];
-/** These may run until the user stops them, so only their own list waits for them. */
-const ENDLESS_COMMANDS: readonly string[] = ['watch', 'lock', 'claim'];
-
-interface EnteredLine {
-  readonly line: string;
-  readonly where: Origin;
-  /** Whether it belongs to the same pasted list as the line before it. */
-  readonly continuesList: boolean;
-}
-
-/** The lines that wait for the transcript entry `running`, and the time of the last Enter. */
-const queue = slot<{
-  readonly waiting: readonly EnteredLine[];
-  readonly running: number | null;
-  readonly enteredAt: number;
-}>({ waiting: [], running: null, enteredAt: -Infinity });
 
 const findRunning = (state: State): TranscriptEntry | undefined =>
-  state.transcript.find(({ id }) => id === queue.get(state).running);
+  state.transcript.find(({ id }) => id === enteredLines.get(state).running);
 
 /** Whether the line that was entered last has failed; null until it has ended. */
 export function hasLastLineFailed(state: State): boolean | null {
   const result = findRunning(state)?.result;
-  if (result === null || queue.get(state).waiting.length > 0) return null;
+  if (result === null || enteredLines.get(state).waiting.length > 0) return null;
   return result === undefined || stopsCommandList(result.exit);
 }
 
@@ -60,12 +44,12 @@ export function submitLine(before: State, text: string, where: Origin): State {
 
   const isInDoubt = commands.at(-1)?.isEndInDoubt === true;
   const shown = isList ? perform(before, 'view-shell') : before;
-  const timed = queue.set(shown, { enteredAt: before.now });
+  const timed = enteredLines.set(shown, { enteredAt: before.now });
   const state = isInDoubt ? doubtfulEnd.reset(timed, { phase: 'holding' }) : timed;
 
-  const { waiting } = queue.get(state);
+  const { waiting } = enteredLines.get(state);
   const joinsQueue = mustWait(before, first.line) || (waiting.length > 0 && (isList || isInDoubt));
-  if (joinsQueue) return queue.set(state, { waiting: [...waiting, ...lines] });
+  if (joinsQueue) return enteredLines.set(state, { waiting: [...waiting, ...lines] });
   return waiting.length === 0 ? runFirst(state, lines) : start(state, first);
 }
 
@@ -74,7 +58,7 @@ export function submitLine(before: State, text: string, where: Origin): State {
  * line starts at once, since it may be the `heal` that an earlier one needs.
  */
 function mustWait(state: State, line: string): boolean {
-  const { waiting, enteredAt } = queue.get(state);
+  const { waiting, enteredAt } = enteredLines.get(state);
   const running = findRunning(state);
   const earlier = running?.result === null && !isEndless(running) ? [running, ...waiting] : waiting;
   // In virtual time, a command ends only while the user steps.
@@ -83,8 +67,8 @@ function mustWait(state: State, line: string): boolean {
   return changesKeys(line) && earlier.some((each) => changesKeys(each.line));
 }
 
-const isEndless = ({ line }: TranscriptEntry): boolean =>
-  ENDLESS_COMMANDS.includes(specOf(line)?.name ?? '');
+/** Only its own list waits for such a command. */
+const isEndless = ({ stage }: TranscriptEntry): boolean => stage?.type === 'endless';
 
 const specOf = (line: string): ReturnType<typeof findCommand> =>
   findCommand(/\S+/.exec(line)?.[0].toLowerCase() ?? '', COMMAND_REGISTRY);
@@ -96,19 +80,22 @@ function changesKeys(line: string): boolean {
 }
 
 function runFirst(state: State, [first, ...waiting]: readonly EnteredLine[]): State {
-  if (first === undefined) return queue.set(state, { waiting });
-  return start(queue.set(state, { waiting, running: state.nextId }), first);
+  if (first === undefined) return enteredLines.set(state, { waiting });
+  if (isQuit(first)) return askToQuit(enteredLines.reset(state));
+  return start(enteredLines.set(state, { waiting, running: state.nextId }), first);
 }
 
-const start = (state: State, { line, where }: EnteredLine): State =>
-  QUIT_WORDS.includes(line.trim()) ? askToQuit(queue.reset(state)) : runLine(state, line, where);
+const isQuit = ({ line }: EnteredLine): boolean => QUIT_WORDS.includes(line.trim());
+
+const start = (state: State, entered: EnteredLine): State =>
+  isQuit(entered) ? askToQuit(state) : runLine(state, entered.line, entered.where);
 
 /** Starts the next line once the one before it has ended. A failure skips the rest of its list. */
 export function continueEnteredLines(state: State, message: Message): State {
-  const { waiting } = queue.get(state);
+  const { waiting } = enteredLines.get(state);
   if (waiting.length === 0) return state;
   if (message.type === 'key' && keyName(message.key) === 'ctrl-c') {
-    return reportSkipped(queue.reset(state), waiting);
+    return reportSkipped(enteredLines.reset(state), waiting);
   }
 
   // An entry that begins within a word would be taken back with the word's shortcuts.
@@ -131,6 +118,6 @@ export function continueEnteredLines(state: State, message: Message): State {
 }
 
 function reportSkipped(state: State, lines: readonly EnteredLine[]): State {
-  const { length } = lines.filter(({ line }) => !isComment(line));
-  return length === 0 ? state : notify(state, describeSkipped(length), 'warn');
+  const count = countCommands(lines);
+  return count === 0 ? state : notify(state, describeSkipped(count), 'warn');
 }

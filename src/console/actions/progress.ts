@@ -1,7 +1,8 @@
 /** Says what a command that has no result yet is doing, and whether Ctrl-C stops it. */
 
-import { joinWithConjunction } from '../../base/text/wording.ts';
+import { formatCountWithNoun, joinWithConjunction } from '../../base/text/wording.ts';
 import { shownAnswer } from '../state/answer.ts';
+import { countWaitingCommands, enteredLines } from '../state/entered-lines.ts';
 import type { Message } from '../state/messages.ts';
 import { viewOf } from '../state/pane.ts';
 import { slot } from '../state/slot.ts';
@@ -23,7 +24,10 @@ const describeWait = (faults: readonly string[]): string =>
 export function describeProgress(state: State, entry: TranscriptEntry): string {
   const activity = entry.stage?.type === 'waiting' ? describeWait(entry.stage.faults) : 'running';
   // Ctrl-C first closes whatever is open.
-  return canStop(entry) && state.overlay === null ? `${activity}, Ctrl-C stops it` : activity;
+  const own = canStop(entry) && state.overlay === null ? `${activity}, Ctrl-C stops it` : activity;
+
+  const count = enteredLines.get(state).running === entry.id ? countWaitingCommands(state) : 0;
+  return count === 0 ? own : `${own}; ${formatCountWithNoun(count, 'more command')} will follow`;
 }
 
 /** The status line names the wait of a command that is not shown below the view or in the shell. */

@@ -393,7 +393,10 @@ export class EffectRunner {
       const result = await this.#runInOrder(id, {
         action,
         usesKeys,
-        run: () => runTypedLine(prepared.command, line, context),
+        run: () => {
+          if (prepared.command.isEndless === true) this.#reportStage(id, { type: 'endless' });
+          return runTypedLine(prepared.command, line, context);
+        },
       });
 
       batcher.flush();

@@ -2,7 +2,7 @@
 
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { THEME_NAMES, type ThemeName } from '../../ops/commands/command.ts';
-import { askToQuit } from '../actions/commands.ts';
+import { askToQuit, describeUnfinishedWork } from '../actions/commands.ts';
 import { bind, isPresent } from '../actions/keys.ts';
 import { canStop } from '../actions/progress.ts';
 import { returnToLive } from '../actions/travel.ts';
@@ -92,7 +92,8 @@ export function interrupt(state: State): State {
 /** It always asks, because other programs describe or delete with this key. */
 function askToDetach(state: State): State {
   const detail =
-    describeDrafts(state) ?? 'the nodes keep running with their data; only the recording is lost';
+    describeUnfinishedWork(state) ??
+    'the nodes keep running with their data; only the recording is lost';
   return show(state, 'confirm', {
     question: 'quit',
     detail,

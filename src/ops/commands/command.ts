@@ -333,6 +333,8 @@ export interface CommandSpec<F extends Flags = Flags> {
   readonly waitsForNodes?: boolean;
 
   readonly effect: Effect | ((args: CommandArgs<F>) => Effect);
+  /** Whether the call may run until the user stops it. */
+  readonly isEndless?: (args: CommandArgs<F>) => boolean;
   /**
    * Says what the call would affect, for the question before it. Resolves with null if it affects
    * nothing.

@@ -46,6 +46,7 @@ import { diagnoseFailure } from './remedy.ts';
 export interface PreparedCommand {
   readonly spec: CommandSpec | null;
   readonly effect: Effect;
+  readonly isEndless?: boolean;
   readonly action: ClusterAction | null;
   /** The predicted result of `action`. */
   readonly consequence: ActionConsequence | null;
@@ -133,7 +134,8 @@ export function prepareCommand(
       );
     }
   };
-  return { spec, effect, action, consequence, question, run };
+  const isEndless = spec.isEndless?.(args) ?? false;
+  return { spec, effect, isEndless, action, consequence, question, run };
 }
 
 interface ConfirmationRule {

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { ConsoleSession } from '../../support/console-session.ts';
 
 const toKeys = (lines: readonly string[]): readonly string[] =>
@@ -71,4 +71,42 @@ describe.each([
     expect(listRun(session)).toEqual(lines);
     expect(await read(session, 'k')).toBe('2');
   });
+});
+
+describe('a command that runs until Ctrl-C', () => {
+  it.each(['lease keep-alive ID', 'lease keepalive ID', 'lock job', 'elect job me'])(
+    'lets a write that is typed after "%s" run',
+    async (line) => {
+      const session = new ConsoleSession();
+      const lease = await session.driver.kv.grantLease(60_000);
+      await session.press('8', line.replace('ID', String(lease.id)), 'enter');
+      await session.pressApart(1_000, ['put k 1', 'enter']);
+
+      expect(session.state.transcript[0]?.result).toBeNull();
+      expect(await read(session, 'k')).toBe('1');
+      await session.press('ctrl-c');
+    },
+  );
+});
+
+describe('commands that wait for a slow write', () => {
+  async function enterThreeWrites(): Promise<ConsoleSession> {
+    const session = new ConsoleSession();
+    vi.spyOn(session.driver.kv, 'put').mockReturnValue(new Promise(() => {}));
+    await session.press('8', 'put a 1', 'enter', 'put b 2', 'enter', 'put c 3', 'enter');
+    return session;
+  }
+
+  it('are counted on the screen', async () => {
+    expect((await enterThreeWrites()).text).toContain('2 more commands will follow');
+  });
+
+  it.each([[['quit', 'enter']], [['escape', 'q']], [['escape', 'd']]])(
+    'are named in a question before %j discards them',
+    async (keys) => {
+      const session = await enterThreeWrites();
+      expect(await session.pressApart(1_100, keys)).toContain('discards 2 waiting commands');
+      expect(session.effects.map(({ type }) => type)).not.toContain('quit');
+    },
+  );
 });

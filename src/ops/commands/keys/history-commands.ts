@@ -307,6 +307,7 @@ const watch = defineCommand({
     'watch --prefix "" --from-revision 1200',
   ],
   effect: 'reads',
+  isEndless: () => true,
   run: async (context, args) => {
     const { driver, emit } = context;
     const query = watchQuery(args);

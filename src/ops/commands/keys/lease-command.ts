@@ -76,6 +76,7 @@ export const LEASE_COMMAND = defineCommand({
   flags: FLAGS,
   examples: ['lease grant 60s', 'lease keep-alive 1287', 'lease ttl 1287 --keys', 'lease'],
   effect: (args) => EFFECTS[leaseActionOf(args)],
+  isEndless: (args) => leaseActionOf(args) === 'keep-alive' && args.flags.once !== true,
   preview: async (context, args) => {
     if (leaseActionOf(args) !== 'revoke') return null;
     const id = parseLeaseId(getRequiredArgument(args, 'lease'), context.driver.dialect);

@@ -84,6 +84,7 @@ export const LOCK_COMMAND = defineCommand({
   ],
   waitsForNodes: true,
   effect: 'changes',
+  isEndless: () => true,
   run: (context, args) =>
     ownName(context, args, getRequiredArgument(args, 'name'), `${hostname()} pid ${process.pid}`),
 });
@@ -117,6 +118,7 @@ export const ELECTION_CLAIM_COMMAND = defineCommand({
   ],
   waitsForNodes: true,
   effect: (args) => (args.values.has('value') ? 'changes' : 'reads'),
+  isEndless: () => true,
   run: (context, args) => {
     const name = getRequiredArgument(args, 'name');
     const value = args.values.get('value');
