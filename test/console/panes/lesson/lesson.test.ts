@@ -330,7 +330,8 @@ it('explains a wrong letter and takes the answer after it, but no answer from a 
 
 it('shows the replies to new entries, even if none of them completes the majority', () => {
   const log = new MessageLog();
-  const [term, index] = [asTerm(1), asLogIndex(5)];
+  const term = asTerm(1);
+  const index = asLogIndex(5);
   const receiver = {
     role: 'leader',
     term,
