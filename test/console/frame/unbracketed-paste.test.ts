@@ -105,7 +105,7 @@ describe('commands that wait for a slow write', () => {
     'are named in a question before %j discards them',
     async (keys) => {
       const session = await enterThreeWrites();
-      expect(await session.pressApart(1_100, keys)).toContain('discards 2 waiting commands');
+      expect(await session.pressApart(1_100, keys)).toContain('discards the commands that');
       expect(session.effects.map(({ type }) => type)).not.toContain('quit');
     },
   );
