@@ -22,8 +22,12 @@ const WITHOUT_TOUR = [
   ...['attach', 'debug', 'defragment', 'disarm', 'replay', 'snapshot', 'trust'],
 ];
 
+/** Only on Linux can commands find the pid of a node that runs inside the test's process. */
+const QUICK_TOURS: readonly (keyof typeof TOURS)[] =
+  process.platform === 'linux' ? ['embedded', 'operator'] : ['operator'];
+
 // test/process/released-outputs.test.ts runs the other tours.
-it.each(['embedded', 'operator'] as const)(
+it.each(QUICK_TOURS)(
   'keeps the released fields of the tour %s',
   async (name) => {
     const released = readRecord(recordOf(name));
