@@ -10,7 +10,7 @@ export const README_TOURS: readonly (readonly TourStep[])[] = [
     { inputs: [':put color red', 'Enter'], texts: ['color=red', 'J its journey'] },
     { inputs: ['J'], texts: ['▲ committed', '3 of 5'] },
     { inputs: ['Esc'], texts: [': command'] },
-    { inputs: [':kill leader', 'Enter'], texts: ['4/5 up', 'leads'] },
+    { inputs: [':kill leader', 'Enter'], texts: ['4/5 up', 'leads', 'killed n'] },
     { inputs: ['P'], texts: ['STEP 1 OF'] },
     { inputs: ['Esc'], texts: ['LIVE'] },
     { inputs: ['m'], texts: ['WHAT HAPPENED'] },
