@@ -46,6 +46,10 @@ export class Line<T> {
     return this.#firsts[lane] ?? null;
   }
 
+  lastOf(lane: Lane): Spot<T> | null {
+    return this.#lasts[lane] ?? null;
+  }
+
   /** The loop may remove the spot that it has got. */
   *[Symbol.iterator](): Generator<Spot<T>> {
     for (let spot of this.#firsts) {

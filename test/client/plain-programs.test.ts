@@ -5,6 +5,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import { pause } from '../../src/base/wait.ts';
 import { CallMemory } from '../../src/client/call-memory.ts';
+import type { ClientOptions } from '../../src/client/cluster-client.ts';
 import { REAL_RUNTIME } from '../../src/client/runtime.ts';
 import { kindOf, memoryFor, silent, times } from '../support/many-calls.ts';
 import { connect, type Network, outcomeOf, settle, slow } from '../support/one-node-client.ts';
@@ -27,6 +28,19 @@ function timeoutSignal(ms: number): AbortSignal {
   const stop = new AbortController();
   setTimeout(() => stop.abort(new DOMException('', 'TimeoutError')), ms);
   return stop.signal;
+}
+
+/** Returns a client that has opened its session. After `hang`, no call is answered for a while. */
+async function connectForOutage(roundTripMs: number, options: Partial<ClientOptions>) {
+  let outage: Promise<unknown> = Promise.resolve();
+  const network: Network = (serve, params) => outage.then(() => slow(roundTripMs)(serve, params));
+  const { kv } = connect(network, options, network);
+  await settle([kv.put('connected', '')]);
+
+  const hang = (ms: number): void => {
+    outage = pause(ms);
+  };
+  return { kv, hang };
 }
 
 describe('a server', () => {
@@ -97,15 +111,14 @@ describe('a server', () => {
       () => ({ deadlineMs: 60_000, signal: new AbortController().signal }),
     ],
     ['share a signal that is older than the outage', (signal: AbortSignal) => ({ signal })],
+    ['each have a new signal', () => ({ signal: new AbortController().signal })],
   ])('completes writes that %s, while an outage makes others time out', async (_, optionsWith) => {
-    let outage: Promise<unknown> = Promise.resolve();
-    const writes: Network = (serve, params) => outage.then(() => slow(10)(serve, params));
-    const { kv } = connect(writes, { maxRunningCalls: 8, sessionWindow: 4 });
+    const { kv, hang } = await connectForOutage(10, { maxRunningCalls: 8, sessionWindow: 4 });
     const shutdown = new AbortController().signal;
     await settle([kv.put('first', '', { signal: shutdown })]);
     await vi.advanceTimersByTimeAsync(5_000);
 
-    outage = pause(2_000);
+    hang(2_000);
     const patient: Promise<string>[] = [];
     const impatient = await offer(60, 50, 8, (id) => {
       if (id > 80 && id % 8 === 0) {
@@ -114,8 +127,74 @@ describe('a server', () => {
       return kindOf(kv.put(`k${id}`, '', { signal: timeoutSignal(1_500) }));
     });
 
-    expect(await settle(impatient)).toContain('OVERLOADED');
+    expect(await settle(impatient)).toContain('NO_QUORUM');
     expect(new Set(await settle(patient))).toEqual(ALL_OK);
+  });
+
+  it.each([
+    ['in one loop', 1],
+    ['in a few steps', 10],
+  ])('completes generous writes after a long job that made its writes %s', async (_, steps) => {
+    const { kv } = connect(slow(10), { maxRunningCalls: 8, sessionWindow: 4 });
+    const put = (key: string, ms: number) => kindOf(kv.put(key, '', { signal: timeoutSignal(ms) }));
+
+    // The job takes three seconds, and the other writes need half of what the cluster can do.
+    const job = await offer(steps, 10, 1_200 / steps, (id) => kindOf(kv.put(`job/${id}`, '')));
+    const generous: Promise<string>[] = [];
+    const impatient = await offer(80, 50, 10, (id) => {
+      if (id >= 460 && id % 10 === 0) generous.push(put(`g${id}`, 30_000));
+      return put(`k${id}`, 1_000);
+    });
+
+    expect(await settle(impatient)).toContain('NO_QUORUM');
+    expect(new Set(await settle([...job, ...generous]))).toEqual(ALL_OK);
+  });
+
+  it('completes writes with a long deadline, while an outage makes others time out', async () => {
+    const { kv, hang } = await connectForOutage(20, { maxRunningCalls: 100, sessionWindow: 16 });
+    const put = (key: string, deadlineMs: number) => kindOf(kv.put(key, '', { deadlineMs }));
+
+    hang(3_500);
+    const patient: Promise<string>[] = [];
+    const impatient = await offer(500, 10, 2, (id) => {
+      if (id % 20 === 0) patient.push(put(`p${id}`, 4_500));
+      return put(`k${id}`, 1_000);
+    });
+
+    expect(await settle(impatient)).toContain('NO_QUORUM');
+    expect(new Set(await settle(patient))).toEqual(ALL_OK);
+  });
+
+  it.each([
+    ['writes with a timeout signal', 'put', () => ({ signal: timeoutSignal(1_000) })],
+    ['writes with a deadline', 'put', () => ({ deadlineMs: 1_000 })],
+    ['reads with a deadline', 'get', () => ({ deadlineMs: 1_000 })],
+    ['reads without a deadline', 'get', () => ({})],
+  ])('completes %s again if an overload has begun in an outage', async (_, method, options) => {
+    const { kv, hang } = await connectForOutage(50, { maxRunningCalls: 8, sessionWindow: 8 });
+
+    hang(6_000);
+    const calls = await offer(5_000, 2, 1, (id) =>
+      kindOf(method === 'put' ? kv.put(`k${id}`, '', options()) : kv.get(`k${id}`, options())),
+    );
+
+    // The cluster completes 320 of the 1,000 calls of the last two seconds.
+    const last = (await settle(calls)).slice(4_000);
+    expect(last.filter((each) => each === 'ok').length).toBeGreaterThan(250);
+  });
+
+  it('keeps its throughput under overload after generous writes have waited behind a burst', async () => {
+    const { kv } = connect(slow(50), { maxRunningCalls: 8, sessionWindow: 4 });
+    const put = (key: string, ms: number) => kindOf(kv.put(key, '', { signal: timeoutSignal(ms) }));
+
+    await offer(1, 0, 260, (id) => kindOf(kv.put(`job/${id}`, '')));
+    const generous = put('generous', 30_000);
+    const puts = await offer(200, 50, 8, (id) => put(`k${id}`, 1_000));
+
+    // The cluster completes four of the eight puts of each step.
+    const lastQuarter = (await settle(puts)).slice(150 * 8);
+    expect(lastQuarter.filter((each) => each === 'ok').length).toBeGreaterThan(50 * 3);
+    expect(await generous).toBe('ok');
   });
 
   it('gets no error without a deadline or a signal, whatever its other calls have', async () => {

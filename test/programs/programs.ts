@@ -148,6 +148,24 @@ export const PROGRAMS: Readonly<Record<string, Program>> = {
     },
   },
 
+  'generous-signals-while-the-nodes-hang': {
+    containerMiB: 2_048,
+    async run({ connect, freezeNodes }) {
+      const kv = await connect(PATIENT);
+      const puts: Promise<unknown>[] = [];
+      const thawed = freezeNodes(5_000);
+      await offer(3_000, 8, (id) => {
+        const isGenerous = id % 50 === 0;
+        const signal = AbortSignal.timeout(isGenerous ? 100_000 : 2_000);
+        const put = kv.put(`request/${id}`, 'x', { signal });
+        put.catch(ignore);
+        if (isGenerous) puts.push(put);
+      });
+      await thawed;
+      return completeAll('puts beside impatient ones', puts);
+    },
+  },
+
   'reads-while-the-nodes-hang': {
     containerMiB: 2_048,
     async run({ connect, freezeNodes }) {
