@@ -5,7 +5,7 @@
  */
 export class CallDuration {
   #ms = 0;
-  #isStalled = false;
+  #suspectedMs = 0;
   #succeededAt = Number.NEGATIVE_INFINITY;
   #answeredAt = Number.NEGATIVE_INFINITY;
   #longestPauseMs = 0;
@@ -16,15 +16,17 @@ export class CallDuration {
     return this.#ms;
   }
 
-  /** Whether a call has had its turn and timed out, and none has succeeded since that turn. */
-  get isStalled(): boolean {
-    return this.#isStalled;
+  /** The time that a call may need, unless an outage explains what the latest calls have met. */
+  get suspectedMs(): number {
+    return this.#suspectedMs;
   }
 
-  /** Call it when calls begin to wait. */
+  /** Call it when calls begin to wait. A queue that giving way has just emptied continues. */
   restart(now: number): void {
+    if (now - this.#answeredAt < this.#ms) return;
+
     this.#ms = 0;
-    this.#isStalled = false;
+    this.#suspectedMs = 0;
     this.#answeredAt = now;
     this.#resumedAt = now;
     this.#longestPauseMs = 0;
@@ -37,19 +39,20 @@ export class CallDuration {
     this.#answeredAt = now;
   }
 
-  noteSuccess(begunAt: number, now: number): void {
-    this.#isStalled = false;
+  /** A write that began at once may then have waited for its number, behind thousands of others. */
+  noteSuccess(begunAt: number, now: number, hasWaited: boolean): void {
+    const isTypical = hasWaited && begunAt >= this.#resumedAt;
+    if (isTypical) this.#ms = now - begunAt;
+    this.#suspectedMs = isTypical ? 0 : 2 * (now - begunAt);
     this.#succeededAt = now;
-    if (begunAt >= this.#resumedAt) this.#ms = now - begunAt;
   }
 
   /** If the cluster answers and yet no call succeeds, their turns come too late. */
   noteTimeout(begunAt: number, now: number): void {
     if (this.#succeededAt > begunAt) return;
-    this.#isStalled = true;
 
-    const ranMs = now - begunAt;
-    const isAnswering = begunAt >= this.#resumedAt && now - this.#answeredAt < ranMs / 2;
-    if (isAnswering) this.#ms = Math.max(this.#ms, ranMs);
+    const isAnswering = begunAt >= this.#resumedAt && this.#answeredAt > begunAt;
+    if (isAnswering) this.#ms = Math.max(this.#ms, now - begunAt);
+    this.#suspectedMs = now - begunAt;
   }
 }

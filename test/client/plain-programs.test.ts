@@ -5,10 +5,16 @@
 import { describe, expect, it, vi } from 'vitest';
 import { pause } from '../../src/base/wait.ts';
 import { CallMemory } from '../../src/client/call-memory.ts';
-import type { ClientOptions } from '../../src/client/cluster-client.ts';
 import { REAL_RUNTIME } from '../../src/client/runtime.ts';
 import { kindOf, memoryFor, silent, times } from '../support/many-calls.ts';
-import { connect, type Network, outcomeOf, settle, slow } from '../support/one-node-client.ts';
+import {
+  connect,
+  connectForOutage,
+  type Network,
+  outcomeOf,
+  settle,
+  slow,
+} from '../support/one-node-client.ts';
 
 const ALL_OK = new Set(['ok']);
 const increment = (count: string | null): string => String(Number(count) + 1);
@@ -28,19 +34,6 @@ function timeoutSignal(ms: number): AbortSignal {
   const stop = new AbortController();
   setTimeout(() => stop.abort(new DOMException('', 'TimeoutError')), ms);
   return stop.signal;
-}
-
-/** Returns a client that has opened its session. After `hang`, no call is answered for a while. */
-async function connectForOutage(roundTripMs: number, options: Partial<ClientOptions>) {
-  let outage: Promise<unknown> = Promise.resolve();
-  const network: Network = (serve, params) => outage.then(() => slow(roundTripMs)(serve, params));
-  const { kv } = connect(network, options, network);
-  await settle([kv.put('connected', '')]);
-
-  const hang = (ms: number): void => {
-    outage = pause(ms);
-  };
-  return { kv, hang };
 }
 
 describe('a server', () => {
@@ -181,6 +174,39 @@ describe('a server', () => {
     // The cluster completes 320 of the 1,000 calls of the last two seconds.
     const last = (await settle(calls)).slice(4_000);
     expect(last.filter((each) => each === 'ok').length).toBeGreaterThan(250);
+  });
+
+  it('completes a patient read beside reads whose deadline is shorter than a round trip', async () => {
+    const { kv } = await connectForOutage(600, { maxRunningCalls: 8 });
+    const patient: Promise<string>[] = [];
+    await offer(1_000, 10, 1, (id) => {
+      if (id % 250 === 100) patient.push(kindOf(kv.get(`p${id}`, { deadlineMs: 2_000 })));
+      return kindOf(kv.get(`k${id}`, { deadlineMs: 500 }));
+    });
+
+    expect(new Set(await settle(patient))).toEqual(ALL_OK);
+  });
+
+  it('sends no read too late if an overload begins abruptly', async () => {
+    let sent = 0;
+    const reads: Network = (serve, params) => {
+      sent += 1;
+      return slow(200)(serve, params);
+    };
+    const { kv } = connect(slow(200), { maxRunningCalls: 50 }, reads);
+    const gets = await offer(60, 33, 20, (id) => kindOf(kv.get(`k${id}`, { deadlineMs: 320 })));
+
+    const kinds = await settle(gets);
+    expect(kinds).toContain('OVERLOADED');
+    expect(kinds.filter((each) => each === 'ok')).toHaveLength(sent);
+  });
+
+  it('keeps its throughput if giving way empties the backlog again and again', async () => {
+    const { kv } = await connectForOutage(400, { maxRunningCalls: 50 });
+    const gets = await offer(200, 100, 20, (id) => kindOf(kv.get(`k${id}`, { deadlineMs: 520 })));
+
+    // The cluster completes 2,500 reads in that time.
+    expect((await settle(gets)).filter((each) => each === 'ok').length).toBeGreaterThan(2_000);
   });
 
   it('keeps its throughput under overload after generous writes have waited behind a burst', async () => {

@@ -91,6 +91,22 @@ export function connect(
   return { kv, store };
 }
 
+/** Returns a client that has opened its session. After `hang`, no call is answered for a while. */
+export async function connectForOutage(
+  roundTripMs: number,
+  options: Partial<ClientOptions>,
+): Promise<{ readonly kv: ClusterClient; readonly hang: (ms: number) => void }> {
+  let outage: Promise<unknown> = Promise.resolve();
+  const network: Network = (serve, params) => outage.then(() => slow(roundTripMs)(serve, params));
+  const { kv } = connect(network, options, network);
+  await settle([kv.put('connected', '')]);
+
+  const hang = (ms: number): void => {
+    outage = pause(ms);
+  };
+  return { kv, hang };
+}
+
 export const slow =
   (ms: number): Network =>
   (serve) =>
