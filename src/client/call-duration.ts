@@ -16,7 +16,7 @@ export class CallDuration {
     return this.#ms;
   }
 
-  /** The time that a call may need, unless an outage explains what the latest calls have met. */
+  /** An unconfirmed estimate, from calls that may have been delayed by an outage. */
   get suspectedMs(): number {
     return this.#suspectedMs;
   }
