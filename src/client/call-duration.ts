@@ -16,9 +16,9 @@ export class CallDuration {
     return this.#ms;
   }
 
-  /** An unconfirmed estimate, from calls that may have been delayed by an outage. */
+  /** Until there is an estimate, a guess from calls that an outage may have delayed. */
   get suspectedMs(): number {
-    return this.#suspectedMs;
+    return this.#ms === 0 ? this.#suspectedMs : 0;
   }
 
   /** Call it when calls begin to wait. A queue that giving way has just emptied continues. */

@@ -16,10 +16,17 @@ function afterTwoRounds(): CallDuration {
 }
 
 describe('the time that a call needs', () => {
-  it('is only suspected from a call that has sat out a pause', () => {
+  it('is only suspected from the first call of a queue', () => {
+    const duration = new CallDuration();
+    duration.restart(0);
+    succeed(duration, 0, 3_000);
+    expect([duration.ms, duration.suspectedMs]).toEqual([0, 6_000]);
+  });
+
+  it('is not changed by a call that has sat out a pause', () => {
     const duration = afterTwoRounds();
     succeed(duration, 200, 3_200);
-    expect([duration.ms, duration.suspectedMs]).toEqual([100, 6_000]);
+    expect([duration.ms, duration.suspectedMs]).toEqual([100, 0]);
 
     succeed(duration, 3_200, 3_250);
     expect([duration.ms, duration.suspectedMs]).toEqual([50, 0]);

@@ -187,6 +187,19 @@ describe('a server', () => {
     expect(new Set(await settle(patient))).toEqual(ALL_OK);
   });
 
+  it('lets no read pass that has less time than the first in the backlog', async () => {
+    const { kv } = await connectForOutage(200, { maxRunningCalls: 1 });
+    const ahead = [kv.get('a'), kv.get('b', { deadlineMs: 500 })].map(kindOf);
+    await vi.advanceTimersByTimeAsync(190);
+    const hopeless = kindOf(kv.get('c', { deadlineMs: 150 }));
+
+    expect(await settle([...ahead, hopeless])).toEqual([
+      'ok',
+      'ok',
+      expect.not.stringMatching('ok'),
+    ]);
+  });
+
   it('sends no read too late if an overload begins abruptly', async () => {
     let sent = 0;
     const reads: Network = (serve, params) => {
