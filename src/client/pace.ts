@@ -1,4 +1,4 @@
-import { LongestDuration } from './longest-duration.ts';
+import type { Pauses } from './pauses.ts';
 
 /** The state of a `Pace` at some time, to compare with later. */
 export interface PaceMark {
@@ -12,10 +12,13 @@ export interface PaceMark {
  * overload, in an outage and behind a burst, and this comparison tells those apart.
  */
 export class Pace {
+  readonly #pauses: Pauses;
   #calls = 0;
   #successes = 0;
-  #answeredAt = Number.NEGATIVE_INFINITY;
-  readonly #pauses = new LongestDuration();
+
+  constructor(pauses: Pauses) {
+    this.#pauses = pauses;
+  }
 
   noteCall(): void {
     this.#calls += 1;
@@ -23,11 +26,6 @@ export class Pace {
 
   noteSuccess(): void {
     this.#successes += 1;
-  }
-
-  noteAnswer(now: number): void {
-    this.#pauses.add(now - this.#answeredAt, now);
-    this.#answeredAt = now;
   }
 
   mark(now: number): PaceMark {
@@ -44,7 +42,7 @@ export class Pace {
    * pause counts twice, since the cluster needs time to recover from it.
    */
   isOverloadedSince(mark: PaceMark, now: number): boolean {
-    const pauseMs = Math.max(this.#pauses.msSince(mark.at), now - this.#answeredAt);
+    const pauseMs = this.#pauses.longestMsSince(mark.at, now);
     const answeringShare = 1 - (2 * pauseMs) / (now - mark.at);
     return answeringShare * (this.#calls - mark.calls) > this.#successes - mark.successes;
   }

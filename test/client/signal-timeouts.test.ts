@@ -2,15 +2,17 @@ import { describe, expect, it } from 'vitest';
 import { type Clock, realClock } from '../../src/base/clock.ts';
 import { ClientDeadline } from '../../src/client/deadline.ts';
 import { Pace } from '../../src/client/pace.ts';
+import { Pauses } from '../../src/client/pauses.ts';
 import { SignalTimeouts } from '../../src/client/signal-timeouts.ts';
 
 /** Reports to a `SignalTimeouts` as a backlog of writes does. */
 function watchWrites() {
   let now = 0;
   const clock = { ...realClock, now: () => now } as Clock;
-  const pace = new Pace();
+  const pauses = new Pauses();
+  const pace = new Pace(pauses);
   const timeouts = new SignalTimeouts(pace);
-  pace.noteAnswer(now);
+  pauses.noteAnswer(now);
 
   const write = () => {
     const stop = new AbortController();
@@ -32,7 +34,7 @@ function watchWrites() {
       now += 1;
       for (let count = 0; count < calls; count += 1) pace.noteCall();
       for (let count = 0; count < successes; count += 1) pace.noteSuccess();
-      if (successes > 0) pace.noteAnswer(now);
+      if (successes > 0) pauses.noteAnswer(now);
     }
   };
 
