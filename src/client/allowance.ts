@@ -1,9 +1,6 @@
 import { LIMITS } from '../base/limits.ts';
-import { WINDOW } from '../store/wire/session-numbers.ts';
+import { ALLOWED_CALLS } from './call-memory.ts';
 import type { Runtime } from './runtime.ts';
-
-/** A lane accepts this many calls whatever their size. Programs rely on this number. */
-export const ALLOWED_CALLS = LIMITS.proposalQueue + WINDOW;
 
 export type CallKind = 'read' | 'write' | 'update';
 
@@ -20,7 +17,8 @@ const GRACE_MS: Readonly<Record<CallKind, number>> = {
 
 /**
  * The rule of admission, for the unfinished calls of one lane of one client. A call is refused only
- * if its lane has used up its allowance and the process has used up its memory for calls.
+ * if its lane has used up its allowance and the process has used up its memory for calls. If the
+ * allowances together exhaust the heap, all lanes of the process share one.
  */
 export class Allowance {
   readonly #runtime: Runtime;
@@ -35,9 +33,14 @@ export class Allowance {
     this.#graceMs = GRACE_MS[kind];
   }
 
-  admits(bytes: number): boolean {
+  /** The steps of locks and watches are urgent. `isAllowed` can extend the allowance. */
+  admits(bytes: number, isUrgent = false, isAllowed?: () => boolean): boolean {
     const { callMemory, clock } = this.#runtime;
-    if (this.#count < this.#calls || callMemory.hasRoomFor(bytes)) return true;
+    const hasRoom = callMemory.hasRoomFor(bytes);
+    if (!hasRoom) callMemory.checkHeap();
+    if (callMemory.isShortOfHeap() && !isUrgent) return false;
+
+    if (hasRoom || this.#count < this.#calls || isAllowed?.() === true) return true;
     return clock.now() - this.#filledAt < this.#graceMs && !callMemory.isHeapNearlyFull();
   }
 

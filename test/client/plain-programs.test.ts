@@ -4,7 +4,7 @@
  */
 import { describe, expect, it, vi } from 'vitest';
 import { pause } from '../../src/base/wait.ts';
-import { CallMemory } from '../../src/client/call-memory.ts';
+import { BYTES_PER_CALL, CallMemory } from '../../src/client/call-memory.ts';
 import { REAL_RUNTIME } from '../../src/client/runtime.ts';
 import { kindOf, memoryFor, silent, times } from '../support/many-calls.ts';
 import {
@@ -282,6 +282,99 @@ describe('a program on a small heap', () => {
 
     const kinds = await settle(gets);
     expect([kinds[4_700], kinds[4_900]]).toEqual(['NO_QUORUM', 'OVERLOADED']);
+  });
+
+  describe('whose heap is about to run out', () => {
+    function exhaustedHeap(limitBytes = 0) {
+      const heap = { liveShare: 0.76, usedShare: 0.8 };
+      const callMemory = new CallMemory(
+        () => limitBytes,
+        () => heap.usedShare,
+        () => heap.liveShare,
+      );
+      return { heap, options: { runtime: { ...REAL_RUNTIME, callMemory } } };
+    }
+    type Client = ReturnType<typeof connect>['kv'];
+    const gets = (kv: Client, count: number) => times(count, (id) => kindOf(kv.get(`k${id}`)));
+    const puts = (kv: Client, count: number) =>
+      times(count, (id) => kindOf(kv.put(`k${id}`, '#0')));
+    const countOk = async (calls: Promise<string>[]) =>
+      (await settle(calls)).filter((kind) => kind === 'ok').length;
+
+    it('has one allowance for its writes, reads and updates together', async () => {
+      const { kv } = connect(slow(1), exhaustedHeap().options, slow(1));
+      const accepted = [...puts(kv, 2_000), ...gets(kv, 2_352)];
+      const refused = [...gets(kv, 10), ...puts(kv, 10), kindOf(kv.update('count', increment))];
+
+      expect(await countOk(accepted)).toBe(4_352);
+      expect(new Set(await settle(refused))).toEqual(new Set(['OVERLOADED']));
+      expect(await countOk(gets(kv, 1_000))).toBe(1_000);
+    });
+
+    it('has nothing refused while its memory for calls has room', async () => {
+      const { kv } = connect(slow(1), exhaustedHeap(2 ** 30).options, slow(1));
+
+      expect(await countOk(gets(kv, 4_400))).toBe(4_400);
+    });
+
+    it('has no write refused that can begin at once, unless a call has been refused', async () => {
+      const { kv } = connect(slow(1), exhaustedHeap().options, slow(1));
+
+      expect(await countOk([...gets(kv, 4_000), ...puts(kv, 1_000)])).toBe(5_000);
+    });
+
+    it('is then held to 60 % of its heap, until few of its calls are left', async () => {
+      const { heap, options } = exhaustedHeap();
+      const { kv } = connect(slow(1), options, slow(1));
+      const others = [...puts(kv, 2_000), ...gets(kv, 2_353)];
+      heap.liveShare = 0.5;
+      const probes = [0.61, 0.59, 0.61].map((share) => {
+        heap.usedShare = share;
+        return kindOf(kv.get('k'));
+      });
+      await settle(others);
+      expect(await settle(probes)).toEqual(['OVERLOADED', 'ok', 'OVERLOADED']);
+
+      heap.liveShare = 0.74;
+      expect(await countOk([...puts(kv, 2_000), ...gets(kv, 2_400)])).toBe(4_400);
+    });
+
+    it('then has small calls refused too, although they would have room', async () => {
+      const { kv } = connect(slow(1), exhaustedHeap(4_500 * BYTES_PER_CALL).options, slow(1));
+      const others = puts(kv, 4_352);
+      const large = kindOf(kv.put('large', 'v'.repeat(200 * BYTES_PER_CALL)));
+
+      expect(await countOk([...others, large, ...puts(kv, 1)])).toBe(4_352);
+    });
+
+    it('has calls accepted again as soon as others have ended', async () => {
+      const { kv } = connect(slow(1), exhaustedHeap().options, slow(200));
+      const writes = puts(kv, 2_000);
+      const reads = gets(kv, 2_353);
+      await settle(writes, 100);
+
+      expect(await countOk([...reads, ...gets(kv, 100)])).toBe(2_352 + 100);
+    });
+
+    it('keeps its allowances if it was near the limit with only a few calls', async () => {
+      const { heap, options } = exhaustedHeap();
+      const { kv } = connect(slow(1), options, slow(1));
+      const first = gets(kv, 2_400);
+      heap.liveShare = 0.7;
+
+      expect(await countOk([...first, ...puts(kv, 2_000), ...gets(kv, 100)])).toBe(4_500);
+    });
+
+    it('can still take a lock, and use another client', async () => {
+      const { options } = exhaustedHeap();
+      const { kv } = connect(slow(1), options, slow(1));
+      const { kv: other } = connect(slow(1), options, slow(1));
+      const calls = [...puts(kv, 300), ...gets(kv, 4_100)];
+      const lock = kindOf(kv.tryLock('job').then((held) => held?.release()));
+
+      expect(await countOk([lock, ...puts(other, 256)])).toBe(257);
+      expect(await countOk(calls)).toBe(4_352);
+    });
   });
 
   it('is served by a healthy cluster while another one is silent', async () => {

@@ -234,6 +234,28 @@ export const PROGRAMS: Readonly<Record<string, Program>> = {
     },
   },
 
+  'documents-while-the-nodes-hang': {
+    containerMiB: 512,
+    async run({ connect, freezeNodes }) {
+      const kv = await connect(PATIENT);
+      const body = Buffer.alloc(32_000, 'v');
+      const calls: Promise<unknown>[] = [];
+      const thawed = freezeNodes(4_500);
+      await offer(2_000, 4, (id) => {
+        // Each request of this server holds a document, and every other one stores it at once.
+        const key = `document/${id}`;
+        const document = body.toString();
+        const call = id % 2 === 0 ? kv.put(key, document) : kv.update(key, () => document);
+        calls.push(call.catch(ignore));
+      });
+      await thawed;
+
+      const succeeded = (await Promise.all(calls)).filter(Boolean).length;
+      assert(succeeded >= 4_000, `only ${succeeded} calls succeeded`);
+      return `${succeeded} calls succeeded, and the heap has held`;
+    },
+  },
+
   'polling-for-locks': {
     containerMiB: 2_048,
     async run({ connect }) {
