@@ -121,6 +121,24 @@ function startWriters({ client, run }: Site) {
   return { acknowledged, stop };
 }
 
+/** Writes without waiting for answers, as a server does, so that writes arrive during a stop. */
+async function whileWritesArrive<T>(
+  { client }: Site,
+  acknowledged: string[],
+  act: () => Promise<T>,
+) {
+  const writes: Promise<unknown>[] = [];
+  const timer = setInterval(() => {
+    const key = `arriving-${writes.length}`;
+    const write = client.put(key, 'v', { deadlineMs: 1_000 });
+    writes.push(write.then(() => acknowledged.push(key)).catch(() => {}));
+  }, 2);
+
+  const result = await act().finally(() => clearInterval(timer));
+  await Promise.all(writes);
+  return result;
+}
+
 async function writeEarlyKeys({ client }: Site) {
   const keys = Array.from({ length: EARLY_KEYS }, (_, number) => `early-${number}`);
   for (const [number, key] of keys.entries()) {
@@ -249,7 +267,10 @@ describe('a local cluster', () => {
     const { early, writers } = await causeUnderWrites(site, cell);
     if (servesOlderData(cell)) await writers.stop();
 
-    const restarted = await site.run('fault', 'restart', 'all', '--yes');
+    const restart = () => site.run('fault', 'restart', 'all', '--yes');
+    const restarted = await (servesOlderData(cell)
+      ? restart()
+      : whileWritesArrive(site, writers.acknowledged, restart));
     if (cell[0] === 'a damaged vote') expect(restarted.err).not.toContain('restore');
 
     const advised = advisedLines((await site.run('stop')).err);
@@ -259,13 +280,14 @@ describe('a local cluster', () => {
   });
 
   it.each(
-    chooseCells([['a deleted log', 1, 1]]).filter(
-      (cell) => cell[0] !== 'a damaged vote' && !servesOlderData(cell),
-    ),
+    chooseCells([
+      ['a deleted log', 1, 1],
+      ['damage in one place', 1, 1],
+    ]).filter((cell) => cell[0] !== 'a damaged vote' && !servesOlderData(cell)),
   )('keeps every write after %s on %i of %i nodes, and a failed start', async (...cell) => {
     const site = await createSite(cell[2]);
     const { early, writers } = await causeUnderWrites(site, cell);
-    await site.run('stop');
+    await whileWritesArrive(site, writers.acknowledged, () => site.run('stop'));
     await writers.stop();
 
     const started = await site.run('start', '--detach');

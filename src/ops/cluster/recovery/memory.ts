@@ -27,6 +27,12 @@ export interface MemoryChoice {
   readonly reasons: readonly SkipReason[];
 }
 
+interface TimedEntry {
+  readonly index: number;
+  readonly term: number;
+  readonly time: number;
+}
+
 /**
  * A copy is stale if an entry was written after it was saved. Only times show that, since a node
  * that starts from an older folder uses indexes and terms again. The first entry of a leader has
@@ -37,37 +43,53 @@ export function findStaleCopies(
   readings: readonly FolderReading[],
 ): readonly SavedMemory[] {
   const folders = readings.flatMap(({ folder }) => folder ?? []);
-  const inLogs = Math.max(0, ...folders.map(({ facts }) => facts.lastTime ?? 0));
-  const onDisks = lazyValue(() => Math.max(inLogs, ...folders.map(findLastTimeAfterDamage)));
+  const logEnds = folders.map(({ facts }) => ({ ...facts.last, time: facts.lastTime ?? 0 }));
+  const firstSavedAt = Math.min(...memory.map(({ savedAt }) => savedAt));
+  const onDisks = lazyValue(() => [
+    ...logEnds,
+    ...folders.flatMap((folder) => findEntriesAfterDamage(folder, firstSavedAt)),
+  ]);
   const inCopies = Math.max(0, ...memory.map(({ appliedTime = 0 }) => appliedTime));
 
-  return memory.filter(({ appliedTime = 0, hasRunSince, savedAt }) => {
+  return memory.filter((copy) => {
+    const { appliedTime = 0, hasRunSince, savedAt } = copy;
+    const hasWriteAfter = (time: number, entries: readonly TimedEntry[]): boolean =>
+      entries.some((entry) => entry.time > time && !wasHeldBack(entry, copy));
+
     // The leader's clock may have been ahead of this machine's.
     const ownTime = Math.max(savedAt, appliedTime);
     // If no node has run, what lies after damage or in another copy can only continue this one.
-    if (hasRunSince !== true) return inLogs > ownTime;
+    if (hasRunSince !== true) return hasWriteAfter(ownTime, logEnds);
 
     // Times in a log never fall, so a later write could hide behind a clock that was ahead.
-    return onDisks() > savedAt || inCopies > ownTime;
+    return hasWriteAfter(savedAt, onDisks()) || inCopies > ownTime;
   });
 }
 
-function findLastTimeAfterDamage({
-  dir,
-  hasLostEntries,
-  owner,
-  repairFrom,
-  snapshot,
-}: ReadableFolder): number {
-  if (!hasLostEntries) return 0;
+/** A leader that stops still writes the entries that its hold has kept from being acknowledged. */
+function wasHeldBack(
+  { index, term, time }: TimedEntry,
+  { applied, heldUntil }: SavedMemory,
+): boolean {
+  return (
+    heldUntil !== undefined && time <= heldUntil && term === applied.term && index > applied.index
+  );
+}
 
-  let lastTime = 0;
+function findEntriesAfterDamage(
+  { dir, hasLostEntries, owner, repairFrom, snapshot }: ReadableFolder,
+  laterThan: number,
+): readonly TimedEntry[] {
+  if (!hasLostEntries) return [];
+
+  const entries: TimedEntry[] = [];
   for (const segments of new LogFiles(dir).versions(repairFrom)) {
-    for (const { record } of salvageEntries(segments, owner, snapshot, () => {})) {
-      lastTime = Math.max(lastTime, record?.time ?? 0);
+    for (const { index, record, term } of salvageEntries(segments, owner, snapshot, () => {})) {
+      const time = record?.time ?? 0;
+      if (time > laterThan) entries.push({ index, term, time });
     }
   }
-  return lastTime;
+  return entries;
 }
 
 /**

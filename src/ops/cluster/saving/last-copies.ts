@@ -105,7 +105,7 @@ async function saveEndangered(
   const { copies, failures } = await saveEach(rescue, endangered);
 
   const saved = copies.map(({ copy }) => copy);
-  const memory = (await Promise.all(copies.map((copy) => placeInLog(rescue, copy)))).flat();
+  const placed = (await Promise.all(copies.map((copy) => placeInLog(rescue, copy)))).flat();
   const warnings = members.some(isLeader) ? [] : warnOfUnapplied(copies);
   const lastRuns = readLastRuns(dir, config);
   const isHarmless = !endangered.some((each) => hasLostData(each) || hasHarmfulDamage(each.status));
@@ -116,6 +116,9 @@ async function saveEndangered(
     ),
     failures: [...silent.map(describeSilent), ...unheld.map(describeUnheld), ...failures],
     finish: async (until = rescue.signal) => {
+      const wasHeldToTheEnd = silent.length + unheld.length === 0 && (await hold.haveAllEnded());
+      const held = wasHeldToTheEnd ? { heldUntil: Date.now() } : {};
+      const memory = placed.map((copy) => ({ ...copy, ...held }));
       await hold.release();
       await rescue.undo();
       return prepareNextSteps(

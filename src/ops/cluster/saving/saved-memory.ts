@@ -37,6 +37,10 @@ const memorySchema = lazyValue(() =>
       .optional()
       .describe("The time in the applied entry, which is by its leader's clock."),
     durableIndex: logIndexSchema.describe('The last entry that the node has written to its log.'),
+    heldUntil: z
+      .number()
+      .optional()
+      .describe('By this time the nodes had ended, without acknowledging a write since the copy.'),
   }),
 );
 

@@ -69,6 +69,16 @@ export class WriteHold {
     await Promise.all(this.#members.map((member) => this.#insist(member, false)));
   }
 
+  async haveAllEnded(): Promise<boolean> {
+    const ends = this.#members.map((member) => this.#hasEnded(member).catch(() => false));
+    return (await Promise.all(ends)).every(Boolean);
+  }
+
+  async #hasEnded({ id, pid }: RunningMember): Promise<boolean> {
+    const found = await findNodeProcess(this.#dir, id);
+    return found.state === 'down' || found.pid !== pid;
+  }
+
   async #renew(member: RunningMember): Promise<void> {
     const { signal } = this.#released;
     for (await pause(RENEW_MS, signal); !signal.aborted; await pause(RENEW_MS, signal)) {
@@ -81,10 +91,10 @@ export class WriteHold {
   }
 
   /** Resolves with false if it should be tried again. A process that has ended needs no rules. */
-  async #push({ id, pid }: RunningMember, holds: boolean): Promise<boolean> {
+  async #push(member: RunningMember, holds: boolean): Promise<boolean> {
+    const { id } = member;
     try {
-      const found = await findNodeProcess(this.#dir, id);
-      if (found.state === 'down' || found.pid !== pid) return true;
+      if (await this.#hasEnded(member)) return true;
 
       const rules = combineActiveFaultRules(await readLedger(this.#dir).catch(() => EMPTY_LEDGER));
       await storeNodeAccess(this.#dir, this.#client).push?.(id, holds ? addHold(rules, id) : rules);

@@ -189,6 +189,36 @@ describe('saved memory', () => {
     expect(await recover(markRunSince(copy))).toEqual(['disk of n1', 1, 'stale-memory']);
   });
 
+  it.each([
+    ['was held back until the nodes had ended', [1, 1, 1, 1], 4_000, 'memory of n2'],
+    ['was written after they had ended', [1, 1, 1, 1], 3_999, 'disk of n1'],
+    ['is of a later term', [1, 1, 1, 2], 4_000, 'disk of n1'],
+  ])('is judged by whether a later entry after damage %s', async (_, terms, heldUntil, source) => {
+    await writeNode(data('n1'), 'n1', terms);
+    const log = join(data('n1'), 'wal', '00000001.log');
+    const bytes = readFileSync(log);
+    bytes.write('?', bytes.indexOf('k2'));
+    writeFileSync(log, bytes);
+
+    const copy = markRunSince({ ...save('n2', [1, 1, 1], 3_500), heldUntil });
+    expect((await recover(copy))[0]).toBe(source);
+  });
+
+  it('shows older copies beside a leader whose log ends with a write that was held back', async () => {
+    await writeNode(data('n1'), 'n1', [1, 1, 1, 1]);
+    for (const id of ['n2', 'n3']) await writeNode(data(id), id, [1, 1]);
+    const memory = ['n2', 'n3'].map((id) => ({ ...save(id, [1, 1, 1], 3_500), heldUntil: 4_000 }));
+
+    expect(await judgeMajority(dirs(), memory)).toBe('lost');
+    expect(await recover(...memory)).toEqual(['disk of n1', 4]);
+  });
+
+  it('is not used if a restarted node has used one of its indexes again', async () => {
+    await writeNode(data('n1'), 'n1', [1, 1]);
+    const copy = { ...save('n2', [1, 1, 1], 1_500), heldUntil: 4_000 };
+    expect(await recover(copy)).toEqual(['disk of n1', 2, 'stale-memory']);
+  });
+
   it('gives way to a shorter copy only if that has a later entry', async () => {
     const earlier = markRunSince(save('n1', [1, 1, 1]));
     const later = save('n2', [1, 2], 90_000);
