@@ -1,8 +1,6 @@
 import { LIMITS } from '../base/limits.ts';
-import { ALLOWED_CALLS } from './call-memory.ts';
+import { ALLOWED_CALLS, type CallKind } from './call-memory.ts';
 import type { Runtime } from './runtime.ts';
-
-export type CallKind = 'read' | 'write' | 'update';
 
 /**
  * For how long a full lane admits further calls, unless the heap is nearly full. This is enough for
@@ -22,15 +20,15 @@ const GRACE_MS: Readonly<Record<CallKind, number>> = {
  */
 export class Allowance {
   readonly #runtime: Runtime;
+  readonly #kind: CallKind;
   readonly #calls: number;
-  readonly #graceMs: number;
   #count = 0;
   #filledAt = Number.NEGATIVE_INFINITY;
 
   constructor(runtime: Runtime, kind: CallKind, calls: number = ALLOWED_CALLS) {
     this.#runtime = runtime;
+    this.#kind = kind;
     this.#calls = calls;
-    this.#graceMs = GRACE_MS[kind];
   }
 
   /** The steps of locks and watches are urgent. `isAllowed` can extend the allowance. */
@@ -41,17 +39,17 @@ export class Allowance {
     if (callMemory.isShortOfHeap() && !isUrgent) return false;
 
     if (hasRoom || this.#count < this.#calls || isAllowed?.() === true) return true;
-    return clock.now() - this.#filledAt < this.#graceMs && !callMemory.isHeapNearlyFull();
+    return clock.now() - this.#filledAt < GRACE_MS[this.#kind] && !callMemory.isHeapNearlyFull();
   }
 
   take(bytes: number): void {
     this.#count += 1;
     if (this.#count === this.#calls) this.#filledAt = this.#runtime.clock.now();
-    this.#runtime.callMemory.take(bytes);
+    this.#runtime.callMemory.take(this.#kind, bytes);
   }
 
   free(bytes: number): void {
     this.#count -= 1;
-    this.#runtime.callMemory.free(bytes);
+    this.#runtime.callMemory.free(this.#kind, bytes);
   }
 }

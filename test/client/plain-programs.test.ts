@@ -311,6 +311,25 @@ describe('a program on a small heap', () => {
       expect(await countOk(gets(kv, 1_000))).toBe(1_000);
     });
 
+    it('keeps both allowances for writes if it makes few other calls', async () => {
+      const { kv } = connect(slow(1), exhaustedHeap().options, slow(1));
+      const reads = gets(kv, 255);
+      const writes = times(8_000, (id) => kindOf(kv.put(`k${id % 4_000}`, '#0')));
+
+      expect(await countOk([...reads, ...writes])).toBe(8_255);
+    });
+
+    it.each([
+      ['reads', (kv: Client) => gets(kv, 256)],
+      ['updates', (kv: Client) => times(256, () => kindOf(kv.update('count', increment)))],
+    ])('loses the second allowance for writes only while 256 %s wait', async (_, makeCalls) => {
+      const { kv } = connect(slow(1), exhaustedHeap().options, slow(1));
+      const write = () => times(8_000, (id) => kindOf(kv.put(`k${id % 4_000}`, '#0')));
+
+      expect(await countOk([...makeCalls(kv), ...write()])).toBeLessThan(4_700);
+      expect(await countOk(write())).toBe(8_000);
+    });
+
     it('has nothing refused while its memory for calls has room', async () => {
       const { kv } = connect(slow(1), exhaustedHeap(2 ** 30).options, slow(1));
 
@@ -340,11 +359,11 @@ describe('a program on a small heap', () => {
     });
 
     it('then has small calls refused too, although they would have room', async () => {
-      const { kv } = connect(slow(1), exhaustedHeap(4_500 * BYTES_PER_CALL).options, slow(1));
-      const others = puts(kv, 4_352);
+      const { kv } = connect(slow(1), exhaustedHeap(4_800 * BYTES_PER_CALL).options, slow(1));
+      const others = [...gets(kv, 300), ...puts(kv, 4_352)];
       const large = kindOf(kv.put('large', 'v'.repeat(200 * BYTES_PER_CALL)));
 
-      expect(await countOk([...others, large, ...puts(kv, 1)])).toBe(4_352);
+      expect(await countOk([...others, large, ...puts(kv, 1)])).toBe(4_652);
     });
 
     it('has calls accepted again as soon as others have ended', async () => {
