@@ -4,6 +4,7 @@
  */
 import { describe, expect, it, vi } from 'vitest';
 import { pause } from '../../src/base/wait.ts';
+import { Allowance } from '../../src/client/allowance.ts';
 import { BYTES_PER_CALL, CallMemory } from '../../src/client/call-memory.ts';
 import { REAL_RUNTIME } from '../../src/client/runtime.ts';
 import { kindOf, memoryFor, silent, times } from '../support/many-calls.ts';
@@ -313,21 +314,43 @@ describe('a program on a small heap', () => {
 
     it('keeps both allowances for writes if it makes few other calls', async () => {
       const { kv } = connect(slow(1), exhaustedHeap().options, slow(1));
-      const reads = gets(kv, 255);
+      const updates = times(100, () => kindOf(kv.update('count', increment)));
       const writes = times(8_000, (id) => kindOf(kv.put(`k${id % 4_000}`, '#0')));
 
-      expect(await countOk([...reads, ...writes])).toBe(8_255);
+      expect(await countOk([...updates, ...writes])).toBe(8_100);
     });
 
     it.each([
-      ['reads', (kv: Client) => gets(kv, 256)],
+      ['reads', (kv: Client) => gets(kv, 600)],
       ['updates', (kv: Client) => times(256, () => kindOf(kv.update('count', increment)))],
-    ])('loses the second allowance for writes only while 256 %s wait', async (_, makeCalls) => {
+    ])('loses the second allowance for writes only while many %s wait', async (_, makeCalls) => {
       const { kv } = connect(slow(1), exhaustedHeap().options, slow(1));
       const write = () => times(8_000, (id) => kindOf(kv.put(`k${id % 4_000}`, '#0')));
 
-      expect(await countOk([...makeCalls(kv), ...write()])).toBeLessThan(4_700);
+      const calls = makeCalls(kv);
+      expect(await countOk(write())).toBeLessThanOrEqual(4_352);
+      await settle(calls);
       expect(await countOk(write())).toBe(8_000);
+    });
+
+    it('keeps both allowances for writes if its reads have all found room', async () => {
+      const { kv } = connect(slow(1), exhaustedHeap(1_000 * BYTES_PER_CALL).options, slow(1));
+      const write = () => times(8_000, (id) => kindOf(kv.put(`k${id % 4_000}`, '#0')));
+
+      expect(await countOk([...gets(kv, 1_200), ...write()])).toBeLessThan(8_000);
+      expect(await countOk([...gets(kv, 600), ...write()])).toBe(8_600);
+    });
+
+    it('keeps its allowances if only the step of a lock has found no room', () => {
+      const { runtime } = exhaustedHeap().options;
+      const reads = new Allowance(runtime, 'read');
+      times(5_000, () => reads.take(1));
+
+      reads.admits(1, true);
+      expect(runtime.callMemory.isShortOfHeap()).toBe(false);
+
+      reads.admits(1, false);
+      expect(runtime.callMemory.isShortOfHeap()).toBe(true);
     });
 
     it('has nothing refused while its memory for calls has room', async () => {
@@ -358,12 +381,12 @@ describe('a program on a small heap', () => {
       expect(await countOk([...puts(kv, 2_000), ...gets(kv, 2_400)])).toBe(4_400);
     });
 
-    it('then has small calls refused too, although they would have room', async () => {
-      const { kv } = connect(slow(1), exhaustedHeap(4_800 * BYTES_PER_CALL).options, slow(1));
-      const others = [...gets(kv, 300), ...puts(kv, 4_352)];
-      const large = kindOf(kv.put('large', 'v'.repeat(200 * BYTES_PER_CALL)));
+    it('then has calls refused too that would have room', async () => {
+      const { kv } = connect(slow(1), exhaustedHeap(6_000 * BYTES_PER_CALL).options, slow(100));
+      const reads = gets(kv, 6_100);
+      await settle(reads.slice(0, 400), 150);
 
-      expect(await countOk([...others, large, ...puts(kv, 1)])).toBe(4_652);
+      expect(await settle(gets(kv, 1))).toEqual(['OVERLOADED']);
     });
 
     it('has calls accepted again as soon as others have ended', async () => {
