@@ -153,10 +153,14 @@ export const PROGRAMS: Readonly<Record<string, Program>> = {
     async run({ connect, freezeNodes }) {
       const kv = await connect(PATIENT);
       const puts: Promise<unknown>[] = [];
-      const thawed = freezeNodes(5_000);
-      await offer(3_000, 8, (id) => {
-        const isGenerous = id % 50 === 0;
-        const signal = AbortSignal.timeout(isGenerous ? 100_000 : 2_000);
+
+      // The outage is long enough for writes to time out in the backlog. The rate is below a third
+      // of what a slow machine can do, since the outage would otherwise leave an overload behind,
+      // in which generous writes do give way.
+      const thawed = freezeNodes(16_000);
+      await offer(800, 24, (id) => {
+        const isGenerous = id % 25 === 0;
+        const signal = AbortSignal.timeout(isGenerous ? 100_000 : 6_000);
         const put = kv.put(`request/${id}`, 'x', { signal });
         put.catch(ignore);
         if (isGenerous) puts.push(put);
