@@ -35,7 +35,7 @@ export class Allowance {
   admits(bytes: number, isUrgent = false, isAllowed?: () => boolean): boolean {
     const { callMemory, clock } = this.#runtime;
     const hasRoom = callMemory.hasRoomFor(bytes);
-    if (!hasRoom && !isUrgent) callMemory.checkHeap(this.#kind);
+    if (!isUrgent) callMemory.checkHeap(this.#kind, hasRoom);
     if (callMemory.isShortOfHeap() && !isUrgent) return false;
 
     if (hasRoom || this.#count < this.#calls || isAllowed?.() === true) return true;

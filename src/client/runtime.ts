@@ -4,7 +4,7 @@
  */
 import { type Clock, realClock } from '../base/clock.ts';
 import { CallMemory, limitForHeap } from './call-memory.ts';
-import { measureHeap, measureLiveHeap, readHeap } from './heap-use.ts';
+import { measureHeap, measureLiveHeap, readHeap, shareOf } from './heap-use.ts';
 
 export interface Runtime {
   readonly clock: Clock;
@@ -17,14 +17,18 @@ export interface Runtime {
   ) => void;
 }
 
+/** The client cannot tell a burst that will only just fit from one that will not, but its user can. */
+const isHeapGuardOff = (): boolean =>
+  /^(off|0|false|no)$/i.test(process.env['RAFTKV_HEAP_GUARD'] ?? '');
+
 export const REAL_RUNTIME: Runtime = {
   clock: realClock,
   random: () => Math.random(),
-  callMemory: new CallMemory(
-    () => limitForHeap(readHeap().heap_size_limit),
-    measureHeap,
-    measureLiveHeap,
-  ),
+  callMemory: new CallMemory(() => limitForHeap(readHeap().heap_size_limit), {
+    measureUsed: measureHeap,
+    measureLive: () => (isHeapGuardOff() ? 0 : measureLiveHeap()),
+    shareOf,
+  }),
   warn: (message, options) => process.emitWarning(message, options),
 };
 

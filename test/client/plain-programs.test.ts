@@ -5,7 +5,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import { pause } from '../../src/base/wait.ts';
 import { Allowance } from '../../src/client/allowance.ts';
-import { BYTES_PER_CALL, CallMemory } from '../../src/client/call-memory.ts';
+import { BYTES_PER_CALL, type CallKind, CallMemory } from '../../src/client/call-memory.ts';
 import { REAL_RUNTIME } from '../../src/client/runtime.ts';
 import { kindOf, memoryFor, silent, times } from '../support/many-calls.ts';
 import {
@@ -19,6 +19,25 @@ import {
 
 const ALL_OK = new Set(['ok']);
 const increment = (count: string | null): string => String(Number(count) + 1);
+
+const ignore = (): void => {};
+
+class ObservedMemory extends CallMemory {
+  calls = 0;
+  bytes = 0;
+
+  override take(kind: CallKind, bytes: number) {
+    super.take(kind, bytes);
+    this.calls += 1;
+    this.bytes += bytes;
+  }
+
+  override free(kind: CallKind, bytes: number) {
+    super.free(kind, bytes);
+    this.calls -= 1;
+    this.bytes -= bytes;
+  }
+}
 
 /** Makes `count` calls every `stepMs`, as the requests of a server do. */
 async function offer<T>(steps: number, stepMs: number, count: number, call: (id: number) => T) {
@@ -271,10 +290,11 @@ describe('a program on a small heap', () => {
 
   it('has reads refused before they could fill the heap', async () => {
     let made = 0;
-    const callMemory = new CallMemory(
-      () => 0,
-      () => made / 8_000,
-    );
+    const callMemory = new CallMemory(() => 0, {
+      measureUsed: () => made / 8_000,
+      measureLive: () => 0,
+      shareOf: () => 0,
+    });
     const { kv } = connect(slow(1), { runtime: { ...REAL_RUNTIME, callMemory } }, silent);
     const gets = times(8_000, (id) => {
       made += 1;
@@ -286,14 +306,27 @@ describe('a program on a small heap', () => {
   });
 
   describe('whose heap is about to run out', () => {
+    /** The heap is half full with few calls, and has the given shares with 4,000 or more. */
     function exhaustedHeap(limitBytes = 0) {
       const heap = { liveShare: 0.76, usedShare: 0.8 };
-      const callMemory = new CallMemory(
-        () => limitBytes,
-        () => heap.usedShare,
-        () => heap.liveShare,
-      );
+      const callMemory = new ObservedMemory(() => limitBytes, {
+        measureUsed: () => (callMemory.calls < 4_000 ? 0.5 : heap.usedShare),
+        measureLive: () => (callMemory.calls < 4_000 ? 0.5 : heap.liveShare),
+        shareOf: () => 0,
+      });
       return { heap, options: { runtime: { ...REAL_RUNTIME, callMemory } } };
+    }
+
+    /** A heap of 256 MiB that holds a cache, and `keptBytes` for each call besides its own. */
+    function heapWithCache(cacheShare: number, keptBytes: number) {
+      const shareOf = (bytes: number) => bytes / 2 ** 28;
+      const measure = () => cacheShare + shareOf(callMemory.bytes + callMemory.calls * keptBytes);
+      const callMemory = new ObservedMemory(() => 2 ** 26, {
+        measureUsed: measure,
+        measureLive: measure,
+        shareOf,
+      });
+      return { runtime: { ...REAL_RUNTIME, callMemory } };
     }
     type Client = ReturnType<typeof connect>['kv'];
     const gets = (kv: Client, count: number) => times(count, (id) => kindOf(kv.get(`k${id}`)));
@@ -301,6 +334,31 @@ describe('a program on a small heap', () => {
       times(count, (id) => kindOf(kv.put(`k${id}`, '#0')));
     const countOk = async (calls: Promise<string>[]) =>
       (await settle(calls)).filter((kind) => kind === 'ok').length;
+
+    const VALUE = `#0${' '.repeat(12_000)}`;
+    const putsAndGets = (kv: Client) =>
+      times(8_000, (id) => (id % 2 === 0 ? kv.put(`k${id}`, VALUE) : kv.get(`k${id}`)));
+
+    it('completes reads behind large writes if a cache fills most of the heap', async () => {
+      const { kv } = connect(slow(1), heapWithCache(0.55, 0), slow(1));
+      const writes = times(4_000, (id) => kindOf(kv.put(`k${id}`, VALUE)));
+
+      expect(await countOk([...writes, ...gets(kv, 1_500)])).toBe(5_500);
+    });
+
+    it('completes reads among large writes if a cache fills most of the heap', async () => {
+      const { kv } = connect(slow(1), heapWithCache(0.55, 0), slow(1));
+
+      expect(await countOk(putsAndGets(kv).map(kindOf))).toBe(8_000);
+    });
+
+    it('learns the cause of a refusal if it keeps a document for each call', async () => {
+      const { kv } = connect(slow(1), heapWithCache(0.4, 8_000), slow(1));
+      const errors = await settle(putsAndGets(kv).map((call) => call.then(ignore, String)));
+
+      expect(errors[4_352]).toBeUndefined();
+      expect(errors.at(-1)).toContain('has nearly filled its heap');
+    });
 
     it('has one allowance for its writes, reads and updates together', async () => {
       const { kv } = connect(slow(1), exhaustedHeap().options, slow(1));
@@ -322,7 +380,7 @@ describe('a program on a small heap', () => {
 
     it.each([
       ['reads', (kv: Client) => gets(kv, 600)],
-      ['updates', (kv: Client) => times(256, () => kindOf(kv.update('count', increment)))],
+      ['updates', (kv: Client) => times(300, () => kindOf(kv.update('count', increment)))],
     ])('loses the second allowance for writes only while many %s wait', async (_, makeCalls) => {
       const { kv } = connect(slow(1), exhaustedHeap().options, slow(1));
       const write = () => times(8_000, (id) => kindOf(kv.put(`k${id % 4_000}`, '#0')));
@@ -344,7 +402,10 @@ describe('a program on a small heap', () => {
     it('keeps its allowances if only the step of a lock has found no room', () => {
       const { runtime } = exhaustedHeap().options;
       const reads = new Allowance(runtime, 'read');
-      times(5_000, () => reads.take(1));
+      times(5_000, (id) => {
+        if (id < 2_000) reads.admits(1);
+        reads.take(1);
+      });
 
       reads.admits(1, true);
       expect(runtime.callMemory.isShortOfHeap()).toBe(false);

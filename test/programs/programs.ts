@@ -260,6 +260,25 @@ export const PROGRAMS: Readonly<Record<string, Program>> = {
     },
   },
 
+  'reads-beside-a-large-cache': {
+    containerMiB: 512,
+    async run({ connect, freezeNodes }) {
+      const kv = await connect(PATIENT);
+      const cache = times(1_600, (id) => new Array(8_192).fill(id + 0.5));
+      const body = Buffer.alloc(22_000, 'v');
+      const calls: Promise<unknown>[] = [];
+      const thawed = freezeNodes(2_500);
+      await offer(4_000, 2, (id) => {
+        const key = `cached/${id}`;
+        calls.push(id % 2 === 0 ? kv.put(key, body.toString()) : kv.get(key));
+        calls.at(-1)?.catch(ignore);
+      });
+      await thawed;
+
+      return `${await completeAll('calls', calls)} beside a cache of ${cache.length} arrays`;
+    },
+  },
+
   'polling-for-locks': {
     containerMiB: 2_048,
     async run({ connect }) {
