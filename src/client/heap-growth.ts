@@ -20,7 +20,7 @@ export class HeapGrowth {
   #waitingCalls = 0;
   #lowestUncounted = Number.POSITIVE_INFINITY;
   #live = 0;
-  #liveUncounted = 0;
+  #growthPerCall = 0;
 
   constructor(heap: HeapGauge) {
     this.#heap = heap;
@@ -34,14 +34,15 @@ export class HeapGrowth {
   }
 
   /**
-   * Returns by which share of the heap the uncounted part has grown. `live` stems from the last
-   * collection, so it is compared with the bytes that were counted when it was new.
+   * Returns the share of the heap that an average call keeps besides its counted bytes. `live` stems
+   * from the last collection, so it is compared with the calls that were unfinished when it was new.
    */
-  measure(live: number, countedBytes: number): number {
+  measurePerCall(live: number, countedBytes: number, calls: number): number {
     if (live !== this.#live) {
+      const uncounted = live - this.#heap.shareOf(countedBytes);
       this.#live = live;
-      this.#liveUncounted = live - this.#heap.shareOf(countedBytes);
+      this.#growthPerCall = (uncounted - this.#lowestUncounted) / calls;
     }
-    return this.#liveUncounted - this.#lowestUncounted;
+    return this.#growthPerCall;
   }
 }

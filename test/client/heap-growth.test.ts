@@ -18,13 +18,13 @@ describe('the growth of the heap', () => {
   }
 
   it('leaves out what the calls count as', () => {
-    expect(follow().growth.measure(0.8, 30)).toBeCloseTo(0.1);
+    expect(follow().growth.measurePerCall(0.8, 30, 2)).toBeCloseTo(0.05);
   });
 
   it('does not rise when calls end between two collections', () => {
     const { growth } = follow();
 
-    expect([growth.measure(0.8, 40), growth.measure(0.8, 20)]).toEqual([
+    expect([growth.measurePerCall(0.8, 40, 2), growth.measurePerCall(0.8, 20, 1)]).toEqual([
       expect.closeTo(0),
       expect.closeTo(0),
     ]);
@@ -35,7 +35,7 @@ describe('the growth of the heap', () => {
     heap.used = 0.3;
     for (let call = 0; call < 100; call += 1) growth.noteWaitingCall(10);
 
-    expect(growth.measure(0.6, 10)).toBeCloseTo(0.3);
+    expect(growth.measurePerCall(0.6, 10, 1)).toBeCloseTo(0.3);
   });
 });
 

@@ -352,12 +352,21 @@ describe('a program on a small heap', () => {
       expect(await countOk(putsAndGets(kv).map(kindOf))).toBe(8_000);
     });
 
+    it('completes a few updates among writes that each keep more than they count as', async () => {
+      const { kv } = connect(slow(1), heapWithCache(0.45, 8_000), slow(1));
+      const calls = times(5_400, (id) =>
+        id % 5 === 0 ? kv.update('count', increment) : kv.put(`k${id}`, VALUE),
+      );
+
+      expect(await countOk(calls.map(kindOf))).toBe(5_400);
+    });
+
     it('learns the cause of a refusal if it keeps a document for each call', async () => {
-      const { kv } = connect(slow(1), heapWithCache(0.4, 8_000), slow(1));
+      const { kv } = connect(slow(1), heapWithCache(0.3, 16_000), slow(1));
       const errors = await settle(putsAndGets(kv).map((call) => call.then(ignore, String)));
 
       expect(errors[4_352]).toBeUndefined();
-      expect(errors.at(-1)).toContain('has nearly filled its heap');
+      expect(errors.at(-1)).toContain('The heap of this program is nearly full');
     });
 
     it('has one allowance for its writes, reads and updates together', async () => {
@@ -379,8 +388,8 @@ describe('a program on a small heap', () => {
     });
 
     it.each([
-      ['reads', (kv: Client) => gets(kv, 600)],
-      ['updates', (kv: Client) => times(300, () => kindOf(kv.update('count', increment)))],
+      ['reads', (kv: Client) => gets(kv, 1_500)],
+      ['updates', (kv: Client) => times(1_500, () => kindOf(kv.update('count', increment)))],
     ])('loses the second allowance for writes only while many %s wait', async (_, makeCalls) => {
       const { kv } = connect(slow(1), exhaustedHeap().options, slow(1));
       const write = () => times(8_000, (id) => kindOf(kv.put(`k${id % 4_000}`, '#0')));
@@ -395,7 +404,7 @@ describe('a program on a small heap', () => {
       const { kv } = connect(slow(1), exhaustedHeap(1_000 * BYTES_PER_CALL).options, slow(1));
       const write = () => times(8_000, (id) => kindOf(kv.put(`k${id % 4_000}`, '#0')));
 
-      expect(await countOk([...gets(kv, 1_200), ...write()])).toBeLessThan(8_000);
+      expect(await countOk([...gets(kv, 2_000), ...write()])).toBeLessThan(8_000);
       expect(await countOk([...gets(kv, 600), ...write()])).toBe(8_600);
     });
 
@@ -444,8 +453,8 @@ describe('a program on a small heap', () => {
 
     it('then has calls refused too that would have room', async () => {
       const { kv } = connect(slow(1), exhaustedHeap(6_000 * BYTES_PER_CALL).options, slow(100));
-      const reads = gets(kv, 6_100);
-      await settle(reads.slice(0, 400), 150);
+      const reads = gets(kv, 7_000);
+      await settle(reads.slice(0, 1_400), 350);
 
       expect(await settle(gets(kv, 1))).toEqual(['OVERLOADED']);
     });
