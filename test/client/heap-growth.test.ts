@@ -1,5 +1,5 @@
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
+import { once } from 'node:events';
+import { Worker } from 'node:worker_threads';
 import { describe, expect, it } from 'vitest';
 import { HeapGrowth } from '../../src/client/heap-growth.ts';
 
@@ -40,39 +40,37 @@ describe('the growth of the heap', () => {
 });
 
 describe('the guard of a real heap', () => {
-  /** Keeps 79 % of the heap in documents for 4,500 waiting calls, and tries one more read. */
+  /** Keeps 200 MB of documents for 4,500 waiting calls, and tries one more read. */
   const PROGRAM = `
-    import { PerformanceObserver } from 'node:perf_hooks';
+    import { setImmediate as nextTurn } from 'node:timers/promises';
+    import { parentPort } from 'node:worker_threads';
     import { Allowance } from '${CLIENT}allowance.ts';
-    import { measureHeap } from '${CLIENT}heap-use.ts';
+    import { measureLiveHeap } from '${CLIENT}heap-use.ts';
     import { REAL_RUNTIME } from '${CLIENT}runtime.ts';
 
     const lanes = ['read', 'update'].map((kind) => new Allowance(REAL_RUNTIME, kind));
     for (let call = 0; call < 4_500; call += 1) {
-      lanes[call % 2].admits(16_000);
-      lanes[call % 2].take(16_000);
+      lanes[call % 2].admits(24_000);
+      lanes[call % 2].take(24_000);
     }
+
     const documents = [];
-    const collect = () => new Promise((resolve) => {
-      new PerformanceObserver(resolve).observe({ type: 'gc' });
-      gc();
-      setImmediate(() => {});
-    });
-    do {
-      for (let at = 0; at < 100; at += 1) documents.push(new Array(8_000).fill(0.5));
-      await collect();
-    } while (measureHeap() < 0.78);
-    console.log(lanes[0].admits(16_000) ? 'accepted' : 'refused', documents.length > 0);`;
+    for (let at = 0; at < 50_000 && measureLiveHeap() <= 0.75; at += 1) {
+      documents[at % 3_150] = new Array(8_000).fill(0.5);
+      await nextTurn();
+    }
+    parentPort.postMessage({ isAdmitted: lanes[0].admits(24_000), kept: documents.length });`;
 
   it.each([
-    ['', 'refused'],
-    ['off', 'accepted'],
-  ])('with RAFTKV_HEAP_GUARD=%s has a further read %s', async (value, outcome) => {
-    const flags = ['--expose-gc', '--max-old-space-size=256', '--input-type=module'];
-    const { stdout } = await promisify(execFile)(process.execPath, [...flags, '-e', PROGRAM], {
-      env: { ...process.env, NODE_OPTIONS: '', RAFTKV_HEAP_GUARD: value },
+    ['refuses a further read', {}, false],
+    ['admits it with RAFTKV_HEAP_GUARD=off', { RAFTKV_HEAP_GUARD: 'off' }, true],
+  ])('%s', async (_, env, isAdmitted) => {
+    const thread = new Worker(new URL(`data:text/javascript,${encodeURIComponent(PROGRAM)}`), {
+      execArgv: [],
+      env,
+      resourceLimits: { maxOldGenerationSizeMb: 256, maxYoungGenerationSizeMb: 3 },
     });
 
-    expect(stdout).toContain(outcome);
+    expect((await once(thread, 'message'))[0]).toMatchObject({ isAdmitted });
   });
 });
