@@ -16,7 +16,7 @@ const GRACE_MS: Readonly<Record<CallKind, number>> = {
 /**
  * The rule of admission, for the unfinished calls of one lane of one client. A call is refused only
  * if its lane has used up its allowance and the process has used up its memory for calls. If the
- * allowances together exhaust the heap, all lanes of the process share one.
+ * allowances together exhaust the heap, a program can choose that all its lanes share one.
  */
 export class Allowance {
   readonly #runtime: Runtime;

@@ -8,6 +8,15 @@ export interface CallCounts {
   bytes: number;
 }
 
+/**
+ * The client cannot tell a burst that will only just fit into the heap from one that will not, so
+ * its user chooses between a refusal and a warning.
+ */
+export interface HeapPolicy {
+  shouldRefuse(): boolean;
+  warn(): void;
+}
+
 /** A busy program runs out of memory once about 80 % of its heap survives a full collection. */
 const EXHAUSTED_HEAP_SHARE = 0.75;
 /** If the reads and updates without room keep less than this, they are not what fills the heap. */

@@ -4,6 +4,7 @@
  */
 import { type Clock, realClock } from '../base/clock.ts';
 import { CallMemory, limitForHeap } from './call-memory.ts';
+import type { HeapPolicy } from './heap-guard.ts';
 import { measureHeap, measureLiveHeap, readHeap, shareOf } from './heap-use.ts';
 
 export interface Runtime {
@@ -17,18 +18,27 @@ export interface Runtime {
   ) => void;
 }
 
-/** The client cannot tell a burst that will only just fit from one that will not, but its user can. */
-const isHeapGuardOff = (): boolean =>
-  /^(off|0|false|no)$/i.test(process.env['RAFTKV_HEAP_GUARD'] ?? '');
+const HEAP_POLICY: HeapPolicy = {
+  shouldRefuse: () => /^(on|1|true|yes)$/i.test(process.env['RAFTKV_HEAP_GUARD'] ?? ''),
+  warn: () =>
+    REAL_RUNTIME.warn(
+      'raftkv-tui: the heap of this program is nearly full and has grown with its unfinished calls, so it may run out of memory.',
+      {
+        code: 'RAFTKV_HEAP_NEARLY_FULL',
+        detail:
+          'Await some calls before you make more, or give the program a larger heap. With RAFTKV_HEAP_GUARD=on, further calls fail with OVERLOADED instead.',
+      },
+    ),
+};
 
 export const REAL_RUNTIME: Runtime = {
   clock: realClock,
   random: () => Math.random(),
-  callMemory: new CallMemory(() => limitForHeap(readHeap().heap_size_limit), {
-    measureUsed: measureHeap,
-    measureLive: () => (isHeapGuardOff() ? 0 : measureLiveHeap()),
-    shareOf,
-  }),
+  callMemory: new CallMemory(
+    () => limitForHeap(readHeap().heap_size_limit),
+    { measureUsed: measureHeap, measureLive: measureLiveHeap, shareOf },
+    HEAP_POLICY,
+  ),
   warn: (message, options) => process.emitWarning(message, options),
 };
 

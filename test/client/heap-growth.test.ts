@@ -48,6 +48,9 @@ describe('the guard of a real heap', () => {
     import { measureLiveHeap } from '${CLIENT}heap-use.ts';
     import { REAL_RUNTIME } from '${CLIENT}runtime.ts';
 
+    const warnings = [];
+    process.removeAllListeners('warning').on('warning', ({ code }) => warnings.push(code));
+
     const lanes = ['read', 'update'].map((kind) => new Allowance(REAL_RUNTIME, kind));
     for (let call = 0; call < 4_500; call += 1) {
       lanes[call % 2].admits(24_000);
@@ -59,18 +62,27 @@ describe('the guard of a real heap', () => {
       documents[at % 3_150] = new Array(8_000).fill(0.5);
       await nextTurn();
     }
-    parentPort.postMessage({ isAdmitted: lanes[0].admits(24_000), kept: documents.length });`;
+    const isAdmitted = lanes[0].admits(24_000);
+    await nextTurn();
+    parentPort.postMessage({ isAdmitted, warnings, kept: documents.length });`;
+
+  const WARNED = { isAdmitted: true, warnings: ['RAFTKV_HEAP_NEARLY_FULL'] };
 
   it.each([
-    ['refuses a further read', {}, false],
-    ['admits it with RAFTKV_HEAP_GUARD=off', { RAFTKV_HEAP_GUARD: 'off' }, true],
-  ])('%s', async (_, env, isAdmitted) => {
+    ['admits a further read with a warning', {}, WARNED],
+    ['does the same if RAFTKV_HEAP_GUARD is empty', { RAFTKV_HEAP_GUARD: '' }, WARNED],
+    [
+      'refuses it with RAFTKV_HEAP_GUARD=on',
+      { RAFTKV_HEAP_GUARD: 'on' },
+      { isAdmitted: false, warnings: [] },
+    ],
+  ])('%s', async (_, env, outcome) => {
     const thread = new Worker(new URL(`data:text/javascript,${encodeURIComponent(PROGRAM)}`), {
       execArgv: [],
       env,
       resourceLimits: { maxOldGenerationSizeMb: 256, maxYoungGenerationSizeMb: 3 },
     });
 
-    expect((await once(thread, 'message'))[0]).toMatchObject({ isAdmitted });
+    expect((await once(thread, 'message'))[0]).toMatchObject(outcome);
   });
 });

@@ -6,6 +6,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { pause } from '../../src/base/wait.ts';
 import { Allowance } from '../../src/client/allowance.ts';
 import { BYTES_PER_CALL, type CallKind, CallMemory } from '../../src/client/call-memory.ts';
+import type { HeapPolicy } from '../../src/client/heap-guard.ts';
 import { REAL_RUNTIME } from '../../src/client/runtime.ts';
 import { kindOf, memoryFor, silent, times } from '../support/many-calls.ts';
 import {
@@ -306,26 +307,36 @@ describe('a program on a small heap', () => {
   });
 
   describe('whose heap is about to run out', () => {
+    const GUARDED = { shouldRefuse: () => true, warn: () => expect.unreachable() };
+
     /** The heap is half full with few calls, and has the given shares with 4,000 or more. */
     function exhaustedHeap(limitBytes = 0) {
       const heap = { liveShare: 0.76, usedShare: 0.8 };
-      const callMemory = new ObservedMemory(() => limitBytes, {
-        measureUsed: () => (callMemory.calls < 4_000 ? 0.5 : heap.usedShare),
-        measureLive: () => (callMemory.calls < 4_000 ? 0.5 : heap.liveShare),
-        shareOf: () => 0,
-      });
+      const callMemory = new ObservedMemory(
+        () => limitBytes,
+        {
+          measureUsed: () => (callMemory.calls < 4_000 ? 0.5 : heap.usedShare),
+          measureLive: () => (callMemory.calls < 4_000 ? 0.5 : heap.liveShare),
+          shareOf: () => 0,
+        },
+        GUARDED,
+      );
       return { heap, options: { runtime: { ...REAL_RUNTIME, callMemory } } };
     }
 
     /** A heap of 256 MiB that holds a cache, and `keptBytes` for each call besides its own. */
-    function heapWithCache(cacheShare: number, keptBytes: number) {
+    function heapWithCache(cacheShare: number, keptBytes: number, policy: HeapPolicy = GUARDED) {
       const shareOf = (bytes: number) => bytes / 2 ** 28;
       const measure = () => cacheShare + shareOf(callMemory.bytes + callMemory.calls * keptBytes);
-      const callMemory = new ObservedMemory(() => 2 ** 26, {
-        measureUsed: measure,
-        measureLive: measure,
-        shareOf,
-      });
+      const callMemory = new ObservedMemory(
+        () => 2 ** 26,
+        {
+          measureUsed: measure,
+          measureLive: measure,
+          shareOf,
+        },
+        policy,
+      );
       return { runtime: { ...REAL_RUNTIME, callMemory } };
     }
     type Client = ReturnType<typeof connect>['kv'];
@@ -359,6 +370,16 @@ describe('a program on a small heap', () => {
       );
 
       expect(await countOk(calls.map(kindOf))).toBe(5_400);
+    });
+
+    it('completes its bursts with one warning unless it has turned the guard on', async () => {
+      const warn = vi.fn();
+      const options = heapWithCache(0.3, 16_000, { shouldRefuse: () => false, warn });
+      const { kv } = connect(slow(1), options, slow(1));
+
+      expect(await countOk(putsAndGets(kv).map(kindOf))).toBe(8_000);
+      expect(await countOk(putsAndGets(kv).map(kindOf))).toBe(8_000);
+      expect(warn).toHaveBeenCalledOnce();
     });
 
     it('learns the cause of a refusal if it keeps a document for each call', async () => {

@@ -21,6 +21,7 @@ export interface Surroundings {
 
 export interface Program {
   readonly containerMiB: 512 | 2_048;
+  readonly variables?: Readonly<Record<string, string>>;
   run(surroundings: Surroundings): Promise<string>;
 }
 
@@ -240,6 +241,7 @@ export const PROGRAMS: Readonly<Record<string, Program>> = {
 
   'documents-while-the-nodes-hang': {
     containerMiB: 512,
+    variables: { RAFTKV_HEAP_GUARD: 'on' },
     async run({ connect, freezeNodes }) {
       const kv = await connect(PATIENT);
       const body = Buffer.alloc(32_000, 'v');

@@ -34,7 +34,7 @@ async function raftkv(...args: string[]): Promise<string> {
 
 async function runProgram(name: string, nodePids: readonly number[]): Promise<void> {
   const thread = new Worker(new URL('run-one.ts', import.meta.url), {
-    env,
+    env: { ...env, ...PROGRAMS[name]?.variables },
     resourceLimits: HEAPS[PROGRAMS[name]?.containerMiB ?? 512],
     workerData: { folder, name, nodePids },
   });
