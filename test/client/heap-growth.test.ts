@@ -49,7 +49,7 @@ describe('the guard of a real heap', () => {
     import { REAL_RUNTIME } from '${CLIENT}runtime.ts';
 
     const warnings = [];
-    process.removeAllListeners('warning').on('warning', ({ code }) => warnings.push(code));
+    process.on('warning', ({ code }) => warnings.push(code));
 
     const lanes = ['read', 'update'].map((kind) => new Allowance(REAL_RUNTIME, kind));
     for (let call = 0; call < 4_500; call += 1) {
@@ -78,7 +78,7 @@ describe('the guard of a real heap', () => {
     ],
   ])('%s', async (_, env, outcome) => {
     const thread = new Worker(new URL(`data:text/javascript,${encodeURIComponent(PROGRAM)}`), {
-      execArgv: [],
+      execArgv: ['--no-warnings'],
       env,
       resourceLimits: { maxOldGenerationSizeMb: 256, maxYoungGenerationSizeMb: 3 },
     });
