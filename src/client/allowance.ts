@@ -1,6 +1,8 @@
 import { LIMITS } from '../base/limits.ts';
-import { ALLOWED_CALLS, type CallKind } from './call-memory.ts';
+import { ALLOWED_CALLS } from './call-memory.ts';
 import type { Runtime } from './runtime.ts';
+
+export type CallKind = 'read' | 'write' | 'update';
 
 /**
  * For how long a full lane admits further calls, unless the heap is nearly full. This is enough for
@@ -34,10 +36,10 @@ export class Allowance {
   /** The steps of locks and watches are urgent. `isAllowed` can extend the allowance. */
   admits(bytes: number, isUrgent = false, isAllowed?: () => boolean): boolean {
     const { callMemory, clock } = this.#runtime;
-    const hasRoom = callMemory.hasRoomFor(bytes);
-    if (!isUrgent) callMemory.checkHeap(this.#kind, hasRoom);
+    if (!isUrgent) callMemory.checkHeap();
     if (callMemory.isShortOfHeap() && !isUrgent) return false;
 
+    const hasRoom = callMemory.hasRoomFor(bytes);
     if (hasRoom || this.#count < this.#calls || isAllowed?.() === true) return true;
     return clock.now() - this.#filledAt < GRACE_MS[this.#kind] && !callMemory.isHeapNearlyFull();
   }
@@ -45,11 +47,11 @@ export class Allowance {
   take(bytes: number): void {
     this.#count += 1;
     if (this.#count === this.#calls) this.#filledAt = this.#runtime.clock.now();
-    this.#runtime.callMemory.take(this.#kind, bytes);
+    this.#runtime.callMemory.take(bytes);
   }
 
   free(bytes: number): void {
     this.#count -= 1;
-    this.#runtime.callMemory.free(this.#kind, bytes);
+    this.#runtime.callMemory.free(bytes);
   }
 }

@@ -44,7 +44,7 @@ function afterEachFullCollection(callback: () => void): void {
   }).observe({ type: 'gc' });
 }
 
-export function shareOf(bytes: number): number {
+function shareOf(bytes: number): number {
   oldGenerationBytes ??= findOldGenerationBytes(
     readHeap().heap_size_limit,
     [process.env['NODE_OPTIONS'], ...process.execArgv].join(' '),

@@ -3,9 +3,8 @@
  * own.
  */
 import { type Clock, realClock } from '../base/clock.ts';
-import { CallMemory, limitForHeap } from './call-memory.ts';
-import type { HeapPolicy } from './heap-guard.ts';
-import { measureHeap, measureLiveHeap, readHeap, shareOf } from './heap-use.ts';
+import { CallMemory, type HeapPolicy, limitForHeap } from './call-memory.ts';
+import { measureHeap, measureLiveHeap, readHeap } from './heap-use.ts';
 
 export interface Runtime {
   readonly clock: Clock;
@@ -22,11 +21,11 @@ const HEAP_POLICY: HeapPolicy = {
   shouldRefuse: () => /^(on|1|true|yes)$/i.test(process.env['RAFTKV_HEAP_GUARD'] ?? ''),
   warn: () =>
     REAL_RUNTIME.warn(
-      'raftkv-tui: the heap of this program is nearly full and has grown with its unfinished calls, so it may run out of memory.',
+      'raftkv-tui: the heap of this program is nearly full and thousands of its calls are unfinished, so it may run out of memory.',
       {
         code: 'RAFTKV_HEAP_NEARLY_FULL',
         detail:
-          'Await some calls before you make more, or give the program a larger heap. With RAFTKV_HEAP_GUARD=on, further calls fail with OVERLOADED instead.',
+          'Make fewer calls at once, give them a deadlineMs, or give the program a larger heap. With RAFTKV_HEAP_GUARD=on, further reads and writes fail with OVERLOADED instead.',
       },
     ),
 };
@@ -36,7 +35,7 @@ export const REAL_RUNTIME: Runtime = {
   random: () => Math.random(),
   callMemory: new CallMemory(
     () => limitForHeap(readHeap().heap_size_limit),
-    { measureUsed: measureHeap, measureLive: measureLiveHeap, shareOf },
+    { measureUsed: measureHeap, measureLive: measureLiveHeap },
     HEAP_POLICY,
   ),
   warn: (message, options) => process.emitWarning(message, options),

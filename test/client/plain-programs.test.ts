@@ -5,8 +5,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import { pause } from '../../src/base/wait.ts';
 import { Allowance } from '../../src/client/allowance.ts';
-import { BYTES_PER_CALL, type CallKind, CallMemory } from '../../src/client/call-memory.ts';
-import type { HeapPolicy } from '../../src/client/heap-guard.ts';
+import { CallMemory, type HeapPolicy } from '../../src/client/call-memory.ts';
 import { REAL_RUNTIME } from '../../src/client/runtime.ts';
 import { kindOf, memoryFor, silent, times } from '../support/many-calls.ts';
 import {
@@ -27,14 +26,14 @@ class ObservedMemory extends CallMemory {
   calls = 0;
   bytes = 0;
 
-  override take(kind: CallKind, bytes: number) {
-    super.take(kind, bytes);
+  override take(bytes: number) {
+    super.take(bytes);
     this.calls += 1;
     this.bytes += bytes;
   }
 
-  override free(kind: CallKind, bytes: number) {
-    super.free(kind, bytes);
+  override free(bytes: number) {
+    super.free(bytes);
     this.calls -= 1;
     this.bytes -= bytes;
   }
@@ -294,7 +293,6 @@ describe('a program on a small heap', () => {
     const callMemory = new CallMemory(() => 0, {
       measureUsed: () => made / 8_000,
       measureLive: () => 0,
-      shareOf: () => 0,
     });
     const { kv } = connect(slow(1), { runtime: { ...REAL_RUNTIME, callMemory } }, silent);
     const gets = times(8_000, (id) => {
@@ -308,33 +306,29 @@ describe('a program on a small heap', () => {
 
   describe('whose heap is about to run out', () => {
     const GUARDED = { shouldRefuse: () => true, warn: () => expect.unreachable() };
+    const UNGUARDED = { shouldRefuse: () => false, warn: ignore };
 
     /** The heap is half full with few calls, and has the given shares with 4,000 or more. */
-    function exhaustedHeap(limitBytes = 0) {
+    function exhaustedHeap(limitBytes = 0, policy: HeapPolicy = GUARDED) {
       const heap = { liveShare: 0.76, usedShare: 0.8 };
       const callMemory = new ObservedMemory(
         () => limitBytes,
         {
           measureUsed: () => (callMemory.calls < 4_000 ? 0.5 : heap.usedShare),
           measureLive: () => (callMemory.calls < 4_000 ? 0.5 : heap.liveShare),
-          shareOf: () => 0,
         },
-        GUARDED,
+        policy,
       );
       return { heap, options: { runtime: { ...REAL_RUNTIME, callMemory } } };
     }
 
     /** A heap of 256 MiB that holds a cache, and `keptBytes` for each call besides its own. */
-    function heapWithCache(cacheShare: number, keptBytes: number, policy: HeapPolicy = GUARDED) {
+    function heapWithCache(cacheShare: number, keptBytes: number, policy: HeapPolicy = UNGUARDED) {
       const shareOf = (bytes: number) => bytes / 2 ** 28;
       const measure = () => cacheShare + shareOf(callMemory.bytes + callMemory.calls * keptBytes);
       const callMemory = new ObservedMemory(
         () => 2 ** 26,
-        {
-          measureUsed: measure,
-          measureLive: measure,
-          shareOf,
-        },
+        { measureUsed: measure, measureLive: measure },
         policy,
       );
       return { runtime: { ...REAL_RUNTIME, callMemory } };
@@ -383,7 +377,7 @@ describe('a program on a small heap', () => {
     });
 
     it('learns the cause of a refusal if it keeps a document for each call', async () => {
-      const { kv } = connect(slow(1), heapWithCache(0.3, 16_000), slow(1));
+      const { kv } = connect(slow(1), heapWithCache(0.3, 16_000, GUARDED), slow(1));
       const errors = await settle(putsAndGets(kv).map((call) => call.then(ignore, String)));
 
       expect(errors[4_352]).toBeUndefined();
@@ -400,33 +394,19 @@ describe('a program on a small heap', () => {
       expect(await countOk(gets(kv, 1_000))).toBe(1_000);
     });
 
-    it('keeps both allowances for writes if it makes few other calls', async () => {
-      const { kv } = connect(slow(1), exhaustedHeap().options, slow(1));
+    it('keeps both allowances for writes without the guard', async () => {
+      const { kv } = connect(slow(1), exhaustedHeap(0, UNGUARDED).options, slow(1));
       const updates = times(100, () => kindOf(kv.update('count', increment)));
       const writes = times(8_000, (id) => kindOf(kv.put(`k${id % 4_000}`, '#0')));
 
       expect(await countOk([...updates, ...writes])).toBe(8_100);
     });
 
-    it.each([
-      ['reads', (kv: Client) => gets(kv, 1_500)],
-      ['updates', (kv: Client) => times(1_500, () => kindOf(kv.update('count', increment)))],
-    ])('loses the second allowance for writes only while many %s wait', async (_, makeCalls) => {
+    it('has one allowance for writes with the guard', async () => {
       const { kv } = connect(slow(1), exhaustedHeap().options, slow(1));
-      const write = () => times(8_000, (id) => kindOf(kv.put(`k${id % 4_000}`, '#0')));
+      const writes = times(8_000, (id) => kindOf(kv.put(`k${id % 4_000}`, '#0')));
 
-      const calls = makeCalls(kv);
-      expect(await countOk(write())).toBeLessThanOrEqual(4_352);
-      await settle(calls);
-      expect(await countOk(write())).toBe(8_000);
-    });
-
-    it('keeps both allowances for writes if its reads have all found room', async () => {
-      const { kv } = connect(slow(1), exhaustedHeap(1_000 * BYTES_PER_CALL).options, slow(1));
-      const write = () => times(8_000, (id) => kindOf(kv.put(`k${id % 4_000}`, '#0')));
-
-      expect(await countOk([...gets(kv, 2_000), ...write()])).toBeLessThan(8_000);
-      expect(await countOk([...gets(kv, 600), ...write()])).toBe(8_600);
+      expect(await countOk(writes)).toBe(4_352);
     });
 
     it('keeps its allowances if only the step of a lock has found no room', () => {
@@ -444,10 +424,19 @@ describe('a program on a small heap', () => {
       expect(runtime.callMemory.isShortOfHeap()).toBe(true);
     });
 
-    it('has nothing refused while its memory for calls has room', async () => {
-      const { kv } = connect(slow(1), exhaustedHeap(2 ** 30).options, slow(1));
+    it('is warned although its memory for calls has room, and has nothing refused', async () => {
+      const warn = vi.fn();
+      const { options } = exhaustedHeap(2 ** 30, { shouldRefuse: () => false, warn });
+      const { kv } = connect(slow(1), options, slow(1));
 
       expect(await countOk(gets(kv, 4_400))).toBe(4_400);
+      expect(warn).toHaveBeenCalledOnce();
+    });
+
+    it('has calls refused by the guard although its memory for calls has room', async () => {
+      const { kv } = connect(slow(1), exhaustedHeap(2 ** 30).options, slow(1));
+
+      expect(await countOk(gets(kv, 4_400))).toBe(4_352);
     });
 
     it('has no write refused that can begin at once, unless a call has been refused', async () => {
@@ -470,14 +459,6 @@ describe('a program on a small heap', () => {
 
       heap.liveShare = 0.74;
       expect(await countOk([...puts(kv, 2_000), ...gets(kv, 2_400)])).toBe(4_400);
-    });
-
-    it('then has calls refused too that would have room', async () => {
-      const { kv } = connect(slow(1), exhaustedHeap(6_000 * BYTES_PER_CALL).options, slow(100));
-      const reads = gets(kv, 7_000);
-      await settle(reads.slice(0, 1_400), 350);
-
-      expect(await settle(gets(kv, 1))).toEqual(['OVERLOADED']);
     });
 
     it('has calls accepted again as soon as others have ended', async () => {

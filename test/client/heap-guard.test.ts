@@ -1,43 +1,8 @@
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { describe, expect, it } from 'vitest';
-import { HeapGrowth } from '../../src/client/heap-growth.ts';
 
 const CLIENT = new URL('../../src/client/', import.meta.url).href;
-
-describe('the growth of the heap', () => {
-  function follow() {
-    const heap = { used: 0.5 };
-    const growth = new HeapGrowth({
-      measureUsed: () => heap.used,
-      measureLive: () => 0,
-      shareOf: (bytes) => bytes / 100,
-    });
-    growth.noteWaitingCall(10);
-    return { heap, growth };
-  }
-
-  it('leaves out what the calls count as', () => {
-    expect(follow().growth.measurePerCall(0.8, 30, 2)).toBeCloseTo(0.05);
-  });
-
-  it('does not rise when calls end between two collections', () => {
-    const { growth } = follow();
-
-    expect([growth.measurePerCall(0.8, 40, 2), growth.measurePerCall(0.8, 20, 1)]).toEqual([
-      expect.closeTo(0),
-      expect.closeTo(0),
-    ]);
-  });
-
-  it('is not hidden by garbage that was there at first', () => {
-    const { heap, growth } = follow();
-    heap.used = 0.3;
-    for (let call = 0; call < 100; call += 1) growth.noteWaitingCall(10);
-
-    expect(growth.measurePerCall(0.6, 10, 1)).toBeCloseTo(0.3);
-  });
-});
 
 describe('the guard of a real heap', () => {
   /** Keeps 200 MB of documents for 4,500 waiting calls, and tries one more read. */
