@@ -25,7 +25,7 @@ const HEAP_POLICY: HeapPolicy = {
       {
         code: 'RAFTKV_HEAP_NEARLY_FULL',
         detail:
-          'Make fewer calls at once, give them a deadlineMs, or give the program a larger heap. With RAFTKV_HEAP_GUARD=on, further reads and writes fail with OVERLOADED instead.',
+          'Make fewer calls at once, shorten their deadlineMs so that fewer wait, or give the program a larger heap. With RAFTKV_HEAP_GUARD=on, further reads and writes fail with OVERLOADED instead.',
       },
     ),
 };
