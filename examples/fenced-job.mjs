@@ -5,7 +5,7 @@ import { RaftKvClient } from 'raftkv-tui/client';
 
 const client = await RaftKvClient.local();
 let pages = 0;
-for (let done = 0; done < 10; ) {
+for (let done = 0; done < 10;) {
   const lock = await client.lock('report');
   try {
     const { kv } = await client.get('pages');

@@ -216,7 +216,7 @@ async function overload(senders: string, window?: number): Promise<void> {
 async function recovery(): Promise<number> {
   const from = performance.now();
   let since = from;
-  for (let inARow = 0; inARow < 10; ) {
+  for (let inARow = 0; inARow < 10;) {
     const sentAt = performance.now();
     await client.put('probe', 'x', { deadlineMs: 10_000 });
     if (performance.now() - sentAt < 50) {

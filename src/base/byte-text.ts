@@ -86,7 +86,7 @@ export function writeBytesAsJson(bytes: Uint8Array, json: Uint8Array, offset: nu
   const view = new DataView(json.buffer, json.byteOffset, json.length);
   let end = offset;
   json[end++] = QUOTE;
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const length = multiByteLength(bytes, at);
     if (length > 0) {
       for (let i = 0; i < length; i += 1) json[end++] = bytes[at++] ?? 0;
@@ -115,7 +115,7 @@ export interface ByteTextSize {
 export function measureByteText(bytes: Uint8Array): ByteTextSize {
   let units = 0;
   let maxJsonBytes = 0;
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const first = bytes[at] ?? 0;
     const length = multiByteLength(bytes, at);
     units += length === 4 ? 2 : 1;
@@ -194,7 +194,7 @@ function codePointOf(bytes: Uint8Array, at: number, length: number): number {
 function encodeWithEscapes(text: string): Buffer {
   const bytes = Buffer.allocUnsafe(3 * text.length);
   let end = 0;
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     const code = text.codePointAt(at) ?? 0;
     at += code > 0xffff ? 2 : 1;
     if (code < 0x80 || (code >= FIRST_ESCAPE && code <= LAST_ESCAPE)) bytes[end++] = code & 0xff;

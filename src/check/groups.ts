@@ -228,7 +228,7 @@ class DisjointSets {
     for (let up = this.#parents.get(root); up !== undefined; up = this.#parents.get(root)) {
       root = up;
     }
-    for (let at = key; at !== root; ) {
+    for (let at = key; at !== root;) {
       const up = this.#parents.get(at) ?? root;
       this.#parents.set(at, root);
       at = up;

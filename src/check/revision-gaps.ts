@@ -37,7 +37,7 @@ export class UnclaimedRevisions {
     for (let next = this.#next.get(free); next !== undefined; next = this.#next.get(free)) {
       free = next;
     }
-    for (let at = revision; at !== free; ) {
+    for (let at = revision; at !== free;) {
       const next = this.#next.get(at) ?? free;
       this.#next.set(at, free);
       at = next;

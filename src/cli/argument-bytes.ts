@@ -27,7 +27,7 @@ function findInvalidArgument(env: Readonly<Record<string, string | undefined>>):
   // If a launcher has started this process, only the launcher has the original bytes.
   const owner = env[LAUNCHER_VARIABLE] === String(process.ppid) ? String(process.ppid) : 'self';
   const line = readProcFile(`${owner}/cmdline`);
-  for (let from = 0; from < line.length; ) {
+  for (let from = 0; from < line.length;) {
     const end = line.indexOf(0, from);
     const bytes = line.subarray(from, end < 0 ? line.length : end);
     if (!isUtf8(bytes)) return escapeBytes(bytes);

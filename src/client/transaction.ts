@@ -7,10 +7,7 @@ import type { KvValueInput } from './values.ts';
  * operand. A plain operand means "equal". Several relations may be combined; all must hold.
  */
 export type ExpectedOperand<Operand> =
-  | Operand
-  | { readonly not: Operand }
-  | { readonly above: Operand }
-  | { readonly below: Operand };
+  Operand | { readonly not: Operand } | { readonly above: Operand } | { readonly below: Operand };
 
 /**
  * Conditions of a transaction on one key; all given ones must hold. For a missing key all numbers

@@ -30,7 +30,7 @@ function watchWrites() {
 
   /** The rates are for each millisecond. Without successes, the cluster is silent. */
   const pass = (ms: number, calls: number, successes: number): void => {
-    for (const end = now + ms; now < end; ) {
+    for (const end = now + ms; now < end;) {
       now += 1;
       for (let count = 0; count < calls; count += 1) pace.noteCall();
       for (let count = 0; count < successes; count += 1) pace.noteSuccess();

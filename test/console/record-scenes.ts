@@ -51,7 +51,7 @@ class Run {
   /** Steps from message to message, for moments that are shorter than a frame. */
   async stepUntil(isReached: () => boolean): Promise<void> {
     const { env } = this.cluster;
-    for (const end = env.now + 5_000; !isReached(); ) {
+    for (const end = env.now + 5_000; !isReached();) {
       if (!(await env.step(end))) throw new Error('the moment did not come');
     }
     this.cluster.look();

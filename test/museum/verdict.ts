@@ -11,8 +11,7 @@ export interface Verdict {
 
 /** What an exhibit's process prints. */
 export type ExhibitLine =
-  | { readonly type: 'progress'; readonly seeds: number }
-  | ({ readonly type: 'verdict' } & Verdict);
+  { readonly type: 'progress'; readonly seeds: number } | ({ readonly type: 'verdict' } & Verdict);
 
 export function isExhibitLine(value: unknown): value is ExhibitLine {
   return (

@@ -27,8 +27,7 @@ const findCompose = (): string =>
 
 /** Compose 1 prints the short form of a mount, and later versions print the long one. */
 type Mount =
-  | string
-  | { readonly source: string; readonly target: string; readonly read_only?: boolean };
+  string | { readonly source: string; readonly target: string; readonly read_only?: boolean };
 
 const toShortForm = (mount: Mount): string =>
   typeof mount === 'string'

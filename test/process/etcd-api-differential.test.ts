@@ -107,7 +107,7 @@ it.runIf(RUNS_FULL_SEARCHES)(
       const [realSides, ourSides] = await Promise.all([real.inject(fault), ours.inject(fault)]);
       comparison ??= new Comparison(realSides.leader, [ourSides.leader]);
       comparison.use(realSides.leader, ourSides.leader);
-      for (const end = comparison.calls + CALLS_PER_NODE; comparison.calls < end; ) {
+      for (const end = comparison.calls + CALLS_PER_NODE; comparison.calls < end;) {
         await comparison.step();
       }
       await comparison.endWatches();

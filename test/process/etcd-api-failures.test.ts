@@ -131,7 +131,7 @@ class Script {
    */
   async #watch(endpoint: string, prefix: string): Promise<readonly string[]> {
     const events: string[] = [];
-    for (let next = 2; !this.#isOver; ) {
+    for (let next = 2; !this.#isOver;) {
       const program = this.#start(
         [endpoint],
         'watch',

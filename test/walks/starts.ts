@@ -148,7 +148,7 @@ function advance(world: World, { isSlow }: Kind): boolean {
 
   const before = state();
   if (isSlow) for (const id of world.ids) if (id !== LEADER) hung.add(id);
-  for (const end = cluster.now + ELECTION_MS; state() === before; ) {
+  for (const end = cluster.now + ELECTION_MS; state() === before;) {
     if (world.step()) continue;
     if (cluster.now <= end) world.pass(TICK_MS);
     else if (hung.size > 0) hung.clear();

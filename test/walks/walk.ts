@@ -251,7 +251,7 @@ class Walk {
     );
 
     let written: { readonly index: number; readonly term: number } | null = null;
-    for (const end = cluster.now + PROGRESS_MS; ; ) {
+    for (const end = cluster.now + PROGRESS_MS; ;) {
       if (isDistant) world.wave();
       else world.flow();
       this.#operate(stopsRemoved);

@@ -28,7 +28,7 @@ export class HoldingNode {
   }
 
   async serve(onHeld: (call: HeldCall) => void): Promise<void> {
-    for (let after = 0; !this.#isStopped; ) {
+    for (let after = 0; !this.#isStopped;) {
       const { calls } = await this.#admin.call('fault.held', { after }, this.#route);
       for (const call of calls) onHeld(call);
       after = calls.at(-1)?.id ?? after;

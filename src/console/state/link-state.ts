@@ -17,14 +17,7 @@ import { memoize } from './memoize.ts';
  * effect may be yet to show.
  */
 export type LinkState =
-  | 'self'
-  | 'ok'
-  | 'impaired'
-  | 'cut'
-  | 'down'
-  | 'starting'
-  | 'lost'
-  | 'unknown';
+  'self' | 'ok' | 'impaired' | 'cut' | 'down' | 'starting' | 'lost' | 'unknown';
 
 const LINK_WORDS: Readonly<Record<LinkState, string>> = {
   self: '',

@@ -102,7 +102,7 @@ export class RecordedPast {
       this.#recording.timeOf(at) !== null &&
       near.some(({ event }) => showsEvent(this.recordedAt(at), event));
 
-    for (const least = frame - NEAR_FRAMES; frame > least && isAhead(frame); ) frame -= 1;
+    for (const least = frame - NEAR_FRAMES; frame > least && isAhead(frame);) frame -= 1;
     return frame;
   }
 

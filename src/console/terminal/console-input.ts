@@ -155,7 +155,7 @@ export class ConsoleInput extends PassThrough {
   }
 
   #split(input: string): void {
-    for (let at = 0; at < input.length; ) {
+    for (let at = 0; at < input.length;) {
       WHOLE.lastIndex = at;
       const piece = WHOLE.exec(input)?.[0];
       if (piece !== undefined) {

@@ -89,7 +89,7 @@ export class LessonRun {
   async run(): Promise<void> {
     const { lesson, progress } = this.#start;
     let first = isLessonStarted(progress) ? progress.step : 0;
-    for (let part = progress.part; part < lesson.parts.length; ) {
+    for (let part = progress.part; part < lesson.parts.length;) {
       try {
         await this.#execute(part, first);
         part += 1;

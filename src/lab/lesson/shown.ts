@@ -13,15 +13,7 @@ import type { LessonLanguage } from './text.ts';
  * wait failed.
  */
 export type LessonPageKind =
-  | 'explain'
-  | 'ask'
-  | 'guess'
-  | 'ready'
-  | 'busy'
-  | 'done'
-  | 'outcome'
-  | 'trouble'
-  | 'end';
+  'explain' | 'ask' | 'guess' | 'ready' | 'busy' | 'done' | 'outcome' | 'trouble' | 'end';
 
 export interface PageStatement {
   readonly text: string;

@@ -87,7 +87,7 @@ export class ScenarioContext {
   async entries(node: NodeId): Promise<readonly LogRow[] | null> {
     const rows: LogRow[] = [];
     try {
-      for (let from = logIndexAfter(this.#before); ; ) {
+      for (let from = logIndexAfter(this.#before); ;) {
         const page = (await this.env.driver.logRows?.(node, from, PAGE_ROWS)) ?? [];
         rows.push(...page);
         const last = page.at(-1);

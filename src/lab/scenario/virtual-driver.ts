@@ -340,7 +340,7 @@ export class VirtualDriver implements ClusterDriver {
     method: M,
     params: RpcMethodParamsInput<M>,
   ): Promise<unknown> {
-    for (const end = this.#host.now() + CHANGE_TIMEOUT_MS; ; ) {
+    for (const end = this.#host.now() + CHANGE_TIMEOUT_MS; ;) {
       try {
         return await this.kv.call(method, params, { ...this.#atLeader, retry: false });
       } catch (error) {

@@ -2,13 +2,7 @@
 import type { TortureFaultKind } from './kinds.ts';
 
 export type TorturePhase =
-  | 'steady'
-  | 'fault'
-  | 'recovering'
-  | 'reading'
-  | 'last look'
-  | 'judging'
-  | 'over';
+  'steady' | 'fault' | 'recovering' | 'reading' | 'last look' | 'judging' | 'over';
 
 export interface TortureProgress {
   readonly phase: TorturePhase;

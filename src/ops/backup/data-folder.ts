@@ -43,7 +43,7 @@ export async function* encodeDataFolder(
 export function* encodeMachine(machine: KvMachine, time: number): Generator<Buffer> {
   const encoder = new BackupEncoder(machine.revision, asWallClockTime(time));
   yield encoder.begin(undefined, true);
-  for (let start: string | null = ''; start !== null; ) {
+  for (let start: string | null = ''; start !== null;) {
     const { kvs, more } = machine.range(rangeQueryOf({ start }));
     yield encoder.add(kvs);
     start = more ? smallestKeyAfter(kvs.at(-1)?.key ?? '') : null;

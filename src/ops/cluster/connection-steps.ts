@@ -8,13 +8,7 @@ import { describeConnectError } from '../../store/net/connect-problem.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
 
 export type ConnectionCheckStepName =
-  | 'address'
-  | 'connection'
-  | 'certificate'
-  | 'version'
-  | 'token'
-  | 'login'
-  | 'node';
+  'address' | 'connection' | 'certificate' | 'version' | 'token' | 'login' | 'node';
 
 export interface ConnectionCheckResult {
   readonly step: ConnectionCheckStepName;

@@ -245,15 +245,7 @@ export interface ClusterStatus {
 }
 
 export type ClusterEventKind =
-  | 'role'
-  | 'election'
-  | 'vote'
-  | 'log'
-  | 'process'
-  | 'fault'
-  | 'request'
-  | 'command'
-  | 'note';
+  'role' | 'election' | 'vote' | 'log' | 'process' | 'fault' | 'request' | 'command' | 'note';
 
 /**
  * An event of the cluster, described as text. `text` may contain characters from peers and keys:
@@ -542,11 +534,7 @@ export interface ClusterDriver {
 
 /** The name of a part that a command or a key may need. */
 export type DriverCapability =
-  | ActionGroup
-  | 'stream-links'
-  | 'confirmed-changes'
-  | 'virtual-time'
-  | 'detach';
+  ActionGroup | 'stream-links' | 'confirmed-changes' | 'virtual-time' | 'detach';
 
 /**
  * Names the parts that a driver has, for code that holds only data: the console's state and the

@@ -55,12 +55,7 @@ export function followsLeader({ state, status }: ObservedNode, leader: ObservedN
  * - `unknown`: not loaded.
  */
 export type LogMatrixCellState =
-  | 'committed'
-  | 'logged'
-  | 'doomed'
-  | 'absent'
-  | 'compacted'
-  | 'unknown';
+  'committed' | 'logged' | 'doomed' | 'absent' | 'compacted' | 'unknown';
 
 export interface LogMatrixCell {
   readonly state: LogMatrixCellState;

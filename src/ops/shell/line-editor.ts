@@ -50,13 +50,7 @@ export interface LineEditorState {
 }
 
 export type LineEditorEffect =
-  | 'submit'
-  | 'cancel'
-  | 'end-of-input'
-  | 'complete'
-  | 'redraw'
-  | 'explain-open-value'
-  | null;
+  'submit' | 'cancel' | 'end-of-input' | 'complete' | 'redraw' | 'explain-open-value' | null;
 
 /** The answer to Ctrl-D, with which other programs end a text of several lines. */
 export const OPEN_VALUE_HINT =

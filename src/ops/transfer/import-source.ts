@@ -103,7 +103,7 @@ async function readHead(
   const done = new AbortController();
   let timeout: Promise<null> | null = null;
   try {
-    for (let length = 0; ; ) {
+    for (let length = 0; ;) {
       const pending = chunks.next();
       // An import that is refused closes the stream and never awaits this read.
       pending.catch(() => {});

@@ -33,11 +33,7 @@ export type NodeFaultAction = {
 }[NodeFaultKind];
 
 export type LastingFaultAction =
-  | ProcessFaultAction
-  | PowerLossFaultAction
-  | LinkFaultAction
-  | ClientFaultAction
-  | NodeFaultAction;
+  ProcessFaultAction | PowerLossFaultAction | LinkFaultAction | ClientFaultAction | NodeFaultAction;
 export type ClusterFaultKind = LastingFaultAction['type'];
 export type FaultAction = LastingFaultAction | EventLoopStallFaultAction | LogCorruptionFaultAction;
 

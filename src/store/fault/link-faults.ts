@@ -49,9 +49,7 @@ export interface ImpairLinkFaultAction {
 }
 
 export type LinkFaultAction =
-  | IsolateNodesFaultAction
-  | PartitionNodesFaultAction
-  | ImpairLinkFaultAction;
+  IsolateNodesFaultAction | PartitionNodesFaultAction | ImpairLinkFaultAction;
 
 export const formatGroups = (groups: readonly (readonly NodeId[])[]): string =>
   groups.map((group) => group.join(',')).join(' / ');

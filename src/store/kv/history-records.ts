@@ -208,7 +208,7 @@ export class HistoryRestorer {
 
   /** Throws a RangeError for a chunk that `HistoryEncoder` did not write. */
   add(chunk: Buffer): void {
-    for (const fields = new FieldReader(chunk); fields.hasMore; ) {
+    for (const fields = new FieldReader(chunk); fields.hasMore;) {
       const kind = fields.byte();
       if (kind === START) {
         this.#start(fields);

@@ -69,7 +69,7 @@ export function readRangeAtRevision(
   const maxRows = maxRangeRows(count, query, limits);
   const readPast = history.versions.readerAt(at, query.keysOnly);
   const rows: StoredKeyValue[] = [];
-  for (let misses = 0; rows.length < maxRows; ) {
+  for (let misses = 0; rows.length < maxRows;) {
     const found = scan.next();
     if (found === null) break;
     const { key, wasDeleted } = found;

@@ -146,7 +146,7 @@ export class PastVersions {
   }
 
   #advance(scan: ForwardScan, after: number): void {
-    for (let left = SCANNED_PER_STEP; left > 0 && scan.at <= this.#ring.newest; ) {
+    for (let left = SCANNED_PER_STEP; left > 0 && scan.at <= this.#ring.newest;) {
       const { at } = scan;
       const count = this.#history.countOf(at);
       for (; left > 0 && scan.which < count; left -= 1, scan.which += 1) {

@@ -262,7 +262,7 @@ function mapValues(reply: KvCommandReply, map: (value: StoredValue) => string): 
 export function decodeSnapshotChunk(chunk: Buffer, reader: SnapshotRecordVisitor): void {
   const page = createMemoryPageFromBuffer(chunk);
   const record = emptyKeyRecord();
-  for (let at = 0; at < chunk.length; ) {
+  for (let at = 0; at < chunk.length;) {
     const first = page.view.getUint8(at);
     const kind = first % WIDE;
     const width = first < WIDE ? SHORT_BYTES : WIDE_BYTES;

@@ -43,8 +43,7 @@ interface Claim {
 
 type Write = Pick<QueuedProposal, 'data' | 'request'>;
 type Appended =
-  | { readonly ok: true; readonly at: { readonly index: LogIndex } }
-  | { readonly ok: false };
+  { readonly ok: true; readonly at: { readonly index: LogIndex } } | { readonly ok: false };
 
 export class ReplyRoom {
   readonly term: number;

@@ -2,14 +2,7 @@ import { systemErrorCodeOf } from '../../base/cluster-error.ts';
 
 /** Errors of a node's disk or of its data files. The message names the file and the next step. */
 export type StorageErrorKind =
-  | 'corrupt'
-  | 'suspect'
-  | 'vote'
-  | 'version'
-  | 'full'
-  | 'io'
-  | 'locked'
-  | 'foreign';
+  'corrupt' | 'suspect' | 'vote' | 'version' | 'full' | 'io' | 'locked' | 'foreign';
 
 const RECOVER =
   '`raftkv-tui recover`, followed by the folder of node.json unless the cluster is local';

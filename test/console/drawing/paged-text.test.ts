@@ -34,7 +34,7 @@ const textOf = ({ text }: Wrapped, { line, offset, end }: TextRow): string =>
 /** The rows of all pages, each once, in the order of the text. */
 function turnPages(wrapped: Wrapped, from: Place, step: number): readonly TextRow[] {
   const seen = new Map<string, TextRow>();
-  for (let top = from, known = -1; seen.size > known; ) {
+  for (let top = from, known = -1; seen.size > known;) {
     known = seen.size;
     const page = findPage(wrapped, top, Math.abs(step));
     for (const row of page) seen.set(`${row.line} ${row.offset}`, row);

@@ -148,7 +148,7 @@ function listWithTextBounds(
   reverse: boolean,
 ): { listed: string[]; error?: unknown } {
   const listed: string[] = [];
-  for (let bound = {}; ; ) {
+  for (let bound = {}; ;) {
     const page = machine.range(rangeQueryOf({ ...bound, limit, reverse }));
     try {
       const { kvs, more } = endWithTextKey(page as never);

@@ -33,7 +33,7 @@ it('shows its revision, whatever is written before it opens and between its page
         for (const change of before) write(...change);
         using view = machine.view(range, revision);
         const seen: StoredKeyValue[] = [];
-        for (let start: string | null = ''; start !== null; ) {
+        for (let start: string | null = ''; start !== null;) {
           for (const change of during) write(...change);
           const page = view.page(start, { rows, bytes: 16 });
           seen.push(...page.kvs);

@@ -9,7 +9,7 @@ const N3 = asNodeId('n3');
 
 /** Delivers and ticks until `done`; fails after `limitMs`. */
 function runUntil(cluster: CoreCluster, done: () => boolean, limitMs = 5_000): void {
-  for (const end = cluster.now + limitMs; !done(); ) {
+  for (const end = cluster.now + limitMs; !done();) {
     expect(cluster.now, 'in time').toBeLessThan(end);
     while (cluster.wire[0] !== undefined) cluster.deliver(cluster.wire[0]);
     if (done()) return;

@@ -37,7 +37,7 @@ class Greeters {
       for (const core of this.cores.values()) {
         if (core.deadline <= this.now) core.step(asMillis(this.now), { type: 'tick' });
       }
-      for (let moved = true; moved; ) {
+      for (let moved = true; moved;) {
         moved = false;
         for (const core of this.cores.values()) {
           if (!core.hasReady()) continue;

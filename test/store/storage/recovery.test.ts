@@ -77,7 +77,7 @@ function logOf(
 
 function recordsOf(bytes: Buffer): readonly { readonly at: number; readonly end: number }[] {
   const found: { at: number; end: number }[] = [];
-  for (let at = LOG_SEGMENT_HEADER_BYTES; ; ) {
+  for (let at = LOG_SEGMENT_HEADER_BYTES; ;) {
     const next = findNextLogRecordHeader(bytes, at, logSegmentChecksumSeed(bytes));
     if (next === null) return found;
     at = logRecordEnd(next.at, next.header);

@@ -29,7 +29,7 @@ const isSpace = (character: string | undefined): boolean =>
 /** Reads both spellings side by side, until `shown` has reached `target`. */
 function toStoredOffset(stored: string, shown: string, target: number): number {
   let storedAt = 0;
-  for (let shownAt = 0; shownAt < target && storedAt < stored.length; ) {
+  for (let shownAt = 0; shownAt < target && storedAt < stored.length;) {
     const [storedUnits, shownUnits] = measureNext(stored, storedAt, shown, shownAt);
     storedAt += storedUnits;
     shownAt += shownUnits;

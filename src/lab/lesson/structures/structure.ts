@@ -114,7 +114,7 @@ export function lowerBoundIndex(
   probe: (() => void) | null = null,
 ): number {
   let low = 0;
-  for (let high = sorted.length; low < high; ) {
+  for (let high = sorted.length; low < high;) {
     const middle = (low + high) >> 1;
     if (probe !== null) probe();
     if ((sorted[middle] ?? '') < key) low = middle + 1;

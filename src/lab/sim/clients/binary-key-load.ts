@@ -74,7 +74,7 @@ export class BinaryKeyLoad {
 
   async #follow(prefix: string): Promise<void> {
     const keys = KEYS.filter((key) => hexOf(key).startsWith(hexOf(prefix)));
-    for (let last = 0; ; ) {
+    for (let last = 0; ;) {
       await this.#pause(WATCH_PAUSE);
       const leave = new AbortController();
       void this.#pause(WATCH_PAUSE).then(() => leave.abort());

@@ -19,7 +19,7 @@ const RECORDS_PER_TURN = 128;
 
 export async function decodeInTurns(log: Buffer): Promise<readonly DiskOperationRecord[]> {
   const all: DiskOperationRecord[] = [];
-  for (let rest = log; ; ) {
+  for (let rest = log; ;) {
     const { records, endBytes } = decodeDiskOperations(rest, RECORDS_PER_TURN);
     if (records.length === 0) return all;
     all.push(...records);

@@ -44,8 +44,7 @@ export interface RestoreClusterOptions
 
 /** `home` is the folder that contains the kept cluster. */
 export type FormerCluster =
-  | { readonly fate: 'kept'; readonly home: string }
-  | { readonly fate: 'deleted' };
+  { readonly fate: 'kept'; readonly home: string } | { readonly fate: 'deleted' };
 
 export interface RestoredCluster {
   readonly dir: string;

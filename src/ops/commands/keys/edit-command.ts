@@ -90,7 +90,7 @@ async function save(context: CommandContext, key: string, draft: Draft): Promise
     return resultOf(1, 'Nothing was saved.');
   }
 
-  for (let { base } = draft; ; ) {
+  for (let { base } = draft; ;) {
     const outcome = await saveValue(driver.kv, key, base, valueOfDraft(draft));
     if (outcome.type === 'failed') return resultOf(1, outcome.problem);
     if (outcome.type === 'saved') {

@@ -40,7 +40,7 @@ export async function fetchClusterLeases(
 ): Promise<LeaseList> {
   const leases: LeaseTimeToLive[] = [];
   let count = 0;
-  for (let more = true; more && leases.length < limit; ) {
+  for (let more = true; more && leases.length < limit;) {
     const page = await store.listLeases({
       ...options,
       limit: Math.min(limit - leases.length, LIMITS.leasesPerCall),

@@ -34,7 +34,7 @@ export async function readEtcdKeyTreeLevel(
   const prefixOf = prefixFinder(parent, SEPARATORS);
   /** Each prefix with the number of keys from its first one to the end of the level. */
   const found: { readonly prefix: string; readonly keysFrom: number }[] = [];
-  for (let start: string | null = parent; start !== null && found.length <= MAX_PREFIXES; ) {
+  for (let start: string | null = parent; start !== null && found.length <= MAX_PREFIXES;) {
     const page = await kv.range(
       { prefix: parent, start, limit: PAGE_KEYS, keysOnly: true },
       { consistency: 'stale' },

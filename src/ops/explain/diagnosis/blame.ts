@@ -25,7 +25,7 @@ export function blameNodes(
   }
 
   const groups = new Map<string, Blamed>();
-  for (let left = pairs; ; ) {
+  for (let left = pairs; ;) {
     const weight = (id: string): number =>
       peersOf(id, left).length - (trusted.includes(id) ? 0.5 : 0);
     const [worst] = all

@@ -86,10 +86,10 @@ export function extend(known: Lineage, log: CommittedLog): Lineage {
 function readSpans(log: CommittedLog): Lineage {
   const oldest = Math.max(1, log.compactedIndex);
   const spans: Span[] = [];
-  for (let last: number = log.commitIndex; last >= oldest && spans.length < MAX_SPANS; ) {
+  for (let last: number = log.commitIndex; last >= oldest && spans.length < MAX_SPANS;) {
     const term = log.termAt(asLogIndex(last)) ?? 0;
     let first = last;
-    for (let low = oldest; low < first; ) {
+    for (let low = oldest; low < first;) {
       const middle = Math.floor((low + first) / 2);
       if (log.termAt(asLogIndex(middle)) === term) first = middle;
       else low = middle + 1;

@@ -229,7 +229,7 @@ export class CallAdmission {
    * started enough calls.
    */
   #serveWaiting(since: number): void {
-    for (let passedOver = 0; this.#framesLeft > 0 && passedOver < this.#waiting.length; ) {
+    for (let passedOver = 0; this.#framesLeft > 0 && passedOver < this.#waiting.length;) {
       const queue = this.#waiting.shift();
       if (queue === undefined) return;
       if (!queue.isWaiting) continue;
@@ -277,7 +277,7 @@ export class CallAdmission {
     const { maxWaitMs } = this.#bounds;
     const until = from + this.#refusalBudgetMs;
     const kept = this.#nextTurn();
-    for (let passedOver = 0; passedOver < this.#waiting.length; ) {
+    for (let passedOver = 0; passedOver < this.#waiting.length;) {
       const queue = this.#waiting.shift();
       if (queue === undefined) return;
       if (!queue.isWaiting) continue;

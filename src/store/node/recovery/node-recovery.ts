@@ -259,7 +259,7 @@ export class NodeRecovery {
   async #applyWholeLog(): Promise<KvMachine> {
     const replica = this.#options.replica();
     this.#commitIndex ??= describeLog(replica).commitIndex;
-    for (let stalledMs = 0; stalledMs < STALLED_MS; ) {
+    for (let stalledMs = 0; stalledMs < STALLED_MS;) {
       this.#assertAvailable();
       const machine = replica.applyWholeLog();
       if (machine !== null) return machine;

@@ -69,7 +69,7 @@ export class FileContents {
       if (random.next() < 0.5) {
         bytes = applyChange(bytes, { at: Math.max(bytes.length, end), bytes: Buffer.alloc(0) });
       }
-      for (let from = change.at; from < end; ) {
+      for (let from = change.at; from < end;) {
         const to = Math.min(end, from - (from % SIM_DISK_SECTOR_BYTES) + SIM_DISK_SECTOR_BYTES);
         if (random.next() < survivalRate) {
           bytes = applyChange(bytes, {

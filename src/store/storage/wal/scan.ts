@@ -464,7 +464,7 @@ export const viewOf = (bytes: Buffer): BufferWithView => ({
  * not written.
  */
 function hasZeroedSector(bytes: Buffer, from: number, to: number): boolean {
-  for (let at = from; at < to; ) {
+  for (let at = from; at < to;) {
     const end = Math.min(to, at - (at % SECTOR_BYTES) + SECTOR_BYTES);
     if (isAllZeros(bytes, at, end)) return true;
     at = end;

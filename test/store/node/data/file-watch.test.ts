@@ -56,7 +56,7 @@ async function open() {
 
   let last = 0;
   const append = async (count: number, text?: string): Promise<void> => {
-    for (const end = last + count; last < end; ) {
+    for (const end = last + count; last < end;) {
       const entries = [
         {
           index: asLogIndex(++last),

@@ -28,7 +28,7 @@ function run(world: World, ms: number, isDistant = false): void {
 }
 
 function stepUntil(world: World, done: () => boolean): void {
-  for (const end = world.cluster.now + 10 * ELECTION_MS; !done(); ) {
+  for (const end = world.cluster.now + 10 * ELECTION_MS; !done();) {
     expect(world.cluster.now, 'in time').toBeLessThan(end);
     if (!world.step()) world.pass(HEARTBEAT_MS);
   }

@@ -197,7 +197,7 @@ describe('a snapshot on the disk', () => {
     const chunksOf = (portions: () => number): Buffer[] => {
       const chunks: Buffer[] = [];
       const parser = new SnapshotParser(CLUSTER, (chunk) => chunks.push(Buffer.from(chunk)));
-      for (let at = 0; at < bytes.length; ) {
+      for (let at = 0; at < bytes.length;) {
         const end = Math.min(bytes.length, at + portions());
         const portion = Buffer.from(bytes.subarray(at, end));
         parser.push(portion);

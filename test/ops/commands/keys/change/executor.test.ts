@@ -93,7 +93,7 @@ async function takeBack(
   const intended = new Map(world.keys);
   world.touched.clear();
   let isLost = false;
-  for (let line: string | undefined = first; line !== undefined; ) {
+  for (let line: string | undefined = first; line !== undefined;) {
     const typed = await world.type(line, hasFaults);
     expectCount(typed, 1);
     if (world.touched.size === 0 && typed.result.exit === 0) {
