@@ -11,11 +11,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import {
-  monitorEventLoopDelay,
-  type NodeGCPerformanceDetail,
-  PerformanceObserver,
-} from 'node:perf_hooks';
+import { monitorEventLoopDelay, PerformanceObserver } from 'node:perf_hooks';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../src/base/brand.ts';
 import { LIMITS } from '../src/base/limits.ts';
 import { encodeKvCommand } from '../src/store/kv/command-text.ts';
@@ -125,7 +121,7 @@ async function measure(dir: string): Promise<void> {
   const pauses: { readonly ms: number; readonly major: boolean }[] = [];
   const observer = new PerformanceObserver((list) => {
     for (const entry of list.getEntries()) {
-      const { kind } = (entry as { readonly detail?: NodeGCPerformanceDetail }).detail ?? {};
+      const { kind } = (entry as { readonly detail?: { readonly kind: number } }).detail ?? {};
       pauses.push({ ms: entry.duration, major: kind !== 1 });
     }
   });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { bytesToText, isNonUtf8ByteText, textToBytes } from '../../src/base/byte-text.ts';
 import { anyBytes } from '../store/kv/command-arbitraries.ts';
@@ -14,8 +14,8 @@ const isValidUtf8 = (bytes: Uint8Array): boolean => {
 };
 
 describe('bytes as a string', () => {
-  it('are the same bytes again, whatever they are', () => {
-    fc.assert(
+  it('are the same bytes again, whatever they are', async () => {
+    await fc.assert(
       fc.property(anyBytes, (bytes) => {
         const text = bytesToText(bytes);
         expect([...textToBytes(text)]).toEqual([...bytes]);
@@ -25,8 +25,8 @@ describe('bytes as a string', () => {
     );
   });
 
-  it('are the text that they encode', () => {
-    fc.assert(
+  it('are the text that they encode', async () => {
+    await fc.assert(
       fc.property(anyText, (text) => {
         expect(bytesToText(Buffer.from(text))).toBe(text);
         expect(textToBytes(text)).toEqual(Buffer.from(text));

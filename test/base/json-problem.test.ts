@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { findJsonSyntaxProblem } from '../../src/base/json-problem.ts';
 
@@ -28,7 +28,7 @@ describe('a problem of JSON', () => {
     expect(findJsonSyntaxProblem(text)).toEqual({ line, problem });
   });
 
-  it('is found where JSON.parse finds one, and nowhere else', () => {
+  it('is found where JSON.parse finds one, and nowhere else', async () => {
     const edited = fc
       .tuple(
         fc.json(),
@@ -59,7 +59,7 @@ describe('a problem of JSON', () => {
         return text.slice(0, at) + added + text.slice(at + gone);
       });
 
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.json(), edited), (text) => {
         expect(findJsonSyntaxProblem(text) === null).toBe(isJson(text));
       }),

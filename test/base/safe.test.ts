@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { escapeForTerminal } from '../../src/base/safe.ts';
 import { anyCodePoint } from '../support/code-points.ts';
@@ -22,9 +22,9 @@ describe('safe', () => {
     }
   });
 
-  it('is idempotent, and no control or invisible character survives, whatever comes', () => {
+  it('is idempotent, and no control or invisible character survives, whatever comes', async () => {
     const anything = fc.string({ unit: anyCodePoint, maxLength: 60 });
-    fc.assert(
+    await fc.assert(
       fc.property(anything, (text) => {
         const shown = escapeForTerminal(text);
         expect(escapeForTerminal(shown)).toBe(shown);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createSeededRandom } from '../../src/base/random.ts';
 import { encodeRecordedOperation, type RecordedOperation } from '../../src/check/history.ts';
@@ -15,7 +15,7 @@ const GET =
   '{"process":"c1","call":1,"return":2,"op":"get","key":"x","outcome":"ok","result":{"value":null}}';
 
 describe('the format', () => {
-  it('parses what was written, in chunks of any size', () => {
+  it('parses what was written, in chunks of any size', async () => {
     const options = {
       operations: 40,
       processes: 3,
@@ -27,7 +27,7 @@ describe('the format', () => {
       transactions: true,
     };
 
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer(), fc.integer({ min: 1, max: 50 }), (seed, size) => {
         const history = life(createSeededRandom(seed), options);
         const text = history.map(encodeRecordedOperation).join('\n');

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createSeededRandom } from '../../src/base/random.ts';
 import { splitByKeys } from '../../src/check/groups.ts';
@@ -42,10 +42,10 @@ const lives = fc.record({
 // The bug: the search gave up on one history in eight when many clients wrote at once. The order of
 // the revisions explains them.
 describe('the order that revisions suggest', () => {
-  it('is accepted only for linearizable histories, and for most histories of a correct store', () => {
+  it('is accepted only for linearizable histories, and for most histories of a correct store', async () => {
     const runs = searchSize(4_000);
     const seen = { honest: 0, explained: 0, liesExplained: 0, liesRefused: 0 };
-    fc.assert(
+    await fc.assert(
       fc.property(lives, ({ seed, lies, ...options }) => {
         const random = createSeededRandom(seed);
         let history = life(random, { ...options, revisions: true });
@@ -103,10 +103,10 @@ describe('a long chain of writes of unknown outcome', () => {
 });
 
 describe('the search', () => {
-  it('agrees with brute force on thousands of small histories', () => {
+  it('agrees with brute force on thousands of small histories', async () => {
     const runs = searchSize(4_000);
     let rejected = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(lives, ({ seed, lies, ...options }) => {
         const random = createSeededRandom(seed);
         let history = life(random, { ...options, revisions: false });
@@ -154,8 +154,8 @@ describe('the search', () => {
     60_000,
   );
 
-  it('accepts the histories of a correct store', () => {
-    fc.assert(
+  it('accepts the histories of a correct store', async () => {
+    await fc.assert(
       fc.property(
         fc.integer(),
         fc.constantFrom(0, 0.05, 0.3),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createSeededRandom } from '../../src/base/random.ts';
 import { compareByCodePoints } from '../../src/check/key-span.ts';
@@ -31,8 +31,8 @@ function walk(
 }
 
 describe('the set of placed operations', () => {
-  it('writes equal words for equal sets, and only for them, within its size', () => {
-    fc.assert(
+  it('writes equal words for equal sets, and only for them, within its size', async () => {
+    await fc.assert(
       fc.property(fc.integer(), (seed) => {
         const written = new Map<string, string>();
         const hashes = new Map<string, number>();
@@ -103,8 +103,8 @@ describe('free revisions', () => {
 });
 
 describe('the order of keys', () => {
-  it('is that of their bytes', () => {
-    fc.assert(
+  it('is that of their bytes', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: anyCodePoint }), fc.string({ unit: anyCodePoint }), (a, b) => {
         expect(Math.sign(compareByCodePoints(a, b))).toBe(
           Math.sign(Buffer.compare(Buffer.from(a), Buffer.from(b))),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import stringWidth from 'string-width';
 import { describe, expect, it } from 'vitest';
 import { createSeededRandom } from '../../src/base/random.ts';
@@ -74,8 +74,8 @@ No valid position exists for
     ).toEqual([]);
   });
 
-  it('fits every width, whatever the history', () => {
-    fc.assert(
+  it('fits every width, whatever the history', async () => {
+    await fc.assert(
       fc.property(
         fc.integer(),
         fc.integer({ min: 24, max: 200 }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createSeededRandom, type RandomSource } from '../../src/base/random.ts';
 import type { RecordedOperation } from '../../src/check/history.ts';
@@ -90,8 +90,8 @@ function record(random: RandomSource, count: number): RecordedOperation[] {
 }
 
 describe('windows of a history with other writers', () => {
-  it('accept a correct store, with any initial state and other writers', () => {
-    fc.assert(
+  it('accept a correct store, with any initial state and other writers', async () => {
+    await fc.assert(
       fc.property(fc.nat(), fc.integer({ min: 1, max: 80 }), (seed, count) => {
         const verdict = checkInWindows(record(createSeededRandom(seed), count), BUDGET);
         expect(verdict.culprit?.violations ?? []).toEqual([]);

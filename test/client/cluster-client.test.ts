@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, describe, expect, it } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import { RPC_ERRORS, RpcError } from '../../src/base/errors.ts';
@@ -450,34 +450,30 @@ describe('the outcome of a write', () => {
 
   it('is told truly, whatever a cluster does to it', async () => {
     await fc.assert(
-      fc.asyncProperty(
-        fc.array(statements, { maxLength: 6 }),
-        fc.boolean(),
-        async (script, ends) => {
-          const { nodes, store, dial } = fakeCluster(3);
-          const client = clientOf(nodes, dial);
-          await client.put('first', '1');
-          const left = [...script];
-          for (const node of nodes) {
-            node.script = () =>
-              left.shift() ?? (ends ? { type: 'serve' } : { type: 'error', kind: 'NO_QUORUM' });
-          }
+      fc.property(fc.array(statements, { maxLength: 6 }), fc.boolean(), async (script, ends) => {
+        const { nodes, store, dial } = fakeCluster(3);
+        const client = clientOf(nodes, dial);
+        await client.put('first', '1');
+        const left = [...script];
+        for (const node of nodes) {
+          node.script = () =>
+            left.shift() ?? (ends ? { type: 'serve' } : { type: 'error', kind: 'NO_QUORUM' });
+        }
 
-          const error = await client.put('second', '2', { deadlineMs: 150 }).then(
-            () => null,
-            (thrown: unknown) => thrown,
-          );
+        const error = await client.put('second', '2', { deadlineMs: 150 }).then(
+          () => null,
+          (thrown: unknown) => thrown,
+        );
 
-          client.close();
-          const times = store.applied.filter((key) => key === 'second').length;
-          expect(times).toBeLessThanOrEqual(1);
-          if (error === null) expect(times).toBe(1);
-          else expect(error).toBeInstanceOf(RpcError);
-          if (error instanceof RpcError && RPC_ERRORS[error.kind].outcome === 'definite') {
-            expect(times).toBe(0);
-          }
-        },
-      ),
+        client.close();
+        const times = store.applied.filter((key) => key === 'second').length;
+        expect(times).toBeLessThanOrEqual(1);
+        if (error === null) expect(times).toBe(1);
+        else expect(error).toBeInstanceOf(RpcError);
+        if (error instanceof RpcError && RPC_ERRORS[error.kind].outcome === 'definite') {
+          expect(times).toBe(0);
+        }
+      }),
       { numRuns: 40 },
     );
   });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { RpcError } from '../../src/base/errors.ts';
 import { readEntries } from '../../src/client/entries.ts';
@@ -73,7 +73,7 @@ describe('entries()', () => {
     const changesPerRead = fc.array(fc.array(change, { maxLength: 2 }), { size: 'medium' });
     const ends = { finished: 0, threw: 0 };
 
-    const property = fc.asyncProperty(
+    const property = fc.property(
       fc.array(fc.nat(24), { minLength: 8, maxLength: 20 }),
       changesPerRead,
       async (ids, changes) => {

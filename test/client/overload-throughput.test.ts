@@ -2,7 +2,7 @@
  * Whether the client gets out of an overload depends on how its calls, their deadlines and the
  * cluster's answers fall in time, so these tests draw all three.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
 import { kindOf, times } from '../support/many-calls.ts';
 import { connectForOutage, settle } from '../support/one-node-client.ts';
@@ -21,7 +21,7 @@ const overloads = fc.record({
   outageMs: fc.constantFrom(0, 600, 2_000),
 });
 
-it.each(fc.sample(overloads, 40))(
+it.each(await fc.sample(overloads, { numRuns: 40 }))(
   'completes most of what the cluster can do under lasting overload: %j',
   async ({ isWrite, deadlineMs, load, stepMs, outageMs }) => {
     const { roundTripMs, ...options } = isWrite ? WRITES : READS;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatTsvRow, parseTsvRow } from '../../src/base/text/tsv.ts';
 import { readRangePages, toKeyBounds } from '../../src/client/range-pages.ts';
@@ -29,8 +29,8 @@ describe('rangePages', () => {
 });
 
 describe('tab-separated text', () => {
-  it('reads back what it wrote', () => {
-    fc.assert(
+  it('reads back what it wrote', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.string({ unit: fc.constantFrom('\t', '\n', '\r', '\\', 'n', 't', 'x') }), {
           minLength: 1,

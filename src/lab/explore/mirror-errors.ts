@@ -18,7 +18,7 @@ export function onMirrorError(mirror: Mirror, onError: (error: MirrorError) => v
   const { close, signal } = mirror;
   let isClosed = false;
   let isSignalUsed = false;
-  const useSignal = (): AbortSignal => {
+  const takeSignal = (): AbortSignal => {
     isSignalUsed = true;
     return signal;
   };
@@ -29,7 +29,7 @@ export function onMirrorError(mirror: Mirror, onError: (error: MirrorError) => v
   };
 
   Object.defineProperties(mirror, {
-    signal: { get: useSignal, configurable: true },
+    signal: { get: takeSignal, configurable: true },
     close: { value: noteClose, configurable: true, writable: true },
   });
 

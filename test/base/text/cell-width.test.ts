@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import stringWidth from 'string-width';
 import { describe, expect, it } from 'vitest';
 import {
@@ -31,7 +31,7 @@ describe('width in cells', () => {
     expect(measureTextWidth('👍🏽')).toBe(4);
   });
 
-  it('is at least what string-width says, which Ink asks, and for our own glyphs the same', () => {
+  it('is at least what string-width says, which Ink asks, and for our own glyphs the same', async () => {
     const drawn = fc.string({
       unit: fc.constantFrom(
         ...Object.values(UTF8_GLYPHS)
@@ -43,7 +43,7 @@ describe('width in cells', () => {
       ),
     });
 
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(anyText, drawn), (text) => {
         expect(measureTextWidth(text)).toBeGreaterThanOrEqual(stringWidth(text));
         if (isSingleWidthText(text)) expect(measureTextWidth(text)).toBe(stringWidth(text));
@@ -56,8 +56,8 @@ describe('width in cells', () => {
     expect(truncateTextToWidth('e\u0301e\u0301e\u0301', 2, '~')).toBe('e\u0301~');
   });
 
-  it('cuts any text to the width that is asked for', () => {
-    fc.assert(
+  it('cuts any text to the width that is asked for', async () => {
+    await fc.assert(
       fc.property(anyText, fc.integer({ min: 0, max: 60 }), (text, width) => {
         expect(
           measureTextWidth(truncateTextToWidth(sanitizeUntrustedText(text, width), width, '~')),
@@ -66,8 +66,8 @@ describe('width in cells', () => {
     );
   });
 
-  it('leaves what fits as it is', () => {
-    fc.assert(
+  it('leaves what fits as it is', async () => {
+    await fc.assert(
       fc.property(fc.string({ maxLength: 20 }), (text) => {
         expect(truncateTextToWidth(text, 20, '~')).toBe(text);
       }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { splitCommandLine } from '../../../src/base/text/command-line-words.ts';
 import { quoteConsoleShellWord, quoteWordIfNeeded } from '../../../src/base/text/quote.ts';
@@ -55,8 +55,8 @@ describe('splitWords', () => {
     expect(columnOf(line)).toBe(column);
   });
 
-  it('reads back every well-formed text that quote() wrote', () => {
-    fc.assert(
+  it('reads back every well-formed text that quote() wrote', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: anyCodePoint }), (text) => {
         expect(texts(quoteConsoleShellWord(text))).toEqual([text]);
         expect(texts(`put ${quoteWordIfNeeded(text)} v`)[1]).toBe(text);
@@ -64,8 +64,8 @@ describe('splitWords', () => {
     );
   });
 
-  it('fails only with a usage error, whatever is typed', () => {
-    fc.assert(
+  it('fails only with a usage error, whatever is typed', async () => {
+    await fc.assert(
       fc.property(
         fc.string({
           unit: fc.constantFrom('a', ' ', '"', "'", '\\', '{', '}', '[', ']', 'x', 'u', '-', '😀'),

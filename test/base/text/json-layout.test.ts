@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { compactJson, findCompactLayout, indentJson } from '../../../src/base/text/json-layout.ts';
 
@@ -7,10 +7,10 @@ function indentAndCompact(json: string): string | null {
   return layout && compactJson(indentJson(json).join('\n'), layout);
 }
 
-it('returns compact JSON byte for byte', () => {
+it('returns compact JSON byte for byte', async () => {
   const examples: [string][] = [['{"b": 1.0, "1": "\\/, :", "b": []}\n'], ['[1e400,-0]']];
   const arrays = fc.json().map((json) => `[${json}]`);
-  fc.assert(
+  await fc.assert(
     fc.property(arrays, (json) => indentAndCompact(json) === json),
     { examples },
   );

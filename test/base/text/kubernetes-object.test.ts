@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { bytesToText } from '../../../src/base/byte-text.ts';
 import {
@@ -43,10 +43,10 @@ describe('a value of Kubernetes', () => {
     expect(node).toEqual({ kind: 'Node', apiVersion: 'v1', namespace: null, name: 'höst-1' });
   });
 
-  it('is not made up from other bytes', () => {
+  it('is not made up from other bytes', async () => {
     expect(parseKubernetesObjectName('{"kind":"Pod"}')).toBeNull();
     expect(parseKubernetesObjectName('k8s\0')).toBeNull();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         const value = bytesToText(Buffer.concat([Buffer.from('k8s\0'), bytes]));
         const found = parseKubernetesObjectName(value);

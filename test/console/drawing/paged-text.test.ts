@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { measureTextWidth } from '../../../src/base/text/cell-width.ts';
 import {
@@ -43,8 +43,8 @@ function turnPages(wrapped: Wrapped, from: Place, step: number): readonly TextRo
   return [...seen.values()].sort((a, b) => a.line - b.line || a.offset - b.offset);
 }
 
-it('gives every line back, page by page, from either end', () => {
-  fc.assert(
+it('gives every line back, page by page, from either end', async () => {
+  await fc.assert(
     fc.property(anyWrapped, fc.integer({ min: 1, max: 30 }), (wrapped, height) => {
       const rows = turnPages(wrapped, START, height);
       const lines = [...Map.groupBy(rows, ({ line }) => line).values()].map((own) =>

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { PagedText } from '../../../src/console/drawing/paged-text.ts';
 import { diffTexts, foldUnchanged } from '../../../src/console/drawing/text-diff.ts';
@@ -9,9 +9,9 @@ const diffOf = (before: readonly string[], after: readonly string[]): PagedText 
 const numbered = (prefix: string, count: number): readonly string[] =>
   Array.from({ length: count }, (_, i) => `${prefix}${i}`);
 
-it('leads from one text to the other', () => {
+it('leads from one text to the other', async () => {
   const anyLines = fc.array(fc.constantFrom('a', 'b', 'c'), { maxLength: 12 });
-  fc.assert(
+  await fc.assert(
     fc.property(anyLines, anyLines, (before, after) => {
       const { lines, marks } = diffOf(before, after);
       expect(lines.filter((_, i) => marks?.[i] !== '+')).toEqual(before);

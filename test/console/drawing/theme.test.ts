@@ -1,5 +1,5 @@
 /** Colours can be read on the background that they are made for, and told apart by most eyes. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import stringWidth from 'string-width';
 import { describe, expect, it } from 'vitest';
 import { highlight, rowWidth, type Style, span } from '../../../src/console/drawing/rows.ts';
@@ -62,7 +62,7 @@ function minContrast({ styles, selected }: Theme, paper: readonly Colour[]): num
 const CREAM: Colour = [linear(0xfd), linear(0xf6), linear(0xe3)];
 
 describe('a painted row', () => {
-  it('is for Ink, which measures with string-width, as wide as it was laid out', () => {
+  it('is for Ink, which measures with string-width, as wide as it was laid out', async () => {
     const texts = fc.array(
       fc.oneof(fc.string({ unit: 'grapheme' }), fc.constantFrom('👍🏽', 'क्षेत्र', 'ที่นี่', '漢字', ' ')),
       {
@@ -70,7 +70,7 @@ describe('a painted row', () => {
       },
     );
 
-    fc.assert(
+    await fc.assert(
       fc.property(texts, (parts) => {
         const row = [...parts.map((part) => span(part, 'good')), span('|')];
         expect(stringWidth(toAnsi(row, selectTheme('dark', false)))).toBe(rowWidth(row));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { bytesToText } from '../../../src/base/byte-text.ts';
 import {
@@ -31,8 +31,8 @@ describe('a value that is not UTF-8', () => {
 });
 
 describe('a value that is JSON', () => {
-  it('has the same lines whether or not it is stored without spaces', () => {
-    fc.assert(
+  it('has the same lines whether or not it is stored without spaces', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.jsonValue({ maxDepth: 4 })), (items) => {
         expect(textsOf(JSON.stringify(items), 80)).toEqual(
           textsOf(JSON.stringify(items, null, 1), 80),
@@ -58,12 +58,12 @@ describe('a value that is JSON', () => {
     ]);
   });
 
-  it('is indented as JSON.stringify does it', () => {
+  it('is indented as JSON.stringify does it', async () => {
     const values = fc.array(fc.jsonValue({ stringUnit: 'grapheme-ascii', maxDepth: 3 }), {
       maxLength: 4,
     });
 
-    fc.assert(
+    await fc.assert(
       fc.property(
         values,
         (value) =>

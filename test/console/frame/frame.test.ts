@@ -3,7 +3,7 @@
  * terminal obeys.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId } from '../../../src/base/brand.ts';
 import type { Size } from '../../../src/console/drawing/layout.ts';
@@ -126,8 +126,8 @@ function hostileStatus(texts: readonly string[]): ClusterStatus {
 }
 
 describe('the frame', { timeout: 30_000 }, () => {
-  it('fits every size, in every view, with anything lying over it', () => {
-    fc.assert(
+  it('fits every size, in every view, with anything lying over it', async () => {
+    await fc.assert(
       fc.property(sizes, view, overlay, (size, key, over) => {
         const { state } = press(filled(consoleState(size), HOSTILE), [key, ...over]);
         check(state);
@@ -136,15 +136,15 @@ describe('the frame', { timeout: 30_000 }, () => {
     );
   });
 
-  it('fits sizes that are too small for anything', () => {
-    fc.assert(
+  it('fits sizes that are too small for anything', async () => {
+    await fc.assert(
       fc.property(anySize, view, (size, key) => void check(press(consoleState(size), [key]).state)),
       { numRuns: searchSize(200) },
     );
   });
 
-  it('fits clusters of one to nine nodes, with and without a leader', () => {
-    fc.assert(
+  it('fits clusters of one to nine nodes, with and without a leader', async () => {
+    await fc.assert(
       fc.property(
         sizes,
         view,
@@ -162,7 +162,7 @@ describe('the frame', { timeout: 30_000 }, () => {
     );
   });
 
-  it('stays inside after any resize and any keys', () => {
+  it('stays inside after any resize and any keys', async () => {
     const key = fc.constantFrom(
       'j',
       'k',
@@ -197,7 +197,7 @@ describe('the frame', { timeout: 30_000 }, () => {
       'ctrl-w',
     );
 
-    fc.assert(
+    await fc.assert(
       fc.property(
         sizes,
         sizes,
@@ -212,9 +212,9 @@ describe('the frame', { timeout: 30_000 }, () => {
     );
   });
 
-  it('lets no control, bidi or invisible character through, wherever it came from', () => {
+  it('lets no control, bidi or invisible character through, wherever it came from', async () => {
     const unsafe = /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/u;
-    fc.assert(
+    await fc.assert(
       fc.property(
         sizes,
         view,

@@ -1,5 +1,5 @@
 /** Whatever a terminal makes of a value, the rest of the screen stands. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { placeUncertainText } from '../../../src/console/terminal/console-output.ts';
 import { ConsoleBench, has } from '../../support/console-bench.ts';
@@ -65,8 +65,8 @@ describe('placing by column', () => {
     expect(placeUncertainText('\x1b[4Gab漢c')).toBe('\x1b[4Gab  \x1b[6G漢\x1b[8Gc');
   });
 
-  it('puts the last column of any row where it belongs', () => {
-    fc.assert(
+  it('puts the last column of any row where it belongs', async () => {
+    await fc.assert(
       fc.property(
         fc.string({ unit: 'grapheme', maxLength: 12 }),
         fc.constantFrom(NARROW, WIDE),

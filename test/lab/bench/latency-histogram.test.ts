@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { renderProgressBar } from '../../../src/base/text/columns.ts';
 import { LatencyHistogram } from '../../../src/lab/bench/latency-histogram.ts';
@@ -6,13 +6,13 @@ import { arrangeWordsInColumns } from '../../../src/ops/shell/shell-view.ts';
 import { ProgressBar } from '../../../src/ops/terminal/progress-bar.ts';
 
 describe('the latencies of a load', () => {
-  it('agrees with a sorted array, to the width of a bucket', () => {
+  it('agrees with a sorted array, to the width of a bucket', async () => {
     const latencies = fc.array(fc.double({ min: 0.001, max: 60_000, noNaN: true }), {
       minLength: 1,
       maxLength: 300,
     });
 
-    fc.assert(
+    await fc.assert(
       fc.property(latencies, fc.constantFrom(0.5, 0.9, 0.99, 0.999, 1), (values, fraction) => {
         const histogram = new LatencyHistogram();
         for (const value of values) histogram.record(value);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { InvariantViolation } from '../../../src/base/assert.ts';
 import { UsageError } from '../../../src/base/usage-error.ts';
@@ -99,7 +99,7 @@ const stateOf = ({ run }: Timeline): unknown => ({
 
 describe('a timeline', () => {
   it('is in the same state after stepping back and forward', async () => {
-    const property = fc.asyncProperty(
+    const property = fc.property(
       fc.array(input, { minLength: 8, maxLength: 25 }),
       fc.nat(),
       async (inputs, draw) => {
@@ -118,7 +118,7 @@ describe('a timeline', () => {
   });
 
   it('has the same trace when a replay continues a copy of it, whatever is in flight then', async () => {
-    const property = fc.asyncProperty(
+    const property = fc.property(
       fc.array(input, { minLength: 8, maxLength: 16 }),
       async (inputs) => {
         const timeline = await play([(each) => forwardTo(each, 480), ...inputs]);
@@ -149,7 +149,7 @@ describe('a timeline', () => {
   });
 
   it('saves a scenario that ends with the same hash, played or opened again', async () => {
-    const property = fc.asyncProperty(
+    const property = fc.property(
       fc.array(input, { minLength: 8, maxLength: 25 }),
       async (inputs) => {
         const timeline = await play([...inputs, (each) => each.act('say the end')]);

@@ -2,7 +2,7 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { asLogIndex } from '../../../src/base/brand.ts';
 import { RpcError } from '../../../src/base/errors.ts';
@@ -204,7 +204,7 @@ describe('backup', () => {
     };
 
     await fc.assert(
-      fc.asyncProperty(fc.nat(whole.length - 1), fc.nat(7), async (at, bit) => {
+      fc.property(fc.nat(whole.length - 1), fc.nat(7), async (at, bit) => {
         const flipped = Buffer.from(whole);
         flipped[at] = (flipped[at] ?? 0) ^ (1 << bit);
         await isRefused(flipped);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { splitCommandLine } from '../../../src/base/text/command-line-words.ts';
 import {
@@ -41,9 +41,9 @@ it.each([
   });
 });
 
-it('ends a command with every line that can be split into words', () => {
+it('ends a command with every line that can be split into words', async () => {
   const unit = fc.constantFrom('a', ' ', '"', "'", '\\', '=', '{', '}', '[', ']');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit, maxLength: 12 }), (line) => {
       try {
         splitCommandLine(line);

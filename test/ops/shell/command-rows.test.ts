@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { escapeForTerminal } from '../../../src/base/safe.ts';
 import { measureTextWidth } from '../../../src/base/text/cell-width.ts';
@@ -11,9 +11,9 @@ const texts = fc.string({
 });
 const widths = fc.integer({ min: 20, max: 40 });
 
-it('fits its rows and the cursor into the screen', () => {
+it('fits its rows and the cursor into the screen', async () => {
   const heights = fc.integer({ min: 1, max: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(texts, fc.nat(200), widths, heights, (text, at, width, height) => {
       const before = [...text].slice(0, at).join('');
       const layout = layOutEditedCommand({ prompt: '> ', text, width }, before.length, height);
@@ -29,8 +29,8 @@ it('fits its rows and the cursor into the screen', () => {
   );
 });
 
-it('shows every character of an entered command', () => {
-  fc.assert(
+it('shows every character of an entered command', async () => {
+  await fc.assert(
     fc.property(texts, widths, (text, width) => {
       const rows = layOutEnteredCommand({ prompt: '> ', text, width });
       expect(rows.map((row) => row.lead + row.text).join('')).toBe(

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   applyLineEditorInput,
@@ -185,8 +185,8 @@ function typeInModel(key: string, { left, right }: Model): Model {
 }
 
 describe('editLine, for any keys', () => {
-  it('keeps the cursor inside the text and never inside a character', () => {
-    fc.assert(
+  it('keeps the cursor inside the text and never inside a character', async () => {
+    await fc.assert(
       fc.property(fc.array(anyKey, { maxLength: 60 }), (keys) => {
         let state = EMPTY_LINE_EDITOR_STATE;
         for (const key of keys) {
@@ -203,7 +203,7 @@ describe('editLine, for any keys', () => {
     );
   });
 
-  it('does what a list of letters with a position does', () => {
+  it('does what a list of letters with a position does', async () => {
     const letters = fc.array(
       fc.oneof(
         fc.constantFrom('a', 'b', ' ', '1'),
@@ -221,7 +221,7 @@ describe('editLine, for any keys', () => {
       { maxLength: 80 },
     );
 
-    fc.assert(
+    await fc.assert(
       fc.property(letters, (script) => {
         let state = EMPTY_LINE_EDITOR_STATE;
         let model: Model = { left: '', right: '' };

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { splitCommandLine } from '../../../src/base/text/command-line-words.ts';
 import { splitCommands } from '../../../src/ops/shell/command-reader.ts';
@@ -12,8 +12,8 @@ import { anyCodePoint } from '../../support/code-points.ts';
 const pieces = fc.constantFrom('\n', '\r\n', '\t', '\x1b', '"', "'", '\\', '漢', '{', ' ');
 const text = fc.string({ unit: fc.oneof(pieces, fc.string({ unit: anyCodePoint, maxLength: 2 })) });
 
-it('makes one exact value of lines that are pasted as an argument, also when it is recalled from the history', () => {
-  fc.assert(
+it('makes one exact value of lines that are pasted as an argument, also when it is recalled from the history', async () => {
+  await fc.assert(
     fc.property(text, fc.constantFrom('"', "'", ''), (rest, quote) => {
       const value = `name: app\nport${rest}`;
       const line = `put k ${quote}${fitPasteToCommand(`put k ${quote}`, value)}${quote}`;

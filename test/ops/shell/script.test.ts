@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { readScript } from '../../../src/ops/shell/script.ts';
 import { ShellSession } from '../../../src/ops/shell/shell-session.ts';
@@ -169,7 +169,7 @@ it('gives the same store whether a script is typed, pasted or piped', async () =
 
   const scripts = fc.array(commands, { minLength: 1, maxLength: 4 });
   await fc.assert(
-    fc.asyncProperty(scripts, fc.constantFrom('\n', '\r\n'), async (steps, lineEnd) => {
+    fc.property(scripts, fc.constantFrom('\n', '\r\n'), async (steps, lineEnd) => {
       const expected: Store = {};
       for (const { key, put, other } of steps) {
         if (other === 'del b') delete expected['b'];

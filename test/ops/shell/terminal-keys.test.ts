@@ -1,5 +1,5 @@
 import { PassThrough } from 'node:stream';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { LineEditorInputEvent } from '../../../src/ops/shell/line-editor.ts';
 import { listenForTerminalKeys } from '../../../src/ops/shell/terminal-keys.ts';
@@ -42,8 +42,8 @@ describe('the keys of a terminal', () => {
     ]);
   });
 
-  it('give the same paste however the input is cut', () => {
-    fc.assert(
+  it('give the same paste however the input is cut', async () => {
+    await fc.assert(
       fc.property(fc.string(), fc.array(fc.nat(40), { maxLength: 5 }), (pasted, cuts) => {
         fc.pre(!pasted.includes('\x1b'));
         const whole = `\x1b[200~${pasted}\x1b[201~`;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { detectFormat } from '../../../src/ops/transfer/formats/detect.ts';
 import { type Item, MAX_RECORD_LENGTH } from '../../../src/ops/transfer/formats/items.ts';
@@ -109,7 +109,7 @@ describe('readLines', () => {
       '{"key":"a\\n","value":"é😀"}\r\n{"key":"b","value":"2"}\n\nbad\n{"key":"c","value":"3"}';
     const whole = await lines(text);
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 1, maxLength: 8 }),
         async (sizes) => {
           expect(await lines(text, 'ndjson', sizes)).toEqual(whole);
@@ -158,7 +158,7 @@ describe('readJson', () => {
     });
 
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         members,
         fc.constantFrom(0, 2),
         fc.integer({ min: 1, max: 7 }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
 import { RpcError } from '../../../src/base/errors.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
@@ -35,7 +35,7 @@ const numbered = (count: number, value = 'v') =>
 
 it('keeps the last value and every version of keys that repeat within and across transactions', () =>
   fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.nat(20), { minLength: 30 }),
       fc.integer({ min: 1, max: 12 }),
       (keys, inFlight) =>

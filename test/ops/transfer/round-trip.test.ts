@@ -6,7 +6,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { bytesToText } from '../../../src/base/byte-text.ts';
 import { EXPORT_FORMATS } from '../../../src/ops/commands/programs/data.ts';
@@ -67,7 +67,7 @@ describe.each(EXPORT_FORMATS)('%s', (format) => {
   it('gives back any store from a file', async () => {
     const path = join(dir, `a.${format}`);
     await fc.assert(
-      fc.asyncProperty(stores, async (content) => {
+      fc.property(stores, async (content) => {
         const source = await clusterOf(content);
         expect(await cli(['export', path, '--quiet'], { cluster: source })).toMatchObject({
           exit: 0,
@@ -90,7 +90,7 @@ describe.each(EXPORT_FORMATS)('%s', (format) => {
   it('gives back any store through a pipe, or asks for the format', async () => {
     let refused = 0;
     await fc.assert(
-      fc.asyncProperty(stores, async (content) => {
+      fc.property(stores, async (content) => {
         const source = await clusterOf(content);
         const { out } = await cli(['export', '-', '--format', format, '--quiet'], {
           cluster: source,

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
@@ -132,9 +132,9 @@ describe('the link filter', () => {
     expect(made.fate(n1, n3)).toEqual(UNTOUCHED);
   });
 
-  it('decides the same for the same seed', () => {
+  it('decides the same for the same seed', async () => {
     const rules = [createLinkFault(n1, '*', { drop: 0.2, duplicate: 0.3, delayMs: [0, 100] })];
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer(), (seed) => {
         expect(fates(filter(rules, seed).filter, 50)).toEqual(
           fates(filter(rules, seed).filter, 50),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { asRevision, asWallClockTime } from '../../../src/base/brand.ts';
 import { bytesToText, textToBytes } from '../../../src/base/byte-text.ts';
@@ -48,8 +48,8 @@ function storeWith(all: readonly string[]): AppliedStore {
   return store;
 }
 
-it('keeps keys in the order of their bytes, through deletes, snapshots and the history', () => {
-  fc.assert(
+it('keeps keys in the order of their bytes, through deletes, snapshots and the history', async () => {
+  await fc.assert(
     fc.property(keys, key, (all, prefix) => {
       expect(sortKeys(all)).toEqual(inByteOrder(all));
       const store = storeWith(all);
@@ -73,8 +73,8 @@ it('keeps keys in the order of their bytes, through deletes, snapshots and the h
   );
 });
 
-it('writes any key as well-formed text, in the log and in the shell', () => {
-  fc.assert(
+it('writes any key as well-formed text, in the log and in the shell', async () => {
+  await fc.assert(
     fc.property(key, (key) => {
       const command = { type: 'put', key, value: 'ÿ\u{1f4a9}', request: null } as const;
       expect(decodeKvCommand(encodeKvCommand(command).toWellFormed())).toEqual(command);
@@ -163,8 +163,8 @@ function listWithTextBounds(
   }
 }
 
-it('gives older clients every key, or an error where binary keys fill a page that is not the last', () => {
-  fc.assert(
+it('gives older clients every key, or an error where binary keys fill a page that is not the last', async () => {
+  await fc.assert(
     fc.property(keys, fc.integer({ min: 1, max: 40 }), fc.boolean(), (all, limit, reverse) => {
       const { listed, error } = listWithTextBounds(storeWith(all), limit, reverse);
       const sorted = reverse ? inByteOrder(all).reverse() : inByteOrder(all);

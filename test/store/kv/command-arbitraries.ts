@@ -1,5 +1,5 @@
 /** Commands of every kind, with values of any bytes. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { asRevision } from '../../../src/base/brand.ts';
 import { bytesToText } from '../../../src/base/byte-text.ts';
 import type {

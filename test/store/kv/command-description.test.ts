@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asRevision } from '../../../src/base/brand.ts';
 import { bytesToText } from '../../../src/base/byte-text.ts';
@@ -106,8 +106,8 @@ describe('a command for people', () => {
     );
   });
 
-  it('is never longer than asked for and never ends in half a character', () => {
-    fc.assert(
+  it('is never longer than asked for and never ends in half a character', async () => {
+    await fc.assert(
       fc.property(anyCommand, fc.integer({ min: 1, max: 40 }), (each, max) => {
         const text = describeKvCommand(encodeKvCommand(each), max);
         expect(text.length).toBeLessThanOrEqual(max);

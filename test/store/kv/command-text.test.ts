@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asRevision } from '../../../src/base/brand.ts';
 import { bytesToText } from '../../../src/base/byte-text.ts';
@@ -9,8 +9,8 @@ import { anyCommand } from './command-arbitraries.ts';
 import { anyText } from './text-arbitraries.ts';
 
 describe('the text of a command', () => {
-  it('reads back what was written', () => {
-    fc.assert(
+  it('reads back what was written', async () => {
+    await fc.assert(
       fc.property(anyCommand, (each) => {
         expect(decodeKvCommand(encodeKvCommand(each))).toEqual(each);
       }),
@@ -88,7 +88,7 @@ describe('the text of a command', () => {
     }
   });
 
-  it('is the only text for its command', () => {
+  it('is the only text for its command', async () => {
     const nearly = fc
       .tuple(
         anyCommand,
@@ -101,7 +101,7 @@ describe('the text of a command', () => {
         return text.slice(0, position) + insert + text.slice(position + (at % 2));
       });
 
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(nearly, anyText, fc.string({ unit: anyCodePoint })), (text) => {
         const decoded = decodeKvCommand(text);
         if (decoded !== null) expect(encodeKvCommand(decoded)).toBe(text);

@@ -1,17 +1,17 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { createSeededRandom } from '../../../src/base/random.ts';
 import { DeletedRanges } from '../../../src/store/kv/deleted-ranges.ts';
 import { singleKeyRange } from '../../../src/store/kv/key-order.ts';
 
-it('misses no deletion, however few ranges it may keep', () => {
+it('misses no deletion, however few ranges it may keep', async () => {
   const key = fc.string({
     unit: fc.constantFrom('a', 'b', '\0', 'é', '\udcc3', '\udcff'.repeat(300), '€'.repeat(90)),
     minLength: 1,
     maxLength: 3,
   });
 
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(key, { minLength: 40 }), fc.constantFrom(2, 8, 32), (keys, maxRanges) => {
       const ranges = new DeletedRanges(0, maxRanges);
       for (const [at, key] of keys.entries()) ranges.add(singleKeyRange(key), at + 1);

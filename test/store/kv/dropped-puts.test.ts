@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { asRevision } from '../../../src/base/brand.ts';
 import { singleKeyRange } from '../../../src/store/kv/key-order.ts';
@@ -10,8 +10,8 @@ const RANGES = [...KEYS.map(singleKeyRange), { start: 'b', end: 'c' }, { start: 
 const step = fc.tuple(fc.constantFrom('put', 'put', 'delete', 'restart'), fc.constantFrom(...KEYS));
 const limits = fc.record({ changes: fc.nat(6), units: fc.constantFrom(1, 1e9), loose: fc.nat(2) });
 
-it('proves that a range is unchanged exactly if it is, also after restarts', () => {
-  fc.assert(
+it('proves that a range is unchanged exactly if it is, also after restarts', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 20 }), limits, (steps, limit) => {
       const store = new AppliedStore();
       const keyByRevision = [''];

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { asRevision } from '../../../src/base/brand.ts';
 import {
@@ -83,8 +83,8 @@ describe('a snapshot', () => {
     expect([1, 2, 3, 4].map(() => source.next()?.length === 0)).toEqual([true, true, true, false]);
   });
 
-  it('writes binary values as JSON.stringify does', () => {
-    fc.assert(
+  it('writes binary values as JSON.stringify does', async () => {
+    await fc.assert(
       fc.property(anyBytes, (bytes) => {
         const json = Buffer.alloc(3 + maxJsonBytesOf(bytes));
         expect(json.toString('utf8', 3, writeBytesAsJson(bytes, json, 3))).toBe(
@@ -96,7 +96,7 @@ describe('a snapshot', () => {
 });
 
 describe('a binary value', () => {
-  it('has the same size as its text', () => {
+  it('has the same size as its text', async () => {
     const check = (bytes: Uint8Array): void => {
       const text = bytesToText(bytes);
       expect(measureByteText(bytes)).toEqual({
@@ -105,7 +105,7 @@ describe('a binary value', () => {
       });
     };
     for (let byte = 0; byte < 256; byte += 1) check(Uint8Array.of(byte));
-    fc.assert(fc.property(anyBytes, check));
+    await fc.assert(fc.property(anyBytes, check));
   });
 
   it('is not decoded for a transaction that reads it', () => {

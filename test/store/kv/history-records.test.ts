@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asRevision, asWallClockTime } from '../../../src/base/brand.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
@@ -66,9 +66,9 @@ function visible(machine: KvMachine): unknown {
 }
 
 describe('a history that is restored', () => {
-  it('is that of a machine which never restarted, also if writes continue while it is saved', () => {
+  it('is that of a machine which never restarted, also if writes continue while it is saved', async () => {
     const chunkBytes = fc.constantFrom(1, 300, 65_536);
-    fc.assert(
+    await fc.assert(
       fc.property(
         commands,
         commands,

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   asLogIndex,
@@ -203,8 +203,8 @@ function readVersions(
 }
 
 describe('the history of the store', () => {
-  it('matches the log at every retained revision', () => {
-    fc.assert(
+  it('matches the log at every retained revision', async () => {
+    await fc.assert(
       fc.property(
         logs(),
         fc.array(query, { minLength: 1, maxLength: 4 }),
@@ -226,8 +226,8 @@ describe('the history of the store', () => {
     );
   });
 
-  it('lists the versions and deletions of each key, back to the oldest retained revision', () => {
-    fc.assert(
+  it('lists the versions and deletions of each key, back to the oldest retained revision', async () => {
+    await fc.assert(
       fc.property(logs(), fc.nat({ max: 4 }), ({ machine, model }, limit) => {
         for (const key of KEYS) {
           const known = retainedVersions(model, key, machine.history.compactedBelow);
@@ -238,8 +238,8 @@ describe('the history of the store', () => {
     );
   });
 
-  it('has one change for each revision, with the version that it replaced', () => {
-    fc.assert(
+  it('has one change for each revision, with the version that it replaced', async () => {
+    await fc.assert(
       fc.property(logs(), ({ machine: { history }, model }) => {
         expect(history.changesOf(history.compactedBelow)).toEqual([]);
         expect(history.changesOf(history.newest + 1)).toEqual([]);
@@ -256,8 +256,8 @@ describe('the history of the store', () => {
     );
   });
 
-  it('is equal for equal logs and limits, and stays within the limits', () => {
-    fc.assert(
+  it('is equal for equal logs and limits, and stays within the limits', async () => {
+    await fc.assert(
       fc.property(fc.array(command, { maxLength: 80 }), limits, (todo, limited) => {
         const one = new Pair(limited);
         const other = new Pair(limited);

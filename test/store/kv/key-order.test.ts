@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { LIMITS } from '../../../src/base/limits.ts';
 import {
@@ -13,8 +13,8 @@ import {
 import { anyKey, anyText, byBytes } from './text-arbitraries.ts';
 
 describe('the order of keys', () => {
-  it('is that of their UTF-8 bytes', () => {
-    fc.assert(
+  it('is that of their UTF-8 bytes', async () => {
+    await fc.assert(
       fc.property(anyText, anyText, anyText, (shared, a, b) => {
         expect(Math.sign(compareKeys(shared + a, shared + b))).toBe(
           byBytes(shared + a, shared + b),
@@ -31,8 +31,8 @@ describe('the order of keys', () => {
     expect(compareKeys('\ud7ff', '\u{10000}')).toBeLessThan(0);
   });
 
-  it('agrees with < for every pair of which one sorts as UTF-16', () => {
-    fc.assert(
+  it('agrees with < for every pair of which one sorts as UTF-16', async () => {
+    await fc.assert(
       fc.property(anyText, anyText, (a, b) => {
         fc.pre(canCompareAsUtf16(a));
         expect(compareKeys(a, b) < 0).toBe(a < b);
@@ -42,8 +42,8 @@ describe('the order of keys', () => {
     );
   });
 
-  it('has nothing between a key and the one after it', () => {
-    fc.assert(
+  it('has nothing between a key and the one after it', async () => {
+    await fc.assert(
       fc.property(anyKey, anyText, (key, other) => {
         if (compareKeys(other, key) > 0) {
           expect(compareKeys(other, smallestKeyAfter(key))).toBeGreaterThanOrEqual(0);
@@ -55,8 +55,8 @@ describe('the order of keys', () => {
 });
 
 describe('prefixEnd', () => {
-  it('is the tightest bound: keys with the prefix below it, others not between', () => {
-    fc.assert(
+  it('is the tightest bound: keys with the prefix below it, others not between', async () => {
+    await fc.assert(
       fc.property(anyText, anyText, (prefix, text) => {
         const end = prefixRangeEnd(prefix);
         for (const key of [text, prefix + text]) {
@@ -78,8 +78,8 @@ describe('prefixEnd', () => {
 });
 
 describe('what may be stored', () => {
-  it('counts bytes as Node does', () => {
-    fc.assert(
+  it('counts bytes as Node does', async () => {
+    await fc.assert(
       fc.property(anyText, (text) => {
         expect(utf8ByteLength(text)).toBe(Buffer.byteLength(text));
       }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asRevision } from '../../../src/base/brand.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
@@ -146,8 +146,8 @@ class Model {
 }
 
 describe('the machine', () => {
-  it('answers every command and every range as the model does', () => {
-    fc.assert(
+  it('answers every command and every range as the model does', async () => {
+    await fc.assert(
       fc.property(
         fc.array(command, { maxLength: 60 }),
         fc.array(query, { maxLength: 10 }),
@@ -166,8 +166,8 @@ describe('the machine', () => {
     );
   });
 
-  it('has the same hash on every replica after each command', () => {
-    fc.assert(
+  it('has the same hash on every replica after each command', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.oneof(command, fc.constant<KvCommand>({ type: 'open-session' })), {
           maxLength: 40,
@@ -185,7 +185,7 @@ describe('the machine', () => {
     );
   });
 
-  it('keeps its hash equal to the recomputed one, with sessions, retries and evicted replies', () => {
+  it('keeps its hash equal to the recomputed one, with sessions, retries and evicted replies', async () => {
     const request = fc.option(
       fc.record({
         session: fc.integer({ min: 1, max: 4 }),
@@ -198,7 +198,7 @@ describe('the machine', () => {
       return name === null ? each : { ...each, request: name };
     });
 
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(
           fc.oneof(
@@ -366,8 +366,8 @@ describe('a range', () => {
     expect(store.range(ALL, { rows: 10, bytes: 21 }).more).toBe(true);
   });
 
-  it('counts a value by its JSON', () => {
-    fc.assert(
+  it('counts a value by its JSON', async () => {
+    await fc.assert(
       fc.property(anyText, (value) => {
         const { store, put } = machine();
         put('a', value);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { PackedChanges } from '../../../src/store/kv/memory/packed-changes.ts';
 import { VersionedKeyStore } from '../../../src/store/kv/versions.ts';
@@ -9,7 +9,7 @@ const keysOf = (from: number, count: number): string[] =>
   Array.from({ length: count }, (_, i) => keyOf(from + i));
 
 describe('a page at an old revision', () => {
-  it('equals the page read at that revision, across long runs of keys created and deleted since', () => {
+  it('equals the page read at that revision, across long runs of keys created and deleted since', async () => {
     const write = fc.record({
       deletes: fc.boolean(),
       from: fc.nat(1_500),
@@ -24,7 +24,7 @@ describe('a page at an old revision', () => {
       keysOnly: fc.boolean(),
     });
 
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(write, { minLength: 25, maxLength: 30 }), query, (writes, fields) => {
         const store = new AppliedStore();
         const query = { ...ALL_KEYS, ...fields };

@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { PositionCache } from '../../../src/store/kv/position-cache.ts';
 
 describe('the cache of key positions', () => {
-  it('never returns the position of another key, and finds most recent keys', () => {
-    fc.assert(
+  it('never returns the position of another key, and finds most recent keys', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.tuple(fc.nat({ max: 400 }), fc.nat({ max: 2_000 })), { maxLength: 600 }),
         (moves) => {
@@ -49,8 +49,8 @@ describe('the cache of key positions', () => {
     }
   });
 
-  it('finds any number of gathered keys after settle', () => {
-    fc.assert(
+  it('finds any number of gathered keys after settle', async () => {
+    await fc.assert(
       fc.property(fc.nat(1_000), fc.nat(1_000), (first, second) => {
         const cache = new PositionCache((place) => `k${place}`);
         const known = (from: number, to: number): number =>

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { StoredKeyValue } from '../../../src/store/kv/commands.ts';
 import { changingStore } from '../../support/changing-store.ts';
@@ -18,8 +18,8 @@ const writes = fc.array(fc.tuple(key, fc.option(fc.string(), { freq: 3 })), {
   size: 'max',
 });
 
-it('shows its revision, whatever is written before it opens and between its pages', () => {
-  fc.assert(
+it('shows its revision, whatever is written before it opens and between its pages', async () => {
+  await fc.assert(
     fc.property(
       writes,
       writes,

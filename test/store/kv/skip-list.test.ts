@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createSeededRandom } from '../../../src/base/random.ts';
 import { SkipList } from '../../../src/store/kv/skip-list.ts';
@@ -55,8 +55,8 @@ function backwards(list: SkipList<Payload>): string[] {
 }
 
 describe('the skip list', () => {
-  it('answers as a map does and walks in byte order, both ways', () => {
-    fc.assert(
+  it('answers as a map does and walks in byte order, both ways', async () => {
+    await fc.assert(
       fc.property(steps, fc.integer(), (todo, seed) => {
         const { list, model } = build(todo, seed);
         const sorted = [...model.keys()].toSorted(byBytes);
@@ -68,8 +68,8 @@ describe('the skip list', () => {
     );
   });
 
-  it('seeks, ranks and selects as a sorted array does', () => {
-    fc.assert(
+  it('seeks, ranks and selects as a sorted array does', async () => {
+    await fc.assert(
       fc.property(steps, anyText, (todo, text) => {
         const { list, model } = build(todo);
         const sorted = [...model.keys()].toSorted(byBytes);
@@ -92,13 +92,13 @@ describe('the skip list', () => {
 
   it.each([0, 1, 2, 1_530])(
     'orders keys that share %i units and more, whether they were appended or set',
-    (shared) => {
+    async (shared) => {
       const parts = fc.constantFrom('a', 'b', '\0', '~', '\u007f', 'é', '\uffff', '😀');
       const key = fc
         .array(parts, { maxLength: 7 })
         .map((tail) => 'k'.repeat(shared) + tail.join(''));
 
-      fc.assert(
+      await fc.assert(
         fc.property(
           fc.uniqueArray(key, { maxLength: 120, size: 'max' }),
           fc.integer(),
@@ -211,8 +211,8 @@ describe('the skip list', () => {
     expect(() => list.payloadAt(list.first)).toThrow('a place holds a key');
   });
 
-  it('takes keys at its end without a search, between all other operations', () => {
-    fc.assert(
+  it('takes keys at its end without a search, between all other operations', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.tuple(fc.constantFrom('append', 'set', 'delete'), fc.nat(99)), {
           maxLength: 120,

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asLogIndex } from '../../../src/base/brand.ts';
 import type { KeyChange } from '../../../src/store/kv/change.ts';
@@ -107,8 +107,8 @@ describe('a snapshot', () => {
     expect(busy.turns - quiet.turns).toBe(Math.floor(newer.length / 1_024));
   });
 
-  it('is the state at its moment, whatever is written while it is taken', () => {
-    fc.assert(
+  it('is the state at its moment, whatever is written while it is taken', async () => {
+    await fc.assert(
       fc.property(
         fc.array(commands, { maxLength: 60 }),
         fc.array(fc.array(commands, { maxLength: 6 }), { maxLength: 30 }),
@@ -140,9 +140,9 @@ describe('a snapshot', () => {
     );
   });
 
-  it('answers what the original answers from then on', () => {
+  it('answers what the original answers from then on', async () => {
     const put = (key: string): KvCommand => ({ type: 'put', key, value: 'v', request: null });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(commands, { maxLength: 60 }),
         fc.array(commands, { maxLength: 40 }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { StateHasher, StateHashSum } from '../../../src/store/kv/state-hash.ts';
 import { anyText } from './text-arbitraries.ts';
@@ -39,8 +39,8 @@ describe('the state hash', () => {
     expect(seen.size).toBe(100_000);
   });
 
-  it('is the same for a text and for the bytes that stand for it', () => {
-    fc.assert(
+  it('is the same for a text and for the bytes that stand for it', async () => {
+    await fc.assert(
       fc.property(anyText, fc.nat({ max: 30 }), fc.nat({ max: 3 }), (piece, times, shift) => {
         const text = piece.repeat(times);
         const bytes = Buffer.concat([

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { anyCodePoint } from '../../support/code-points.ts';
 
 /** Units and characters at the edges where UTF-16 and UTF-8 disagree, next to plain ones. */

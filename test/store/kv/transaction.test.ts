@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asRevision, asWallClockTime } from '../../../src/base/brand.ts';
 import { bytesToText, textToBytes } from '../../../src/base/byte-text.ts';
@@ -215,8 +215,8 @@ function unitsOfChange(change: KeyChange): number {
 }
 
 describe('a store with transactions, leases and values of any bytes', () => {
-  it('is what the rules of etcd say, now and at every revision that is kept', () => {
-    fc.assert(
+  it('is what the rules of etcd say, now and at every revision that is kept', async () => {
+    await fc.assert(
       fc.property(pairs, fc.array(query, { maxLength: 3 }), ({ machine, model }, queries) => {
         const leases = [...machine.leases.values()].map(({ id, ttlMs, keys }) => [
           id,
@@ -249,9 +249,9 @@ describe('a store with transactions, leases and values of any bytes', () => {
     );
   });
 
-  it('keeps whole revisions, each with all its changes in order', () => {
+  it('keeps whole revisions, each with all its changes in order', async () => {
     const run = fc.tuple(fc.array(command, { maxLength: 60 }), limits);
-    fc.assert(
+    await fc.assert(
       fc.property(run, ([commands, historyLimits]) => {
         const pair = new Pair(historyLimits);
         const made = new Map<number, readonly KeyChange[]>();
@@ -291,8 +291,8 @@ describe('a store with transactions, leases and values of any bytes', () => {
     );
   });
 
-  it('lists every known version of a key, whatever else changed in its revisions', () => {
-    fc.assert(
+  it('lists every known version of a key, whatever else changed in its revisions', async () => {
+    await fc.assert(
       fc.property(pairs, ({ machine, model }) => {
         for (const key of KEYS) {
           const { versions } = machine.keyHistory({ key, limit: 0, before: null });
@@ -312,8 +312,8 @@ describe('a store with transactions, leases and values of any bytes', () => {
     );
   });
 
-  it('is the same after a snapshot as without one, changes and hashes included', () => {
-    fc.assert(
+  it('is the same after a snapshot as without one, changes and hashes included', async () => {
+    await fc.assert(
       fc.property(
         fc.array(command, { maxLength: 40 }),
         fc.array(command, { maxLength: 20 }),

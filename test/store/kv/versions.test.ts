@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asRevision } from '../../../src/base/brand.ts';
 import type { StoredKeyValue } from '../../../src/store/kv/commands.ts';
@@ -75,8 +75,8 @@ class Pair {
 }
 
 describe('versions', () => {
-  it('show each pin the state it pinned, whatever is written later', () => {
-    fc.assert(
+  it('show each pin the state it pinned, whatever is written later', async () => {
+    await fc.assert(
       fc.property(steps, (todo) => {
         const pair = new Pair();
         const { versions, state, pins } = pair;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   asLogIndex,
@@ -140,7 +140,7 @@ function settle(one: RaftCore, now: number): RaftMessage[] {
 }
 
 describe('whatever a peer sends', () => {
-  it('nothing throws, nothing committed is lost, nothing absurd is adopted', () => {
+  it('nothing throws, nothing committed is lost, nothing absurd is adopted', async () => {
     const step = fc.oneof(
       { weight: 6, arbitrary: message },
       {
@@ -149,7 +149,7 @@ describe('whatever a peer sends', () => {
       },
     );
 
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
         const one = core();
         let now = 0;

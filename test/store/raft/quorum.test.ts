@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, type LogIndex, type NodeId } from '../../../src/base/brand.ts';
 import {
@@ -40,8 +40,8 @@ const configurations: fc.Arbitrary<MembershipConfiguration> = fc.record({
 const subset = fc.subarray(pool).map((ids) => new Set(ids));
 
 describe('quorum', () => {
-  it('commits the highest index that some quorum has reached', () => {
-    fc.assert(
+  it('commits the highest index that some quorum has reached', async () => {
+    await fc.assert(
       fc.property(
         configurations,
         fc.array(fc.nat(5), { minLength: 6, maxLength: 6 }),
@@ -57,8 +57,8 @@ describe('quorum', () => {
     );
   });
 
-  it('wins with a quorum of votes, loses when no quorum is possible, and otherwise waits', () => {
-    fc.assert(
+  it('wins with a quorum of votes, loses when no quorum is possible, and otherwise waits', async () => {
+    await fc.assert(
       fc.property(configurations, subset, subset, (config, granted, others) => {
         const refused = new Set([...others].filter((id) => !granted.has(id)));
         const all = quorums(config);

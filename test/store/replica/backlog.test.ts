@@ -1,15 +1,15 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asMillis, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
 import { Backlog } from '../../../src/store/replica/backlog.ts';
 
 describe('a backlog', () => {
-  it('returns its entries in the order in which they were added', () => {
+  it('returns its entries in the order in which they were added', async () => {
     const steps = fc.array(
       fc.oneof(fc.record({ push: fc.nat(4) }), fc.record({ shift: fc.nat(4) })),
     );
 
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (all) => {
         const backlog = new Backlog();
         const model: number[] = [];

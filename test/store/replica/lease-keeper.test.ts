@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asMillis, asTerm } from '../../../src/base/brand.ts';
 import {
@@ -263,8 +263,8 @@ describe('whatever happens, a lease', () => {
     fc.record({ do: fc.constant('lead' as const) }),
   );
 
-  it('never ends before the time that was promised, and always ends soon after', () => {
-    fc.assert(
+  it('never ends before the time that was promised, and always ends soon after', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const leader = leaderWith({});
         const leaseOf = new Map<number, number>();

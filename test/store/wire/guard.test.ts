@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { LIMITS } from '../../../src/base/limits.ts';
 import { CLIENT_FRAME_LIMITS, parseRpcFrame } from '../../../src/store/wire/guard.ts';
@@ -82,7 +82,7 @@ describe('a frame', () => {
     expect(guard(text).type).toBe(type);
   });
 
-  it('never makes the guard throw', () => {
+  it('never makes the guard throw', async () => {
     const pieces = fc.constantFrom(
       '{',
       '}',
@@ -103,7 +103,7 @@ describe('a frame', () => {
       '\ud800',
     );
 
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.oneof(
           fc.array(pieces, { maxLength: 60 }).map((all) => all.join('')),
@@ -118,8 +118,8 @@ describe('a frame', () => {
     );
   });
 
-  it('of any JSON within the bounds is refused for its envelope at most, never for its shape', () => {
-    fc.assert(
+  it('of any JSON within the bounds is refused for its envelope at most, never for its shape', async () => {
+    await fc.assert(
       fc.property(fc.json({ maxDepth: 8 }), (text) => {
         const guarded = guard(text);
         if (guarded.type === 'refused') {
@@ -139,8 +139,8 @@ function depthOf(value: unknown): number {
 }
 
 describe('the look at the shape', () => {
-  it('sees the depth that the parser sees', () => {
-    fc.assert(
+  it('sees the depth that the parser sees', async () => {
+    await fc.assert(
       fc.property(fc.json({ maxDepth: 6 }), (text) => {
         const depth = depthOf(JSON.parse(text));
         expect(findJsonComplexityProblem(text, { depth, tokens: 1e6 })).toBeNull();
@@ -153,8 +153,8 @@ describe('the look at the shape', () => {
     );
   });
 
-  it('is not fooled by brackets and quotes within strings', () => {
-    fc.assert(
+  it('is not fooled by brackets and quotes within strings', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.constantFrom('\\', '"', '[', '{', ':', 'x', '\n')), (parts) => {
         expect(
           findJsonComplexityProblem(JSON.stringify([parts.join('')]), { depth: 1, tokens: 3 }),

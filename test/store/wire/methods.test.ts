@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { RPC_ERRORS } from '../../../src/base/errors.ts';
 import { exceedsUtf8Bytes } from '../../../src/base/field-schemas.ts';
@@ -34,9 +34,9 @@ describe('parameters', () => {
     else expect(check).toThrow(expect.objectContaining({ kind: 'INVALID_PARAMS' }));
   });
 
-  it('never throw anything but an RpcError, whatever they are', () => {
+  it('never throw anything but an RpcError, whatever they are', async () => {
     const names = Object.keys(RPC_METHODS) as RpcMethodName[];
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.constantFrom(...names),
         fc.anything({ withNullPrototype: true }),
@@ -76,8 +76,8 @@ describe('results', () => {
 });
 
 describe('the size of a text', () => {
-  it('is that of its UTF-8', () => {
-    fc.assert(
+  it('is that of its UTF-8', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: anyCodePoint }), fc.nat({ max: 40 }), (text, limit) => {
         expect(exceedsUtf8Bytes(text, limit)).toBe(Buffer.byteLength(text) > limit);
       }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { LIMITS } from '../../../src/base/limits.ts';
 import { PEER_FRAME_LIMITS, parseRpcFrame } from '../../../src/store/wire/guard.ts';
@@ -8,8 +8,8 @@ import { RAFT_METHOD_SPECS } from '../../../src/store/wire/raft-methods.ts';
 import { FROM, messages, TO } from '../../support/arbitrary-messages.ts';
 
 describe('a message between peers', () => {
-  it('comes out as it went in, through a frame', () => {
-    fc.assert(
+  it('comes out as it went in, through a frame', async () => {
+    await fc.assert(
       fc.property(messages, (message) => {
         const text = JSON.stringify({ jsonrpc: '2.0', ...encodeRaftMessage(message) });
         const guarded = parseRpcFrame(text, PEER_FRAME_LIMITS);
@@ -24,8 +24,8 @@ describe('a message between peers', () => {
     );
   });
 
-  it('has the form that the method table describes', () => {
-    fc.assert(
+  it('has the form that the method table describes', async () => {
+    await fc.assert(
       fc.property(messages, (message) => {
         const { method, params } = encodeRaftMessage(message);
         expect(RPC_METHODS[method].params.safeParse(params).error).toBeUndefined();
@@ -33,8 +33,8 @@ describe('a message between peers', () => {
     );
   });
 
-  it('is refused when it comes from or is meant for another', () => {
-    fc.assert(
+  it('is refused when it comes from or is meant for another', async () => {
+    await fc.assert(
       fc.property(messages, (message) => {
         const { method, params } = encodeRaftMessage(message);
         expect(decodeRaftMessage(method, params, TO, FROM)).toMatchObject({ ok: false });
@@ -44,8 +44,8 @@ describe('a message between peers', () => {
 
   // The bug: the check of a message accepted text that was not whole base64. Only the snapshot's
   // own checksums refused it.
-  it('never passes with a piece of a snapshot that is no base64', () => {
-    fc.assert(
+  it('never passes with a piece of a snapshot that is no base64', async () => {
+    await fc.assert(
       fc.property(
         messages,
         fc.constantFrom('', '1', 'AA', 'AAA', 'AA=', 'A===', '=', 'AAAA=', 'AA==AA==', 'AA-_'),
@@ -59,7 +59,7 @@ describe('a message between peers', () => {
     );
   });
 
-  it('never passes with a member spoilt, missing or added, and never throws', () => {
+  it('never passes with a member spoilt, missing or added, and never throws', async () => {
     const junk = fc.oneof(
       fc.constantFrom<unknown>(
         -1,
@@ -78,7 +78,7 @@ describe('a message between peers', () => {
       fc.constant('__proto__'),
     );
 
-    fc.assert(
+    await fc.assert(
       fc.property(messages, fc.nat(), junk, (message, pick, value) => {
         const { method, params } = encodeRaftMessage(message);
         const names = Object.keys(params);
@@ -99,8 +99,8 @@ describe('a message between peers', () => {
     );
   });
 
-  it('never throws on anything at all', () => {
-    fc.assert(
+  it('never throws on anything at all', async () => {
+    await fc.assert(
       fc.property(
         fc.constantFrom(...Object.keys(RAFT_METHOD_SPECS), 'constructor'),
         fc.anything(),

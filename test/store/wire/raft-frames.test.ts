@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
@@ -24,8 +24,8 @@ const heartbeat = {
 };
 
 describe('a frame between peers', () => {
-  it('decodes to what was encoded', () => {
-    fc.assert(
+  it('decodes to what was encoded', async () => {
+    await fc.assert(
       fc.property(messages, (message) => {
         expect(decode(encodeRaftFrame(message))).toEqual({ ok: true, messages: [message] });
       }),
@@ -33,8 +33,8 @@ describe('a frame between peers', () => {
     );
   });
 
-  it('is JSON-RPC 2.0 as the method table describes it', () => {
-    fc.assert(
+  it('is JSON-RPC 2.0 as the method table describes it', async () => {
+    await fc.assert(
       fc.property(messages, (message) => {
         const { jsonrpc, method, params, ...rest } = JSON.parse(encodeRaftFrame(message)) as Record<
           string,
@@ -49,8 +49,8 @@ describe('a frame between peers', () => {
     );
   });
 
-  it('means the same in any order of members and with any blanks', () => {
-    fc.assert(
+  it('means the same in any order of members and with any blanks', async () => {
+    await fc.assert(
       fc.property(messages, fc.constantFrom(0, 1), (message, indent) => {
         const { method, params } = encodeRaftMessage(message);
         const turned = Object.fromEntries(Object.entries(params).reverse());
@@ -60,8 +60,8 @@ describe('a frame between peers', () => {
     );
   });
 
-  it('holds the same entries for each follower', () => {
-    fc.assert(
+  it('holds the same entries for each follower', async () => {
+    await fc.assert(
       fc.property(messages, (message) => {
         const other = { ...message, to: asNodeId('n3') };
         expect(decodeRaftFrame(encodeRaftFrame(message), FROM, TO)).toEqual({
@@ -76,16 +76,16 @@ describe('a frame between peers', () => {
     );
   });
 
-  it('is refused with another sender or receiver', () => {
-    fc.assert(
+  it('is refused with another sender or receiver', async () => {
+    await fc.assert(
       fc.property(messages, (message) => {
         expect(decodeRaftFrame(encodeRaftFrame(message), TO, FROM).ok).toBe(false);
       }),
     );
   });
 
-  it('never throws on any text', () => {
-    fc.assert(fc.property(fc.string(), (text) => void decode(text)));
+  it('never throws on any text', async () => {
+    await fc.assert(fc.property(fc.string(), (text) => void decode(text)));
   });
 
   it.each([

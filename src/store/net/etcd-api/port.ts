@@ -216,7 +216,7 @@ export class EtcdPort {
     const rules = { tokens, clients, clock, needsLogin, needsTls: !isLoopbackHost(host) };
     admission.accepted();
     connections.add(socket, LOGIN_MS, () => connection.healthWatches > 0);
-    const connection = new EtcdConnection(socket, rules, admission, connections);
+    const connection = new EtcdConnection<Socket>(socket, rules, admission, connections);
     this.#connections.get(peer)?.socket.destroy();
     this.#connections.set(peer, connection);
     socket.on('error', noteClientWork);

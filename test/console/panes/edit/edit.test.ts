@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asRevision } from '../../../../src/base/brand.ts';
 import { RpcError } from '../../../../src/base/errors.ts';
@@ -168,7 +168,7 @@ describe('a value of several lines', () => {
     });
 
     await fc.assert(
-      fc.asyncProperty(text, text, async (rest, pasted) => {
+      fc.property(text, text, async (rest, pasted) => {
         const session = await onKey(`first\n${rest}`);
         await session.press('e', 'down');
         expect(await paste(session, `${pasted}\n`)).not.toMatch(/[^\P{Cc}\n]/u);

@@ -1,13 +1,13 @@
 /** The AVL tree against a sorted map, and its balance. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { AvlTree } from '../../../../src/lab/lesson/structures/avl-tree.ts';
 
 const key = fc.integer({ min: 0, max: 60 }).map((n) => String(n).padStart(2, '0'));
 const change = fc.record({ key, deletes: fc.boolean() });
 
-it('matches a sorted map, and stays balanced', () => {
-  fc.assert(
+it('matches a sorted map, and stays balanced', async () => {
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 200 }), key, (changes, start) => {
       const tree = new AvlTree<number>();
       const model = new Map<string, number>();

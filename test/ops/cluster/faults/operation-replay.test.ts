@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createSeededRandom, type RandomSource } from '../../../../src/base/random.ts';
 import { replayDiskOperations } from '../../../../src/ops/cluster/faults/operation-replay.ts';
@@ -173,7 +173,7 @@ describe('a log of entries', () => {
   it('has all that was acknowledged after a replayed power loss, whenever the process was killed', async () => {
     let cut = 0;
     await fc.assert(
-      fc.asyncProperty(fc.integer(), fc.integer({ min: 20, max: 150 }), async (seed, steps) => {
+      fc.property(fc.integer(), fc.integer({ min: 20, max: 150 }), async (seed, steps) => {
         const random = createSeededRandom(seed);
         const disk = new CrashableMemoryDisk(random.fork('order'));
         const log = new MemoryLog();

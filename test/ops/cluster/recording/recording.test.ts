@@ -1,7 +1,7 @@
 import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { asLogIndex, asNodeId, asWallClockTime } from '../../../../src/base/brand.ts';
 import type { ClusterEvent, ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
@@ -77,12 +77,12 @@ function recorded(
 }
 
 describe('a recording', () => {
-  it('returns every status as it was, in any order', () => {
+  it('returns every status as it was, in any order', async () => {
     const { recording, told } = recorded(150);
     const check = (frame: number): void =>
       expect(recording.statusAt(frame)).toEqual(wallOf(told[frame]?.status ?? fakeClusterStatus()));
     for (let frame = 0; frame < 150; frame += 1) check(frame);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.integer({ min: 0, max: 149 }), { maxLength: 12 }), (frames) =>
         frames.forEach(check),
       ),
@@ -301,10 +301,10 @@ describe('a recording in a file', () => {
     expect(() => parseClusterRecording(text)).toThrow(message);
   });
 
-  it('never throws anything else, whatever bytes it holds', () => {
+  it('never throws anything else, whatever bytes it holds', async () => {
     const { recording } = recorded(3);
     const good = `${head}${recording.lines().join('\n')}\n`;
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.nat(good.length - 1),
         fc.string({ maxLength: 8 }),

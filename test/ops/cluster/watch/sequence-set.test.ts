@@ -1,11 +1,11 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { SequenceSet } from '../../../../src/ops/cluster/watch/sequence-set.ts';
 
 const number = fc.integer({ min: 0, max: 12 });
 
-it('has what a set has, whatever the order', () => {
-  fc.assert(
+it('has what a set has, whatever the order', async () => {
+  await fc.assert(
     fc.property(number, fc.array(number, { maxLength: 16 }), (only, numbers) => {
       const sequence = new SequenceSet(only);
       const set = new Set([only]);

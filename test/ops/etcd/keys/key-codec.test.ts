@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { bytesToText } from '../../../../src/base/byte-text.ts';
 import { decodeLease, encodeLease, encodeRange } from '../../../../src/ops/etcd/keys/key-codec.ts';
@@ -11,7 +11,7 @@ const bytes = (minLength: number) =>
     })
     .map(Buffer.from);
 
-it('selects exactly the keys of a prefix and its bounds, whatever their bytes', () => {
+it('selects exactly the keys of a prefix and its bounds, whatever their bytes', async () => {
   const selection = fc.record({
     prefix: bytes(0),
     start: bytes(0),
@@ -20,7 +20,7 @@ it('selects exactly the keys of a prefix and its bounds, whatever their bytes', 
     other: bytes(1),
   });
 
-  fc.assert(
+  await fc.assert(
     fc.property(selection, ({ prefix, start, end, tail, other }) => {
       const range = encodeRange({
         prefix: bytesToText(prefix),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
   measureEtcdKeyTreeLevel,
@@ -33,7 +33,7 @@ it('counts the keys below each prefix with a request for each', async () => {
 it('misses no key, whatever the keys are', async () => {
   const key = fc.string({ unit: fc.constantFrom('a', 'b', '/', ':'), minLength: 1, maxLength: 6 });
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.uniqueArray(key, { maxLength: 150 }),
       fc.constantFrom('', 'a', 'a/', '/'),
       async (keys, parent) => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
   type EtcdKeyCountWithFirstKey,
@@ -47,7 +47,7 @@ it('finds the last page of 100,000 keys with few counts', async () => {
 it('never leaves out a key that was wanted', async () => {
   const names = fc.array(fc.string({ minLength: 1, maxLength: 6 }), { minLength: 1 });
   await fc.assert(
-    fc.asyncProperty(names, fc.integer({ min: 1, max: 20 }), async (chosen, wanted) => {
+    fc.property(names, fc.integer({ min: 1, max: 20 }), async (chosen, wanted) => {
       const { keys, keysFrom } = countedKeys(chosen);
       const from = await findStartOfLastEtcdKeys({ start: Buffer.from([0]), wanted, keysFrom });
       expect(countFrom(keys, from)).toBeGreaterThanOrEqual(Math.min(wanted, keys.length));

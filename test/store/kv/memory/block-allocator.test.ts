@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   BlockAllocator,
@@ -8,8 +8,8 @@ import {
 } from '../../../../src/store/kv/memory/block-allocator.ts';
 
 describe('the rows of blocks', () => {
-  it('have ascending sizes, each with little more room than its content needs', () => {
-    fc.assert(
+  it('have ascending sizes, each with little more room than its content needs', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 4_000_000 }), (bytes) => {
         const row = blockSizeClass(bytes);
         const size = blockBytesOf(row);
@@ -37,8 +37,8 @@ const step = fc.oneof<fc.WeightedArbitrary<Step>[]>(
 );
 
 describe('blocks', () => {
-  it('keep their content while others are added and removed, and leave no holes', () => {
-    fc.assert(
+  it('keep their content while others are added and removed, and leave no holes', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
         const places = new Map<number, { row: number; place: number; fill: number }>();
         const blocks = new BlockAllocator((owner, place) => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { growArrayBuffer } from '../../../../src/store/kv/memory/growing.ts';
 
@@ -6,10 +6,10 @@ const MOST = 2 ** 24;
 const MAX_STEP = 2 ** 21;
 
 describe('memory that grows', () => {
-  it('keeps what is in it and is zero beyond, from small to large', () => {
+  it('keeps what is in it and is zero beyond, from small to large', async () => {
     const sevens = Buffer.alloc(MOST, 7);
     const zeros = Buffer.alloc(MAX_STEP);
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.integer({ min: 1, max: MAX_STEP }), { minLength: 1, maxLength: 6 }),
         (steps) => {

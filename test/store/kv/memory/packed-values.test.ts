@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asRevision } from '../../../../src/base/brand.ts';
 import type { KeyValue } from '../../../../src/store/kv/commands.ts';
@@ -25,8 +25,8 @@ const steps = fc.array(fc.tuple(fc.nat({ max: 20 }), fc.option(kv, { freq: 4 }))
 });
 
 describe('packed values', () => {
-  it('are what was put in, whatever is put in and taken out beside them; the sum is that of their parts', () => {
-    fc.assert(
+  it('are what was put in, whatever is put in and taken out beside them; the sum is that of their parts', async () => {
+    await fc.assert(
       fc.property(steps, (todo) => {
         const sum = new StateHashSum();
         const packed = new PackedValues(sum);
@@ -53,8 +53,8 @@ describe('packed values', () => {
     );
   });
 
-  it('come back from the bytes that a snapshot takes of them', () => {
-    fc.assert(
+  it('come back from the bytes that a snapshot takes of them', async () => {
+    await fc.assert(
       fc.property(kv, fc.nat({ max: 9 }), (payload, slot) => {
         const one = new StateHashSum();
         const other = new StateHashSum();

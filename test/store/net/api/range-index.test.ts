@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { compareKeys, singleKeyRange } from '../../../../src/store/kv/key-order.ts';
 import { isInRange, type KeyRangeBounds } from '../../../../src/store/kv/range.ts';
 import { RangeIndex } from '../../../../src/store/net/api/range-index.ts';
 
-it('a range index visits exactly the ranges that have a key, each once', () => {
+it('a range index visits exactly the ranges that have a key, each once', async () => {
   const key = fc.nat(40).map(String);
   const range = fc.oneof(key.map(singleKeyRange), fc.record({ start: key, end: fc.option(key) }));
   const step = fc.record({
@@ -13,7 +13,7 @@ it('a range index visits exactly the ranges that have a key, each once', () => {
     keys: fc.uniqueArray(key, { maxLength: 4 }),
   });
 
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 40 }), (steps) => {
       const index = new RangeIndex<KeyRangeBounds>();
       const all: KeyRangeBounds[] = [];

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { asLogIndex, asNodeId, asWallClockTime } from '../../../../src/base/brand.ts';
 import { realClock } from '../../../../src/base/clock.ts';
@@ -162,9 +162,9 @@ afterEach(() => {
 });
 
 describe('a watch', () => {
-  it('tells every change that is wanted once, in order, however it is interrupted and resumed', () => {
+  it('tells every change that is wanted once, in order, however it is interrupted and resumed', async () => {
     vi.useFakeTimers();
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(step, { maxLength: 80 }),
         wanted,

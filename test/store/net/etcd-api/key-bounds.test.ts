@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { isInRange } from '../../../../src/store/kv/range.ts';
 import { roundRange } from '../../../../src/store/kv/text-bounds.ts';
@@ -33,8 +33,8 @@ const part = fc.constantFrom(
 const bound = (minLength: number) =>
   fc.array(part, { minLength, maxLength: 3 }).map((parts) => Buffer.concat(parts));
 
-it('selects the same text keys when its bounds are rounded to text', () => {
-  fc.assert(
+it('selects the same text keys when its bounds are rounded to text', async () => {
+  await fc.assert(
     fc.property(
       fc.array(key, { minLength: 20, maxLength: 20 }),
       bound(1),

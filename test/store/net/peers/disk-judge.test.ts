@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
 import {
@@ -223,7 +223,7 @@ it.each([
   ['a voter of release 0.4.0, which can go back to a release without claims', true, true],
 ])(
   'never refuses a disk that only went forward, whichever of its steps the judge has seen: %s',
-  (_, isVoter, isOld) => {
+  async (_, isVoter, isOld) => {
     const does = fc.constantFrom(
       'write',
       'commit',
@@ -235,7 +235,7 @@ it.each([
     );
 
     const step = fc.record({ does, isSeen: fc.boolean(), isDowngraded: fc.boolean() });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
         const member = new Member(isVoter);
         let known: KnownDisk | undefined;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { asLogIndex, asTerm } from '../../../../src/base/brand.ts';
 import {
@@ -42,9 +42,9 @@ it('inherits the names of a snapshot from the leader, but nothing that it has no
   expect(keeper.current).toEqual(extend([], logOf([1, 1, 2, 2])));
 });
 
-it('stays bounded and true to its history, whatever is compacted, skipped or lost in a crash', () => {
+it('stays bounded and true to its history, whatever is compacted, skipped or lost in a crash', async () => {
   const step = fc.constantFrom('write', 'write', 'elect', 'elect', 'follow', 'compact', 'crash');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 200, size: 'max' }), (steps) => {
       const terms = [1];
       let compacted = 0;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { InvariantViolation } from '../../../../src/base/assert.ts';
 import { asLogIndex, asTerm, asWallClockTime } from '../../../../src/base/brand.ts';
@@ -35,8 +35,8 @@ describe('log', () => {
     expect(() => new RaftLog([{ ...second, index: asLogIndex(2) }])).toThrow(InvariantViolation);
   });
 
-  it('finds the last position whose term is not above a given one', () => {
-    fc.assert(
+  it('finds the last position whose term is not above a given one', async () => {
+    await fc.assert(
       fc.property(risingTerms, fc.nat(35), fc.nat(10), (terms, index, maxTerm) => {
         let expected = Math.min(index, terms.length);
         while (expected > 0 && (terms[expected - 1] ?? 0) > maxTerm) expected -= 1;
@@ -46,8 +46,8 @@ describe('log', () => {
     );
   });
 
-  it('two logs that agree up to some place find it in few rounds, never below it (Raft §5.3)', () => {
-    fc.assert(
+  it('two logs that agree up to some place find it in few rounds, never below it (Raft §5.3)', async () => {
+    await fc.assert(
       fc.property(risingTerms, risingTerms, (ours, theirs) => {
         const leader = new RaftLog(entriesOf(ours));
         const follower = new RaftLog(entriesOf(theirs));
@@ -104,14 +104,14 @@ const kinds = fc.constantFrom('noop', 'command', 'config');
 const contents = fc.record({ data: texts, kind: kinds, time: fc.maxSafeNat(), more: fc.nat(2) });
 
 describe('packed entries', () => {
-  it('come out as they were put in, whatever went before and behind them', () => {
+  it('come out as they were put in, whatever went before and behind them', async () => {
     const actions = fc.oneof(
       { weight: 6, arbitrary: contents },
       { weight: 1, arbitrary: fc.record({ drop: fc.nat(20) }) },
       { weight: 1, arbitrary: fc.record({ cut: fc.nat(20) }) },
     );
 
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(actions, { maxLength: 60 }), (all) => {
         const packed = new PackedEntries();
         let model: LogEntry[] = [];
@@ -149,8 +149,8 @@ describe('packed entries', () => {
     );
   });
 
-  it('are the same when their texts come as bytes', () => {
-    fc.assert(
+  it('are the same when their texts come as bytes', async () => {
+    await fc.assert(
       fc.property(fc.array(contents, { maxLength: 8 }), fc.nat(9), (all, gap) => {
         const asText = new PackedEntries();
         const asBytes = new PackedEntries();
@@ -207,8 +207,8 @@ describe('a log that begins packed', () => {
     return new PackedRow(packed, asLogIndex(before));
   };
 
-  it('answers like one that does not', () => {
-    fc.assert(
+  it('answers like one that does not', async () => {
+    await fc.assert(
       fc.property(risingTerms, fc.nat(30), (terms, at) => {
         const entries = entriesOf(terms, 'text');
         const packed = new RaftLog(packedFrom(entries));
@@ -295,7 +295,7 @@ function applyToBoth(step: LogStep, packed: RaftLog, plain: RaftLog): void {
 }
 
 describe('a log that is packed on the way', () => {
-  it('answers like one that is not', () => {
+  it('answers like one that is not', async () => {
     const steps = fc.oneof(
       {
         weight: 6,
@@ -307,7 +307,7 @@ describe('a log that is packed on the way', () => {
       { weight: 1, arbitrary: fc.record({ restore: fc.nat(3) }) },
     );
 
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(steps, { maxLength: 80 }),
         fc.nat(40),

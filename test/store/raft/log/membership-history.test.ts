@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../../src/base/brand.ts';
 import {
@@ -57,8 +57,8 @@ describe('membership', () => {
     expect(membership.current).toEqual(configuration('a'));
   });
 
-  it('never throws on what a log may hold', () => {
-    fc.assert(
+  it('never throws on what a log may hold', async () => {
+    await fc.assert(
       fc.property(fc.oneof(fc.string(), fc.json()), (text) => void decodeConfiguration(text)),
     );
   });

@@ -1,5 +1,5 @@
 /** The bytes of one record: what goes in comes out, and no damage goes unseen. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asTerm, asWallClockTime } from '../../../../src/base/brand.ts';
 import { PackedEntries } from '../../../../src/store/raft/log/packed-entries.ts';
@@ -69,8 +69,8 @@ function decode(bytes: Buffer, at = 0, seed = SEED): LogEntry | null {
 }
 
 describe('a record', () => {
-  it('reads back any entry with its position', () => {
-    fc.assert(
+  it('reads back any entry with its position', async () => {
+    await fc.assert(
       fc.property(anyEntry, fc.integer({ min: 0, max: 40 }), (entry, eights) => {
         const bytes = encode(entry, eights * 8);
         expect(decode(bytes, eights * 8)).toEqual(entry);
@@ -134,8 +134,8 @@ describe('a record', () => {
 });
 
 describe('a position', () => {
-  it('is any safe integer, and never reads as zeros', () => {
-    fc.assert(
+  it('is any safe integer, and never reads as zeros', async () => {
+    await fc.assert(
       fc.property(position, (value) => {
         const bytes = Buffer.alloc(8);
         writeNeverAllZeroInteger(bytes, 0, value);
