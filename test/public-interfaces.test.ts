@@ -71,7 +71,7 @@ const PRIVATE_USES: readonly PrivateUse[] = [
       "execArgv: ['--single-threaded']",
     ],
     allowed: ['node --enable-source-maps', 'raftkv-tui start --json', '--max-warnings'],
-    readers: ['src/client/old-generation.ts', 'test/client/old-generation.test.ts'],
+    readers: ['src/client/waiting/old-generation.ts', 'test/client/waiting/old-generation.test.ts'],
   },
   {
     what: 'a module inside of Node or of a package',

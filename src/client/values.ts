@@ -4,7 +4,7 @@
  */
 import { bytesToText, isNonUtf8ByteText, isUtf8, textToBytes } from '../base/byte-text.ts';
 import type { KeyValue } from '../store/kv/commands.ts';
-import { invalidInput } from './strict-input.ts';
+import { invalidInput } from './arguments/strict-input.ts';
 
 /** A value to store under a key: text, or any bytes. */
 export type KvValueInput = string | Uint8Array;

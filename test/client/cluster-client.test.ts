@@ -5,7 +5,7 @@ import { RPC_ERRORS, RpcError } from '../../src/base/errors.ts';
 import { LIMITS } from '../../src/base/limits.ts';
 import { pause } from '../../src/base/wait.ts';
 import { ClusterClient } from '../../src/client/cluster-client.ts';
-import type { NodeDialer } from '../../src/client/connection.ts';
+import type { NodeDialer } from '../../src/client/connection/connection.ts';
 import { type Deed, type FakeNode, fakeCluster, lead } from '../ops/cluster/fake-nodes.ts';
 import { itInFakeTime } from '../support/fake-time.ts';
 

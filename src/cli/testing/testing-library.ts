@@ -6,9 +6,15 @@
 import { ClusterError } from '../../base/cluster-error.ts';
 import { propertiesOf } from '../../base/properties.ts';
 import { poll } from '../../base/wait.ts';
-import { checkCalls, oneOf, optional, type Signature, text } from '../../client/check-calls.ts';
-import { withoutArguments } from '../../client/signatures.ts';
-import { invalidInput, refuseUnknown } from '../../client/strict-input.ts';
+import {
+  checkCalls,
+  oneOf,
+  optional,
+  type Signature,
+  text,
+} from '../../client/arguments/check-calls.ts';
+import { withoutArguments } from '../../client/arguments/signatures.ts';
+import { invalidInput, refuseUnknown } from '../../client/arguments/strict-input.ts';
 import type {
   ExploreFaultKind,
   ExploreOptions,

@@ -4,12 +4,12 @@
 
 import { sleep } from '../../base/clock.ts';
 import { isTransient, RpcError } from '../../base/errors.ts';
+import { checkCalls } from '../arguments/check-calls.ts';
+import { ELECTION_SIGNATURES } from '../arguments/signatures.ts';
 import { closedError } from '../call-errors.ts';
-import { checkCalls } from '../check-calls.ts';
 import { LeaseLostError } from '../kept-leases.ts';
 import type { KvClient } from '../kv-client.ts';
 import type { CallOptions, WatchOptions } from '../kv-types.ts';
-import { ELECTION_SIGNATURES } from '../signatures.ts';
 import type { KvValueInput } from '../values.ts';
 import { warnOfOutage } from '../watch/outage.ts';
 import { claimedName, isRecoverable, listClaims } from './claim.ts';

@@ -4,11 +4,11 @@ import type { KeyValue } from '../../store/kv/commands.ts';
 import { compareKeys } from '../../store/kv/key-order.ts';
 import { CLIENT_CLOSED, hasReason } from '../call-errors.ts';
 import { runCallback } from '../callbacks.ts';
-import { onAbort } from '../deadline.ts';
 import type { KvClient } from '../kv-client.ts';
 import type { CallOptions, PutOrDeleteEvent, WatchOptions } from '../kv-types.ts';
 import { isRecoverable } from '../lock/claim.ts';
 import { readRangePages, retryReadWhenCompacted } from '../range-pages.ts';
+import { onAbort } from '../waiting/deadline.ts';
 import { warnOfOutage } from '../watch/outage.ts';
 import { Watch, type WatchBatch } from '../watch/watch.ts';
 

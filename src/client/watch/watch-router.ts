@@ -7,8 +7,8 @@ import { errorMessageOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
 import type { RpcMethodParams, RpcMethodParamsInput } from '../../store/wire/methods.ts';
-import type { NodeConnection } from '../connection.ts';
-import type { ConnectionPool, NodeEndpoint } from '../connection-pool.ts';
+import type { NodeConnection } from '../connection/connection.ts';
+import type { ConnectionPool, NodeEndpoint } from '../connection/connection-pool.ts';
 
 export type WatchParams = RpcMethodParamsInput<'kv.watch'>;
 export type WatchNotice = RpcMethodParams<'kv.event'>;

@@ -4,7 +4,7 @@ import { LIMITS } from '../../base/limits.ts';
 import { propertiesOf } from '../../base/properties.ts';
 import type { RandomSource } from '../../base/random.ts';
 import type { ClientOptions, ClusterClient } from '../../client/cluster-client.ts';
-import type { NodeDialer } from '../../client/connection.ts';
+import type { NodeDialer } from '../../client/connection/connection.ts';
 import type { Mirror } from '../../client/recipes/mirror.ts';
 import { ClientMachine, type RequestTap, withTap } from '../sim/clients/client-machine.ts';
 import type { SimCluster } from '../sim/machine/cluster.ts';

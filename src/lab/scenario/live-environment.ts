@@ -4,7 +4,7 @@ import type { NodeId } from '../../base/brand.ts';
 import { realClock } from '../../base/clock.ts';
 import { RpcError } from '../../base/errors.ts';
 import type { Call } from '../../client/call.ts';
-import { createNodeDialer, dialNode } from '../../client/dial.ts';
+import { createNodeDialer, dialNode } from '../../client/connection/dial.ts';
 import { callOnce } from '../../ops/cluster/call-once.ts';
 import type { ClusterDriver, ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import { REAL_DIAL_HOST } from '../../store/net/connect.ts';

@@ -8,7 +8,7 @@ import { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { clamp } from '../../base/numbers.ts';
 import { type Call, routeOf } from '../../client/call.ts';
-import type { NodeDialer, NodeDialOptions } from '../../client/connection.ts';
+import type { NodeDialer, NodeDialOptions } from '../../client/connection/connection.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
 import type { RpcMethodName } from '../../store/wire/methods.ts';
 

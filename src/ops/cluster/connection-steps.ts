@@ -3,7 +3,7 @@ import { lookup } from 'node:dns/promises';
 import { connect as connectTcp, type Socket } from 'node:net';
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls';
 import { RpcError } from '../../base/errors.ts';
-import { dialNode } from '../../client/dial.ts';
+import { dialNode } from '../../client/connection/dial.ts';
 import { describeConnectError } from '../../store/net/connect-problem.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
 

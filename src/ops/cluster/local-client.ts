@@ -2,10 +2,10 @@
 import { existsSync } from 'node:fs';
 import { RpcError } from '../../base/errors.ts';
 import { type ClientOptions, ClusterClient } from '../../client/cluster-client.ts';
-import { CLUSTER_GONE } from '../../client/cluster-pin.ts';
-import type { NodeDialer } from '../../client/connection.ts';
-import { asOperator, dialNode } from '../../client/dial.ts';
-import { describeStoppedNode } from '../../client/survey.ts';
+import { CLUSTER_GONE } from '../../client/connection/cluster-pin.ts';
+import type { NodeDialer } from '../../client/connection/connection.ts';
+import { asOperator, dialNode } from '../../client/connection/dial.ts';
+import { describeStoppedNode } from '../../client/routing/survey.ts';
 import { readAccessToken, readUncheckedClusterConfig } from './files/directory.ts';
 import type { ClusterConfig } from './files/file-schemas.ts';
 import { findNodeProcess } from './processes/processes.ts';

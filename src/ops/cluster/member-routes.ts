@@ -3,8 +3,12 @@ import { type Clock, realClock, sleep } from '../../base/clock.ts';
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { sameUrl } from '../../base/same-url.ts';
-import type { NodeConnection, NodeDialer, NodeDialOptions } from '../../client/connection.ts';
-import { isSafeTokenDestination } from '../../client/leader-finder.ts';
+import type {
+  NodeConnection,
+  NodeDialer,
+  NodeDialOptions,
+} from '../../client/connection/connection.ts';
+import { isSafeTokenDestination } from '../../client/routing/leader-finder.ts';
 import type { MemberAddress } from '../../store/net/api/service.ts';
 import { unreachableNode } from '../../store/net/connect.ts';
 import {

@@ -6,7 +6,7 @@ import type { NodeId } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
 import { LONGEST_TIMER_MS } from '../../base/wait.ts';
 import { toAbortError } from '../../client/call-errors.ts';
-import { ClientDeadline } from '../../client/deadline.ts';
+import { ClientDeadline } from '../../client/waiting/deadline.ts';
 import type { MethodName, ResponseOf } from '../../store/etcd-proto/services.ts';
 import type { EtcdMember } from './members.ts';
 import { classifyEtcdFailure, type EtcdCallFailure, isRefusal } from './transport/call-error.ts';

@@ -1,7 +1,7 @@
 /** Gives each member of an etcd cluster a short name, and an address at which it may be asked. */
 
 import { asNodeId, type NodeId } from '../../base/brand.ts';
-import { ClientDeadline, TIMED_OUT } from '../../client/deadline.ts';
+import { ClientDeadline, TIMED_OUT } from '../../client/waiting/deadline.ts';
 import type { Member } from '../../store/etcd-proto/generated/messages.ts';
 import { resolveHost } from '../../store/net/real-lookup.ts';
 import { parseUrlHostAndPort } from '../cluster/connection-steps.ts';

@@ -2,7 +2,7 @@
 
 import { ClusterError, NoAnswerError } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
-import { ClientDeadline } from '../../client/deadline.ts';
+import { ClientDeadline } from '../../client/waiting/deadline.ts';
 import type { Int64, MemberListResponse } from '../../store/etcd-proto/generated/messages.ts';
 import { EtcdCaller } from './caller.ts';
 import { describeListedMembers } from './cluster-observer.ts';

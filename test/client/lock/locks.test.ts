@@ -4,7 +4,7 @@ import { RpcError } from '../../../src/base/errors.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
 import type { ClusterClient } from '../../../src/client/cluster-client.ts';
-import { dialNode } from '../../../src/client/dial.ts';
+import { dialNode } from '../../../src/client/connection/dial.ts';
 import { LeaseLostError } from '../../../src/client/kept-leases.ts';
 import { REAL_RUNTIME } from '../../../src/client/runtime.ts';
 import { ClientMachine } from '../../../src/lab/sim/clients/client-machine.ts';

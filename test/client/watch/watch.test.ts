@@ -5,7 +5,7 @@ import { RpcError } from '../../../src/base/errors.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
 import { isStale } from '../../../src/client/call.ts';
 import { ClusterClient } from '../../../src/client/cluster-client.ts';
-import type { NodeConnection, NodeDialOptions } from '../../../src/client/connection.ts';
+import type { NodeConnection, NodeDialOptions } from '../../../src/client/connection/connection.ts';
 import type { WatchEvent, WatchOptions, WatchQuery } from '../../../src/client/kv-client.ts';
 import type { WatchNotice } from '../../../src/client/watch/watch-router.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';

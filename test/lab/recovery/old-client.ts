@@ -6,7 +6,7 @@ import { asNodeId } from '../../../src/base/brand.ts';
 import { RpcError } from '../../../src/base/errors.ts';
 import { hasRetry } from '../../../src/client/call-errors.ts';
 import type { ClusterClient } from '../../../src/client/cluster-client.ts';
-import { isOtherCluster } from '../../../src/client/cluster-pin.ts';
+import { isOtherCluster } from '../../../src/client/connection/cluster-pin.ts';
 import type { KeptLease } from '../../../src/client/kept-leases.ts';
 import type { SimProcess } from '../../../src/lab/sim/machine/sim-process.ts';
 import type { World } from './world.ts';

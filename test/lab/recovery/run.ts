@@ -7,7 +7,7 @@
 import { asNodeId } from '../../../src/base/brand.ts';
 import { sleep } from '../../../src/base/clock.ts';
 import type { ClusterClient } from '../../../src/client/cluster-client.ts';
-import type { NodeConnection } from '../../../src/client/connection.ts';
+import type { NodeConnection } from '../../../src/client/connection/connection.ts';
 import { createSimNodeIds, simUrlOf } from '../../../src/lab/sim/machine/node-settings.ts';
 import type { SimFolder } from '../../../src/lab/sim/machine/sim-folder.ts';
 import { listMemberIds } from '../../../src/store/raft/quorum.ts';

@@ -5,10 +5,10 @@
 
 import { asNodeId } from '../../../src/base/brand.ts';
 import { createSeededRandom, type RandomSource } from '../../../src/base/random.ts';
-import { CallMemory } from '../../../src/client/call-memory.ts';
 import { ClusterClient } from '../../../src/client/cluster-client.ts';
-import type { NodeConnection } from '../../../src/client/connection.ts';
-import { createNodeDialer } from '../../../src/client/dial.ts';
+import type { NodeConnection } from '../../../src/client/connection/connection.ts';
+import { createNodeDialer } from '../../../src/client/connection/dial.ts';
+import { CallMemory } from '../../../src/client/waiting/call-memory.ts';
 import { SimClock } from '../../../src/lab/sim/machine/clock.ts';
 import { SimDisk } from '../../../src/lab/sim/machine/disk.ts';
 import { EventQueue } from '../../../src/lab/sim/machine/event-queue.ts';

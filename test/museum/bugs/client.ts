@@ -36,7 +36,7 @@ export const CLIENT_BUGS: readonly Bug[] = [
     source: 'release 0.4.0',
     edits: [
       {
-        file: 'client/role-probes.ts',
+        file: 'client/routing/role-probes.ts',
         find: 'PROBE_TIMEOUT_MS = LIMITS.requestDeadlineMs;',
         replace: 'PROBE_TIMEOUT_MS = 500;',
       },
@@ -92,7 +92,7 @@ export const CLIENT_BUGS: readonly Bug[] = [
     source: 'release 0.6.0',
     edits: [
       {
-        file: 'client/caller.ts',
+        file: 'client/routing/caller.ts',
         find: '? this.#silences.isSilent(endpoint)\n',
         replace: '? false\n',
       },

@@ -100,7 +100,7 @@ export const DEFINITE_ERROR_BUGS: readonly Bug[] = [
     source,
     edits: [
       {
-        file: 'client/attempts.ts',
+        file: 'client/routing/attempts.ts',
         find: 'if (this.#call.changes && this.#maybeApplied) {',
         replace:
           "if (this.#call.changes && this.#maybeApplied && this.#call.method !== 'lease.grant') {",

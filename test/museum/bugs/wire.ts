@@ -112,7 +112,7 @@ export const WIRE_BUGS: readonly Bug[] = [
     source: '#13: TiDB, Jepsen 2019',
     edits: [
       {
-        file: 'client/caller.ts',
+        file: 'client/routing/caller.ts',
         find: 'const params = call.bare ? call.params : { ...call.params, forward, deadlineMs: remainingMs };',
         replace:
           "const params = call.bare ? call.params : { ...call.params, forward, deadlineMs: remainingMs };\n    if ('sequence' in params && typeof params.sequence === 'number') params.sequence += Math.floor(performance.now() * 1_000);",
@@ -131,7 +131,7 @@ export const WIRE_BUGS: readonly Bug[] = [
     source: '#44: Jepsen, indeterminate outcomes',
     edits: [
       {
-        file: 'client/attempts.ts',
+        file: 'client/routing/attempts.ts',
         find: 'if (this.#call.changes && this.#maybeApplied) {',
         replace: 'if (this.#call.changes && this.#maybeApplied && this.#last === null) {',
       },

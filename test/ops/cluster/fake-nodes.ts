@@ -4,7 +4,7 @@ import type {
   NodeConnection,
   NodeDialer,
   NodeDialOptions,
-} from '../../../src/client/connection.ts';
+} from '../../../src/client/connection/connection.ts';
 
 /** What a node does with a call that arrives. */
 export type Deed =

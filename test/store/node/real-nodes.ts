@@ -2,8 +2,8 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, vi } from 'vitest';
-import type { NodeConnection } from '../../../src/client/connection.ts';
-import { dialNode } from '../../../src/client/dial.ts';
+import type { NodeConnection } from '../../../src/client/connection/connection.ts';
+import { dialNode } from '../../../src/client/connection/dial.ts';
 import { findFreePorts } from '../../../src/ops/cluster/files/ports.ts';
 import type { RunningNode } from '../../../src/store/node/start-node.ts';
 import type { MemberStatus } from '../../../src/store/replica/status.ts';

@@ -7,7 +7,7 @@ import { text } from 'node:stream/consumers';
 import parsePrometheusText from 'parse-prometheus-text-format';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { ClusterClient } from '../../../src/client/cluster-client.ts';
-import { dialNode, withAdminFallback } from '../../../src/client/dial.ts';
+import { dialNode, withAdminFallback } from '../../../src/client/connection/dial.ts';
 import { findFreePorts } from '../../../src/ops/cluster/files/ports.ts';
 import { connectRpcSocket, REAL_DIAL_HOST } from '../../../src/store/net/connect.ts';
 import type { RpcSocket } from '../../../src/store/net/rpc/rpc-socket.ts';

@@ -1,9 +1,9 @@
 import { RpcError } from '../../../base/errors.ts';
 import type { RandomSource } from '../../../base/random.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
-import type { NodeConnection } from '../../../client/connection.ts';
-import { onAbort } from '../../../client/deadline.ts';
+import type { NodeConnection } from '../../../client/connection/connection.ts';
 import type { CallOptions } from '../../../client/kv-client.ts';
+import { onAbort } from '../../../client/waiting/deadline.ts';
 import type { SessionRequestId } from '../../../store/kv/commands.ts';
 import type { SimCluster } from '../machine/cluster.ts';
 import { drawMs, type MillisecondRange } from '../machine/disk.ts';

@@ -6,8 +6,8 @@ import { readFileSync } from 'node:fs';
 import { RpcError } from '../../../base/errors.ts';
 import { pause } from '../../../base/wait.ts';
 import { type ClientOptions, ClusterClient } from '../../../client/cluster-client.ts';
-import type { NodeDialer } from '../../../client/connection.ts';
-import { dialNode } from '../../../client/dial.ts';
+import type { NodeDialer } from '../../../client/connection/connection.ts';
+import { dialNode } from '../../../client/connection/dial.ts';
 import {
   type ConnectionConfig,
   operatorFolderPaths as paths,

@@ -3,8 +3,8 @@
  * resolve.
  */
 import { errorMessageOf } from '../../../base/cluster-error.ts';
-import type { NodeDialer } from '../../../client/connection.ts';
-import { dialNode } from '../../../client/dial.ts';
+import type { NodeDialer } from '../../../client/connection/connection.ts';
+import { dialNode } from '../../../client/connection/dial.ts';
 import { classifyConnectFailure } from '../../../store/net/connect-problem.ts';
 import { readConnectionConfig } from '../files/operator-folder.ts';
 import { OPERATOR_MOUNT } from './compose.ts';

@@ -45,7 +45,7 @@ async function findAnsweringNode(
   if (nodes.length === 0) return null;
   const [token, { dialNode }] = await Promise.all([
     readAccessToken(dir, 'client'),
-    import('../../../client/dial.ts'),
+    import('../../../client/connection/dial.ts'),
   ]);
 
   const responses = await Promise.all(

@@ -1,7 +1,7 @@
 /** Subscribes to one node's events, and again after its connection was lost. */
 import type { NodeId } from '../../../base/brand.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
-import { isOtherCluster } from '../../../client/cluster-pin.ts';
+import { isOtherCluster } from '../../../client/connection/cluster-pin.ts';
 import type { NodeEvent } from '../../../store/replica/status.ts';
 
 const TOPICS = ['raft', 'status', 'fault'] as const;

@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import { TLSSocket } from 'node:tls';
 import { z } from 'zod';
 import { errorMessageOf } from '../../../base/cluster-error.ts';
-import { onAbort } from '../../../client/deadline.ts';
+import { onAbort } from '../../../client/waiting/deadline.ts';
 import { METHODS } from '../../../store/etcd-proto/generated/methods.ts';
 import { messageFromJson, messageToJson, parseExactJson } from '../../../store/etcd-proto/json.ts';
 import type { MethodName, ResponseOf } from '../../../store/etcd-proto/services.ts';

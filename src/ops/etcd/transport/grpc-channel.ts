@@ -12,7 +12,7 @@ import {
   Metadata,
   type ServiceError,
 } from '@grpc/grpc-js';
-import { onAbort } from '../../../client/deadline.ts';
+import { onAbort } from '../../../client/waiting/deadline.ts';
 import {
   grpcMethod,
   type MethodName,

@@ -11,7 +11,7 @@ import {
 import { Agent as HttpsAgent, request as requestHttps } from 'node:https';
 import { TLSSocket } from 'node:tls';
 import { errorMessageOf, systemErrorCodeOf } from '../../../base/cluster-error.ts';
-import { onAbort } from '../../../client/deadline.ts';
+import { onAbort } from '../../../client/waiting/deadline.ts';
 import {
   classifyConnectFailure,
   describeConnectError,

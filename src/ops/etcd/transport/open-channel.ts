@@ -3,7 +3,7 @@
  * password.
  */
 
-import { onAbort } from '../../../client/deadline.ts';
+import { onAbort } from '../../../client/waiting/deadline.ts';
 import type { ResponseHeader } from '../../../store/etcd-proto/generated/messages.ts';
 import { parseRaftPage } from '../raft-page.ts';
 import { EtcdCallError, GRPC_CODES, isRefusal, nullIfRefused } from './call-error.ts';

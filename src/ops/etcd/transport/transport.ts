@@ -6,7 +6,7 @@
  * Newer releases report these ids only with a token. Such an address gets the token if its pages
  * show the expected member's id, and must then show both ids.
  */
-import { ClientDeadline, TIMED_OUT } from '../../../client/deadline.ts';
+import { ClientDeadline, TIMED_OUT } from '../../../client/waiting/deadline.ts';
 import type { Int64, ResponseHeader } from '../../../store/etcd-proto/generated/messages.ts';
 import type { MethodName, ResponseOf } from '../../../store/etcd-proto/services.ts';
 import {

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { textToBytes } from '../../../../src/base/byte-text.ts';
 import { createSeededRandom } from '../../../../src/base/random.ts';
 import { ClusterClient } from '../../../../src/client/cluster-client.ts';
-import { dialNode } from '../../../../src/client/dial.ts';
+import { dialNode } from '../../../../src/client/connection/dial.ts';
 import { Locks } from '../../../../src/client/lock/locks.ts';
 import { readRangePages } from '../../../../src/client/range-pages.ts';
 import { connectByUrls } from '../../../../src/ops/cluster/open-driver.ts';
