@@ -1,6 +1,8 @@
 /**
- * The released interface is the list in interface.txt, with one name on each line. The list may
- * only grow: a name stays, callers never have to send more, and they never receive less.
+ * The interface of the last release is the list in interface.txt, with one name on each line. A name
+ * stays, callers never have to send more, and they never receive less. A deliberate break removes
+ * its line, in the commit that adds its upgrade step to the changelog. The lines that begin with
+ * `file` describe stored data, so they hold for every release.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 
@@ -59,7 +61,7 @@ export function readReleasedInterface(file: URL | string = LIST_FILE): readonly 
   return readFileSync(file, 'utf8').split(/\r?\n/).filter(Boolean);
 }
 
-/** Adds the new entries to the list. Throws, and changes nothing, if they would break a user. */
+/** Replaces the list. Throws, and changes nothing, if it has a line that `current` would break. */
 export function recordInterface(current: readonly Entry[], file: URL | string = LIST_FILE): void {
   const breaks = findBreaks(readReleasedInterface(file), current);
   if (breaks.length > 0) {

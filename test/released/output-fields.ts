@@ -1,6 +1,6 @@
 /**
- * The fields that a release has printed with `--json` or written into its files, with their types.
- * Each file of outputs/ has those of one tour, and may only grow.
+ * The fields that the last release prints with `--json` or writes into its files, with their
+ * types. Each file of outputs/ has those of one tour.
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 

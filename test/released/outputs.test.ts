@@ -1,4 +1,7 @@
-/** A failure of a tour means that users' scripts would break. Never remove a line of outputs/. */
+/**
+ * A failure of a tour means that users' scripts would break. A deliberate break removes its line of
+ * outputs/, in the commit that adds its upgrade step to the changelog.
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

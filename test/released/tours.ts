@@ -1,7 +1,7 @@
 /**
  * Command lines that are run with `--json`, so that output-fields.ts can compare their fields with
- * those of the releases. Each line starts from the state that the lines above it leave. Add new
- * lines, but never change one, since the records name them.
+ * those of the last release. Each line starts from the state that the lines above it leave. The
+ * records name the lines, so change a line only together with its record.
  */
 import assert from 'node:assert/strict';
 import { globSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
