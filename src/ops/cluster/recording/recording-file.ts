@@ -1,6 +1,8 @@
 /** Saves recordings to files and loads them: a header line, then one frame per line. */
+
 import { open, rm } from 'node:fs/promises';
 import { z } from 'zod';
+import { readBoundedFile } from '../../../base/bounded-read.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { lazyValue } from '../../../base/once.ts';
 import type { ClusterEvent, ClusterStatus } from '../driver.ts';
@@ -61,18 +63,11 @@ export async function loadClusterRecording(
   file: string,
   onStatus: OnStatus = () => {},
 ): Promise<ClusterRecording> {
-  const handle = await open(file, 'r');
-  try {
-    const { size } = await handle.stat();
-    if (size > LIMITS.recordingFileBytes) {
-      throw new InvalidRecordingError(
-        `the file has ${size} bytes; at most ${LIMITS.recordingFileBytes} are read`,
-      );
-    }
-    return parseClusterRecording((await handle.readFile()).toString('utf8'), onStatus);
-  } finally {
-    await handle.close();
+  const bytes = readBoundedFile(file, LIMITS.recordingFileBytes);
+  if (bytes === null) {
+    throw new InvalidRecordingError(`the file has more than ${LIMITS.recordingFileBytes} bytes`);
   }
+  return parseClusterRecording(bytes.toString('utf8'), onStatus);
 }
 
 /**

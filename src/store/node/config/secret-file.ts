@@ -1,11 +1,14 @@
 /**
  * Reads files that contain a token or a private key, and checks which other users can read them.
  */
-import { closeSync, fstatSync, lstatSync, openSync, readFileSync, statSync } from 'node:fs';
+
+import { closeSync, fstatSync, lstatSync, openSync, statSync } from 'node:fs';
+import { readBoundedFile } from '../../../base/bounded-read.ts';
 import { errorMessageOf } from '../../../base/cluster-error.ts';
 import { accessBitsOf } from '../../../base/file-system.ts';
 import { isOnReadOnlyMount } from '../../../base/platform.ts';
 import { editedText } from '../../../base/text/edited-text.ts';
+import { MAX_TOKEN_FILE_BYTES } from './access-tokens.ts';
 
 export interface CheckedSecretFile {
   /** Content of the file with a token or a private key; null if `problem` is set. */
@@ -20,6 +23,8 @@ const OPEN_TO_OTHERS = 0o007;
 const WRITABLE_BY_OTHERS = 0o002;
 const OPEN_TO_GROUP = 0o070;
 const ROOT_UID = 0;
+/** The largest token file in UTF-16. A private key is much smaller. */
+const MAX_BYTES = 2 * MAX_TOKEN_FILE_BYTES;
 
 /**
  * Reads a file with a token or a private key. `problem` is `open-to-others` if all users can read
@@ -52,7 +57,10 @@ export function readSecretFile(
     }
     const hasTrustedOwner = anyOwner || isMounted || uid === self || uid === ROOT_UID;
     if (!hasTrustedOwner) return refused(`${path} belongs to another user`);
-    const whole = editedText(readFileSync(descriptor));
+    const bytes = readBoundedFile(descriptor, MAX_BYTES);
+    if (bytes === null) return refused(`${path} is too large for a token file or a private key`);
+
+    const whole = editedText(bytes);
     const contents = {
       text: whole.trimEnd(),
       endsWithinLine: whole.slice(whole.lastIndexOf('\n') + 1).trim() !== '',
