@@ -16,7 +16,7 @@ import { CACHE_FOLDER } from './unused-code.ts';
 
 // An import statement would read every export of these modules, which loads further ones.
 const { enableCompileCache } = process.getBuiltinModule('node:module');
-const { homedir } = process.getBuiltinModule('node:os');
+const { constants, homedir } = process.getBuiltinModule('node:os');
 const { isAbsolute } = process.getBuiltinModule('node:path');
 
 // The user of a container or service may have no home folder. `homedir()` then throws, also in
@@ -31,7 +31,7 @@ if (isExecutable() && process.env['NODE_OPTIONS']?.includes('--import')) {
   for (const name of listImportedModules(process.env['NODE_OPTIONS'])) await import(name);
 }
 
-await exit(await run(process.argv.slice(2)));
+process.exit(await run(process.argv.slice(2)));
 
 async function run(argv: readonly string[]): Promise<number> {
   // Ignores failed writes to standard error: an error event without a listener would crash the
@@ -58,14 +58,7 @@ async function run(argv: readonly string[]): Promise<number> {
     return (await import('../ops/cluster/proxy/proxy-process.ts')).runProxyProcess(file, isStandby);
   }
 
-  if (process.pid === 1) process.once('SIGINT', exitUnlessHandled);
-  process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-    // EPIPE: the program that read this output, such as `head`, has closed the pipe. That is not an
-    // error.
-    if (error.code === 'EPIPE') process.exit(0);
-    process.stderr.write(`raftkv-tui: cannot write standard output: ${error.message}\n`);
-    process.exit(1);
-  });
+  if (process.pid === 1) exitAtUnhandledSignals();
 
   if (isSource()) {
     enableCache();
@@ -73,18 +66,22 @@ async function run(argv: readonly string[]): Promise<number> {
   }
 
   const runWholeProgram = async (): Promise<never> =>
-    exit(await runProgramFromBundle(argv, CACHE_DIR));
+    process.exit(await runProgramFromBundle(argv, CACHE_DIR));
   if (Object.hasOwn(LOADERS, command ?? '')) return runWholeProgram();
 
   return runOneShotFromBundle(argv, CACHE_DIR, runWholeProgram);
 }
 
 /**
- * The kernel does not end the first process of a container at Ctrl-C, so a command without a
+ * The kernel does not end the first process of a container at a signal, so a command without a
  * handler would continue.
  */
-function exitUnlessHandled(): void {
-  if (process.listenerCount('SIGINT') === 0) process.exit(130);
+function exitAtUnhandledSignals(): void {
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
+    process.on(signal, () => {
+      if (process.listenerCount(signal) === 1) process.exit(128 + constants.signals[signal]);
+    });
+  }
 }
 
 function hasHome(): boolean {
@@ -106,8 +103,4 @@ function findCacheDir(): string | null {
 
 function enableCache(): void {
   if (CACHE_DIR !== null) enableCompileCache(CACHE_DIR);
-}
-
-function exit(code: number): Promise<never> {
-  return new Promise(() => process.stdout.write('', () => process.exit(code)));
 }

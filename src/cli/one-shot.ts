@@ -7,11 +7,13 @@ import { NoAnswerError } from '../base/cluster-error.ts';
 import { escapeForTerminal } from '../base/safe.ts';
 import { isMembershipChangeAction } from '../ops/cluster/actions.ts';
 import type { ClusterDriver } from '../ops/cluster/driver.ts';
-import type {
-  CommandArgs,
-  CommandContext,
-  CommandResult,
-  CommandSpec,
+import {
+  argvName,
+  type CommandArgs,
+  type CommandContext,
+  type CommandResult,
+  type CommandSpec,
+  effectOf,
 } from '../ops/commands/command.ts';
 import { commandResultFromError } from '../ops/commands/failure.ts';
 import { refreshFor } from '../ops/commands/fresh-status.ts';
@@ -28,6 +30,7 @@ import type { CliCommandInvocation, CliIo } from '../ops/terminal/io.ts';
 import { printCommandResult, printPartialResult } from '../ops/terminal/print.ts';
 import { ProgressBar } from '../ops/terminal/progress-bar.ts';
 import { readStdinTransaction, readStdinValue } from '../ops/terminal/standard-input.ts';
+import { outputLost } from '../ops/terminal/standard-output.ts';
 import { refuseStopped } from '../ops/terminal/stopped-cluster.ts';
 import { awaitCluster } from './await-cluster.ts';
 import { runExternalProgram } from './run-program.ts';
@@ -59,7 +62,9 @@ export async function runOneShot(
       withFullWidthAdvice(result, [spec.name, ...invocation.args, ...invocation.flagWords]),
     );
 
-  const interrupt = installInterruptHandler();
+  const interrupt = installInterruptHandler({
+    finishing: effectOf(spec, args) === 'reads' ? undefined : `finishing ${argvName(spec)}`,
+  });
   try {
     if (spec.group === 'keys and values') refuseStopped(driver);
     await refreshFor(spec, args, driver);
@@ -114,7 +119,8 @@ export async function runOneShot(
     );
     if (isAdd && answer.exit === 0) announce();
     const result = await applyOutputFormat(answer, globals.table === true ? 'table' : 'simple');
-    if (interrupt.signal.aborted && !globals.json) io.err.write('interrupted\n');
+    const isSignalled = interrupt.signal.aborted && !outputLost.aborted;
+    if (isSignalled && !globals.json) io.err.write('interrupted\n');
     return await print(result);
   } catch (error) {
     return await print(commandResultFromError(error, false));

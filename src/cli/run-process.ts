@@ -1,11 +1,56 @@
-/** Runs a command line with the streams and the environment of this process. */
-import { createProcessIo } from '../ops/terminal/io.ts';
+/** Runs a command line with the streams and the environment of this process, and ends it. */
+import { lazyValue } from '../base/once.ts';
+import { onTemporaryPath } from '../ops/cluster/files/temporary.ts';
+import {
+  cleanUpAtSignals,
+  endBySignal,
+  exitCodeOfSignal,
+  onHandledSignal,
+} from '../ops/terminal/interrupt.ts';
+import { type CliIo, createProcessIo } from '../ops/terminal/io.ts';
 import { printCommandError } from '../ops/terminal/print.ts';
 import { runCli } from './program.ts';
 
-/** Resolves with the exit code. */
+/** The time to unwind after a signal. The manual promises an exit within two seconds. */
+const UNWIND_MS = 1_500;
+
+/** Resolves with the exit code, once all output is written or lost. */
 export async function runProcess(argv: readonly string[]): Promise<number> {
   const io = createProcessIo();
+  const signalled: { first?: NodeJS.Signals; finishing?: string | undefined } = {};
+  onHandledSignal((signal, finishing) => {
+    signalled.finishing ??= finishing;
+    if (signalled.first !== undefined) return;
+    signalled.first = signal;
+    io.out.limitWaiting();
+    setTimeout(() => endLateCommand(io, signal, signalled.finishing), UNWIND_MS).unref();
+  });
+
+  // The first process of a container already exits at these signals (main.ts).
+  if (process.pid !== 1) onTemporaryPath(lazyValue(cleanUpAtSignals));
+
+  const code = await runArguments(argv, io);
+  await io.out.settle();
+
+  // A reader that leaves, such as `head`, has all that it wants from a command that has succeeded.
+  const loss = io.out.unreportedLoss;
+  if (loss === null || (loss.kind === 'closed' && code === 0)) return code;
+
+  io.err.write(`raftkv-tui: ${loss.message}\n`);
+  if (code !== 0) return code;
+  return signalled.first === undefined ? 1 : exitCodeOfSignal(signalled.first);
+}
+
+function endLateCommand({ err }: CliIo, signal: NodeJS.Signals, finishing?: string): void {
+  if (finishing === undefined) {
+    err.write('raftkv-tui: interrupted\n');
+    endBySignal(signal);
+  } else {
+    err.write(`raftkv-tui: still ${finishing}; a second interruption exits at once\n`);
+  }
+}
+
+async function runArguments(argv: readonly string[], io: CliIo): Promise<number> {
   const refusal = argv.some((text) => text.includes('\ufffd'))
     ? (await import('./argument-bytes.ts')).invalidUtf8ArgumentError()
     : null;

@@ -1,11 +1,13 @@
 /** `unpack` writes the files of the package into a new folder. */
+import { existsSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { errorMessageOf, systemErrorCodeOf } from '../base/cluster-error.ts';
-import { removeFolder } from '../base/file-system.ts';
+import { errorMessageOf } from '../base/cluster-error.ts';
+import { rename } from '../base/file-system.ts';
 import { listPackageFiles, readPackageFile } from '../base/package-files.ts';
 import { defaultUnpackFolder } from '../base/text/package-paths.ts';
 import { UsageError } from '../base/usage-error.ts';
+import { reserveDraftFolder } from '../ops/cluster/files/temporary.ts';
 import type { CliCommandInvocation } from '../ops/terminal/io.ts';
 import { printLinesOrJson } from '../ops/terminal/print.ts';
 
@@ -23,18 +25,10 @@ export async function runUnpackCommand({
   );
 
   const paths = [...files, ...UNLISTED].flatMap(listPackageFiles);
-  await createFolder(folder);
+  await prepareParent(folder);
   try {
-    for (const path of paths) {
-      await mkdir(dirname(join(folder, path)), { recursive: true });
-      const mode = path.startsWith('bin/') ? 0o777 : 0o666;
-      await writeFile(join(folder, path), readPackageFile(path, 'latin1'), {
-        encoding: 'latin1',
-        mode,
-      });
-    }
+    await writeFiles(resolve(folder), paths);
   } catch (error) {
-    await removeFolder(folder);
     throw new UsageError(`cannot write to ${folder}`, { next: errorMessageOf(error) });
   }
 
@@ -49,14 +43,27 @@ export async function runUnpackCommand({
   return 0;
 }
 
-async function createFolder(folder: string): Promise<void> {
-  try {
-    await mkdir(dirname(folder), { recursive: true });
-    await mkdir(folder);
-  } catch (error) {
-    if (systemErrorCodeOf(error) !== 'EEXIST') {
-      throw new UsageError(`cannot create ${folder}`, { next: errorMessageOf(error) });
-    }
+/** The folder appears only when it is complete, with the usual mode of a new folder. */
+async function writeFiles(folder: string, paths: readonly string[]): Promise<void> {
+  using draft = reserveDraftFolder(folder);
+  for (const path of paths) {
+    await mkdir(dirname(join(draft.path, path)), { recursive: true });
+    const mode = path.startsWith('bin/') ? 0o777 : 0o666;
+    await writeFile(join(draft.path, path), readPackageFile(path, 'latin1'), {
+      encoding: 'latin1',
+      mode,
+    });
+  }
+
+  draft.assertIntact();
+  await rename(draft.path, folder);
+}
+
+async function prepareParent(folder: string): Promise<void> {
+  await mkdir(dirname(folder), { recursive: true }).catch((error: unknown) => {
+    throw new UsageError(`cannot create ${folder}`, { next: errorMessageOf(error) });
+  });
+  if (existsSync(folder)) {
     throw new UsageError(`${folder} already exists, and unpack replaces nothing`, {
       next: 'name a new folder, as in: unpack FOLDER',
     });

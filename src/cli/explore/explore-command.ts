@@ -31,7 +31,7 @@ export async function runExploreCommand({ args, flags, globals, io }: Invocation
   assertUnix('The command explore');
   const kinds = parseKinds(flags);
   const replay = parseReplay(flags);
-  const interrupt = installInterruptHandler();
+  const interrupt = installInterruptHandler({ finishing: 'stopping the programs and nodes' });
   const status = new StatusLine(io.err, globals.quiet || globals.json);
 
   // Keys may have wide characters, and a line that wraps could not be erased.

@@ -5,21 +5,23 @@ import type { ClusterDriver, ClusterEvent } from '../../ops/cluster/driver.ts';
 import { toPublishedEvent } from '../../ops/cluster/driver.ts';
 import { stringifyTerminalSafeJson } from '../../ops/commands/render-result.ts';
 import { clusterStatusJson, formatClusterStatus } from '../../ops/commands/status-report.ts';
-import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
+import {
+  describeClosing,
+  exitCodeOfSignal,
+  installInterruptHandler,
+} from '../../ops/terminal/interrupt.ts';
 import type { CliIo } from '../../ops/terminal/io.ts';
 
-const EXIT_ON: Partial<Record<NodeJS.Signals, number>> = { SIGTERM: 143, SIGHUP: 129 };
-
 /**
- * Prints the state of the cluster, then its events. Resolves with the exit code after SIGINT (0),
- * SIGTERM or SIGHUP.
+ * Prints the state of the cluster, then its events. Resolves with the exit code, which is 0 after
+ * Ctrl-C and when the reader has left.
  */
 export async function streamEvents(
   io: CliIo,
   driver: ClusterDriver,
   plain: boolean,
 ): Promise<number> {
-  const interrupt = installInterruptHandler();
+  const interrupt = installInterruptHandler({ finishing: describeClosing(driver) });
   const status = driver.status();
   const first = plain
     ? formatClusterStatus(status).map(escapeForTerminal).join('\n')
@@ -29,7 +31,7 @@ export async function streamEvents(
   const signal = await interrupt.interrupted;
   interrupt.done();
   stop();
-  return EXIT_ON[signal] ?? 0;
+  return signal === 'SIGINT' || signal === 'SIGPIPE' ? 0 : exitCodeOfSignal(signal);
 }
 
 export function formatEventLine(

@@ -107,7 +107,7 @@ async function runLesson(
     });
   }
 
-  const interrupt = installInterruptHandler();
+  const interrupt = installInterruptHandler({ finishing: 'cleaning up after the lesson' });
   try {
     io.err.write(
       bilingual(

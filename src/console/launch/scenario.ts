@@ -1,10 +1,11 @@
 /** `scenario`: plays scenarios in a simulator with virtual time, or on real processes. */
-import { writeFileSync } from 'node:fs';
+
 import { isExecutable } from '../../base/package-files.ts';
 import { formatPreciseTime } from '../../base/text/measured-time.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import {
   isScenarioPath,
+  type LoadedScenarioScript,
   loadBundledScenarios,
   readScenarioScript,
   scenarioNameFromPath,
@@ -27,6 +28,7 @@ import { VirtualEnvironment } from '../../lab/scenario/virtual-environment.ts';
 import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { printLinesOrJson } from '../../ops/terminal/print.ts';
+import { writeWholeFile } from '../../ops/transfer/export-target.ts';
 import { hasInteractiveTerminal } from './open-console.ts';
 import { runScenarioInConsole } from './scenario-console.ts';
 
@@ -52,23 +54,28 @@ export async function runScenarioCommand(
   const { io, args, flags } = invocation;
   if (args.length === 1 && args[0] === 'ls') return list(invocation);
 
+  // A pipe may block the read, and only a process without a handler can be ended meanwhile.
+  const loaded = args.map((name) => readScenarioScript(name, flags.nodes));
   const stepping = flags.step ? createEnterPacer(io) : null;
-  const interrupt = installInterruptHandler();
+  const interrupt = installInterruptHandler({
+    finishing: flags.live ? 'cleaning up after the scenario' : undefined,
+  });
   try {
-    if (isForConsole(invocation)) {
+    const [first] = loaded;
+    if (first !== undefined && isForConsole(invocation)) {
       const leaving = new AbortController();
-      const { script } = readScenarioScript(args[0] ?? '', flags.nodes);
       const open = await openerOf(invocation, AbortSignal.any([interrupt.signal, leaving.signal]));
-      const result = await runScenarioInConsole(invocation, script, {
+      const result = await runScenarioInConsole(invocation, first.script, {
         open,
         speed: flags.speed ?? 1,
         leaving,
       });
-      return exitCodeOf([{ result }]);
+      const code = exitCodeOf([{ result }]);
+      return code === 0 && interrupt.signal.aborted ? EXIT_INTERRUPTED : code;
     }
     const open = await openerOf(invocation, interrupt.signal);
     const pace = stepping?.pace ?? createPacer(invocation);
-    return await playAll(invocation, { open, pace, signal: interrupt.signal });
+    return await playAll(invocation, loaded, { open, pace, signal: interrupt.signal });
   } catch (error) {
     if (interrupt.signal.aborted) return EXIT_INTERRUPTED;
     throw error;
@@ -80,11 +87,11 @@ export async function runScenarioCommand(
 
 async function playAll(
   invocation: CliCommandInvocation<'scenario'>,
+  read: readonly LoadedScenarioScript[],
   playback: Playback,
 ): Promise<number> {
   const { io, globals, args, flags } = invocation;
   const update = flags.update;
-  const read = args.map((name) => readScenarioScript(name, flags.nodes));
   const builtIn =
     update && isExecutable() ? read.find((_, at) => !isScenarioPath(args[at] ?? '')) : undefined;
   if (builtIn !== undefined) {
@@ -104,7 +111,8 @@ async function playAll(
     const one = { script, result, tookMs: performance.now() - startedAt };
     runs.push(one);
     if (update && result.failure === null) {
-      writeFileSync(script.file, replaceExpectedOutputs(script, text, result.outputs));
+      const updated = replaceExpectedOutputs(script, text, result.outputs);
+      await writeWholeFile(script.file, updated, io, playback.signal);
     }
     if (!globals.json) await printLinesOrJson(io, globals, summaryLines(one), null);
   }
@@ -124,7 +132,7 @@ async function openerOf(
   { io, globals, flags }: CliCommandInvocation<'scenario'>,
   signal: AbortSignal,
 ): Promise<ScenarioEnvironmentFactory> {
-  if (!flags.live) return (shape) => VirtualEnvironment.open(shape);
+  if (!flags.live) return (shape) => VirtualEnvironment.open(shape, undefined, signal);
   const { adoptClusterForScenario, startScenarioCluster } = await import(
     '../../lab/scenario/live-cluster.ts'
   );

@@ -54,7 +54,7 @@ export async function runStartClusterCommand(
   const line = new StatusLine(io.err, globals.quiet);
   if (line.isLive) line.show(`starting ${globals.cluster}`);
   const detach = flags.detach;
-  const interrupt = installInterruptHandler();
+  const interrupt = installInterruptHandler({ finishing: 'stopping the nodes' });
   let started: StartedCluster;
   try {
     started = await startCluster(

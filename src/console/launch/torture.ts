@@ -84,7 +84,9 @@ export async function runTortureTestCommand(
     });
   }
 
-  const interrupt = installInterruptHandler();
+  const interrupt = installInterruptHandler({
+    finishing: 'checking the run and stopping its nodes',
+  });
   const line = new StatusLine(io.err, globals.quiet);
   try {
     const folder = settings.out ?? (await mkdtemp(join(tmpdir(), 'raftkv-torture-')));

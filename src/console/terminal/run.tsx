@@ -17,6 +17,11 @@ import { NO_PARENT_SHELL_MESSAGE, suspendProcessGroup } from '../../ops/shell/jo
 import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
 import { LineHistory } from '../../ops/shell/line-history.ts';
 import { editInExternalEditor } from '../../ops/terminal/external-editor.ts';
+import {
+  describeClosing,
+  exitCodeOfSignal,
+  installInterruptHandler,
+} from '../../ops/terminal/interrupt.ts';
 import type { Size } from '../drawing/layout.ts';
 import {
   ASCII_GLYPHS,
@@ -45,7 +50,6 @@ import { render } from './ink.ts';
 import type { ConsoleExitResult, ConsoleOptions, LessonController } from './options.ts';
 
 const EXIT_CRASH = 70;
-const SIGNALS = { SIGTERM: 143, SIGHUP: 129 } as const;
 
 /**
  * Runs the console until the user quits. Never rejects. The caller closes the driver afterwards.
@@ -409,11 +413,19 @@ class Session {
       process.off('unhandledRejection', crash);
     });
 
-    for (const [signal, exitCode] of Object.entries(SIGNALS)) {
-      const onSignal = (): void => this.#end({ exitCode, reason: `Ended by ${signal}.` });
-      process.on(signal, onSignal);
-      this.#lastCleanups.push(() => process.off(signal, onSignal));
-    }
+    const interrupt = installInterruptHandler({ finishing: describeClosing(this.#driver) });
+    this.#lastCleanups.push(interrupt.done);
+    void interrupt.interrupted.then((signal) =>
+      this.#end({ exitCode: exitCodeOfSignal(signal), reason: `Ended by ${signal}.` }),
+    );
+
+    // While the console was stopped, its shell has used the terminal, and no resize was reported.
+    const onContinue = (): void => {
+      this.#redraw();
+      void this.#away.then(() => process.emit('SIGWINCH', 'SIGWINCH'));
+    };
+    process.on('SIGCONT', onContinue);
+    this.#cleanups.push(() => process.off('SIGCONT', onContinue));
   }
 
   #quit(detach: boolean): void {
@@ -448,9 +460,6 @@ class Session {
       wasStopped = await suspendProcessGroup();
     });
 
-    // A change of the terminal size while the process was stopped was not reported, so the signal
-    // is repeated.
-    process.emit('SIGWINCH', 'SIGWINCH');
     const seconds = Math.round((this.#timers.wall() - stopped) / 1_000);
     const text = wasStopped
       ? `Back after ${seconds} s. The nodes kept running.`

@@ -32,7 +32,7 @@ export async function runBenchmarkCommand(
   invocation: CliCommandInvocation<'bench'>,
 ): Promise<number> {
   const { io, globals, flags } = invocation;
-  const interrupt = installInterruptHandler();
+  const interrupt = installInterruptHandler({ finishing: 'finishing the benchmark' });
   const drivers: ClusterDriver[] = [];
   const progress = new ProgressBar(io.err, globals.quiet);
   try {

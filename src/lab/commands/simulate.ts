@@ -3,7 +3,7 @@
  */
 
 import { randomInt } from 'node:crypto';
-import { closeSync, openSync, writeSync } from 'node:fs';
+import { closeSync, openSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import type { ProgramFlags } from '../../ops/commands/program-commands.ts';
 import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
@@ -108,7 +108,7 @@ async function runAll(
       progress.update({ done, total: seeds, count: done, noun: 'seeds' });
     const results = await simulateSeedRange(
       { first: seed, count: seeds, signal, onDone },
-      createSimulationWorkers(jobs, overrides),
+      createSimulationWorkers({ seeds, jobs }, overrides),
     );
     return { results, interrupted: signal.aborted };
   } finally {
@@ -144,7 +144,7 @@ async function writeTrace(
   const file = openSync(path, 'w');
   const lines: string[] = [];
   const flush = (): void => {
-    if (lines.length > 0) writeSync(file, `${lines.join('\n')}\n`);
+    if (lines.length > 0) writeFileSync(file, `${lines.join('\n')}\n`);
     lines.length = 0;
   };
 

@@ -74,14 +74,14 @@ export async function simulateSeedRange(
 }
 
 /**
- * Creates the workers of `simulate`: for one job, the current thread; for several jobs, one thread
- * each.
+ * Creates the workers of `simulate`: one thread for each job, so that the current thread can handle
+ * Ctrl-C. A single seed has no handler, and runs on the current thread.
  */
 export function createSimulationWorkers(
-  jobs: number,
+  { seeds, jobs }: { readonly seeds: number; readonly jobs: number },
   overrides: SimOptionOverrides,
 ): readonly SimulationWorker[] {
-  return jobs === 1
+  return seeds === 1
     ? [inlineWorker(overrides)]
     : Array.from({ length: jobs }, () => threadWorker(overrides));
 }

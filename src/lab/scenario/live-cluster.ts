@@ -2,13 +2,12 @@
  * Provides clusters of real processes for scenarios: a new temporary cluster, or an existing one.
  */
 
-import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { assert } from '../../base/assert.ts';
-import { removeFolder } from '../../base/file-system.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import { readAccessToken } from '../../ops/cluster/files/directory.ts';
+import { createTemporaryFolder } from '../../ops/cluster/files/temporary.ts';
 import { startCluster } from '../../ops/cluster/launch/lifecycle.ts';
 import { openLocalCluster } from '../../ops/cluster/open-driver.ts';
 import { listVoters } from '../../ops/explain/connectivity.ts';
@@ -27,8 +26,8 @@ export async function startScenarioCluster(
   { nodes, snapshotEntries }: ScenarioClusterSpec,
   signal: AbortSignal,
 ): Promise<LiveEnvironment> {
-  const home = await mkdtemp(join(tmpdir(), 'raftkv-scenario-'));
-  const clear = (): Promise<void> => removeFolder(home);
+  const folder = createTemporaryFolder(join(tmpdir(), 'raftkv-scenario'));
+  const home = folder.path;
   try {
     const snapshots = snapshotEntries === null ? {} : { snapshotEntries };
     const { dir, hold } = await startCluster({
@@ -43,11 +42,11 @@ export async function startScenarioCluster(
     const token = await readAccessToken(dir, 'client');
     const close = async (): Promise<void> => {
       await driver.close();
-      await clear();
+      folder[Symbol.dispose]();
     };
     return new LiveEnvironment({ driver, token, signal, close });
   } catch (error) {
-    await clear();
+    folder[Symbol.dispose]();
     throw error;
   }
 }

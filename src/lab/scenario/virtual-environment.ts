@@ -44,6 +44,8 @@ const SYNC_MS = [0.5, 3] as const;
 const SEGMENT_BYTES = 8_192;
 const SEED = 1;
 const POLL_MS = 5;
+/** The simulation runs this many events in a few milliseconds. */
+const EVENTS_PER_TURN = 2_000;
 const START_TIMEOUT_MS = 15_000;
 /** Virtual time for one operation. It is longer than any request may take. */
 const STALL_MS = 600_000;
@@ -78,7 +80,11 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
   #changes = 0;
   readonly #servers = new WeakMap<Replica, VirtualServer>();
 
-  constructor(shape: ScenarioClusterSpec, seed = SEED) {
+  readonly #signal: AbortSignal | undefined;
+
+  /** `signal` makes every wait in virtual time reject. */
+  constructor(shape: ScenarioClusterSpec, seed = SEED, signal?: AbortSignal) {
+    this.#signal = signal;
     const { nodes, snapshotEntries, isBare = false, hasClientFaults = false } = shape;
     this.#directToken = hasClientFaults ? SIM_TOKENS.client : SIM_TOKENS.admin;
     this.hasSessions = !isBare;
@@ -135,8 +141,12 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
     );
   }
 
-  static async open(shape: ScenarioClusterSpec, seed = SEED): Promise<VirtualEnvironment> {
-    const env = new VirtualEnvironment(shape, seed);
+  static async open(
+    shape: ScenarioClusterSpec,
+    seed = SEED,
+    signal?: AbortSignal,
+  ): Promise<VirtualEnvironment> {
+    const env = new VirtualEnvironment(shape, seed, signal);
     await env.start();
     return env;
   }
@@ -352,11 +362,26 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
     for (await otherWork(); !isDone(); await otherWork()) {
       if (!keepsGate) this.flights.admit(null);
       const changes = this.#changes;
-      if (!(await this.#cluster.queue.advance(end, () => this.#changes !== changes || isDone()))) {
-        return false;
-      }
+      const shouldPause = (): boolean => this.#changes !== changes || isDone();
+      if (!(await this.#runEvents(end, shouldPause))) return false;
     }
     return true;
+  }
+
+  /** Like the queue's `advance`, but a long wait leaves the process time to handle signals. */
+  async #runEvents(end: number, isDone: () => boolean): Promise<boolean> {
+    for (;;) {
+      this.#signal?.throwIfAborted();
+      let events = 0;
+      const isTurnOver = (): boolean => {
+        events += 1;
+        return isDone() || events > EVENTS_PER_TURN;
+      };
+
+      if (!(await this.#cluster.queue.advance(end, isTurnOver))) return false;
+      if (isDone()) return true;
+      await otherWork();
+    }
   }
 
   async until(condition: () => Promise<boolean>, timeoutMs: number): Promise<boolean> {

@@ -24,6 +24,7 @@ import { nodeSettings } from '../commands/node-flags.ts';
 import { describeMachineFolders } from '../manage/init.ts';
 import { warnOfFolderSettings, warnOfLocalSettings } from '../manage/setting-warnings.ts';
 import { clusterSelectionFromOptions } from '../manage/stop.ts';
+import { installInterruptHandler } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
 import { staleNotes } from './backup.ts';
@@ -78,7 +79,14 @@ async function restoreHere(invocation: CliCommandInvocation<'restore'>): Promise
   const count = typedCount ?? formerCount ?? DEFAULT_NODES;
   const restored = await load(invocation, replaced?.file.options.quotaBytes);
   const { dir, file, former } = await createClusterFromBackup(
-    { ...which, ...restored.settings, count, ifExists },
+    {
+      ...which,
+      ...restored.settings,
+      count,
+      ifExists,
+      onReplace: () =>
+        installInterruptHandler({ finishing: 'putting the restored cluster in place' }),
+    },
     restored.seed,
   );
 

@@ -6,6 +6,7 @@
 import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { renameSync } from '../../base/file-system.ts';
+import { reserveTemporaryPath } from '../cluster/files/temporary.ts';
 import { toSingleLine } from './pasted-text.ts';
 
 export const MAX_HISTORY_LINES = 5_000;
@@ -70,9 +71,9 @@ function load(file: string): string[] {
 
 function rewrite(file: string, lines: readonly string[]): void {
   try {
-    const fresh = `${file}.${process.pid}.tmp`;
-    writeFileSync(fresh, `${lines.join('\n')}\n`, { mode: 0o600, flush: true });
-    renameSync(fresh, file);
+    using draft = reserveTemporaryPath(file);
+    writeFileSync(draft.path, `${lines.join('\n')}\n`, { mode: 0o600, flush: true });
+    renameSync(draft.path, file);
   } catch {
     // The history file could not be shortened. This is ignored, since the next start tries again.
   }

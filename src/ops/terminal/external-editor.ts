@@ -5,14 +5,15 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, readFile, writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { withCallerValues } from '../../base/caller-environment.ts';
 import { errorMessageOf } from '../../base/cluster-error.ts';
-import { removeFolder } from '../../base/file-system.ts';
 import { POSIX_SHELL } from '../../base/platform.ts';
+import { createTemporaryFolder } from '../cluster/files/temporary.ts';
 import type { EditorOutcome } from '../commands/keys/value-edit.ts';
+import { lendKeyboard } from './interrupt.ts';
 
 const NOT_FOUND = 127;
 /**
@@ -41,13 +42,10 @@ export async function editInExternalEditor(
   key = '',
 ): Promise<EditorOutcome> {
   const editor = env['VISUAL'] || env['EDITOR'] || (POSIX_SHELL === null ? 'notepad' : 'vi');
-  // Ctrl-C in the editor reaches the whole process group.
-  const ignore = (): void => {};
-  process.on('SIGINT', ignore).on('SIGQUIT', ignore);
-  let dir: string | null = null;
+  using _ = lendKeyboard();
   try {
-    dir = await mkdtemp(join(tmpdir(), 'raftkv-edit-'));
-    const file = join(dir, nameFile(text, key));
+    using folder = createTemporaryFolder(join(tmpdir(), 'raftkv-edit'));
+    const file = join(folder.path, nameFile(text, key));
     await writeFile(file, text, { mode: 0o600 });
     // As in git, the variable is a shell command, so it may have arguments: `code --wait`.
     const startedAt = performance.now();
@@ -75,8 +73,5 @@ export async function editInExternalEditor(
     return { text: text.endsWith('\n') ? edited : edited.replace(/\r?\n$/, '') };
   } catch (error) {
     return { problem: `The value cannot be edited: ${errorMessageOf(error)}.` };
-  } finally {
-    process.off('SIGINT', ignore).off('SIGQUIT', ignore);
-    if (dir !== null) await removeFolder(dir).catch(ignore);
   }
 }

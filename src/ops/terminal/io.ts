@@ -1,14 +1,18 @@
 /** The streams, the environment and the clusters that a command uses. Tests pass their own. */
 
+import { lazyValue } from '../../base/once.ts';
 import type { TypedFlags } from '../../base/text/advised-line.ts';
 import type { ClusterDriver } from '../cluster/driver.ts';
 import { isPath } from '../cluster/files/home.ts';
 import type { ProgramFlags } from '../commands/program-commands.ts';
 import { type EtcdLoginOptions, isEtcdUrl, readEtcdCredentials } from './etcd-target.ts';
+import { StandardOutput } from './standard-output.ts';
 
 export interface TextSink {
   write(text: string | Uint8Array): boolean;
   once(event: 'drain', listener: () => void): unknown;
+  /** Resolves when everything is written, and rejects with an OutputError if it never will be. */
+  flush?(): Promise<void>;
   on?(event: 'resize', listener: () => void): unknown;
   off?(event: 'resize', listener: () => void): unknown;
   readonly isTTY?: boolean;
@@ -82,9 +86,11 @@ interface Invocation<Flags> {
   readonly flagWords: readonly string[];
 }
 
-export function createProcessIo(): CliIo {
+const standardOutput = lazyValue(() => new StandardOutput());
+
+export function createProcessIo(): CliIo & { readonly out: StandardOutput } {
   return {
-    out: process.stdout,
+    out: standardOutput(),
     err: process.stderr,
     // Node sets the stream up at the first access, which most commands can spare.
     get input() {

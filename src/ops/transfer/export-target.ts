@@ -2,17 +2,20 @@
  * Writes an export: to a file that appears only when it is complete, or directly to a pipe, a
  * device or standard output.
  */
+
 import { constants, openSync, readlinkSync, realpathSync, type Stats, statSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { Socket } from 'node:net';
 import { dirname, resolve } from 'node:path';
-import { systemErrorCodeOf } from '../../base/cluster-error.ts';
+import { errorMessageOf, systemErrorCodeOf } from '../../base/cluster-error.ts';
 import { assertValidFileName, removeFile, rename } from '../../base/file-system.ts';
 import { POSIX_SHELL } from '../../base/platform.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { pause } from '../../base/wait.ts';
+import { reserveTemporaryPath, vanishedDraftError } from '../cluster/files/temporary.ts';
 import { describeWriteError } from '../commands/typed-path.ts';
-import { type CliIo, writeWithBackpressure } from '../terminal/io.ts';
+import type { CliIo } from '../terminal/io.ts';
+import { LAST_WRITE_MS } from '../terminal/standard-output.ts';
 
 export interface ExportTarget {
   write(data: string | Uint8Array): Promise<unknown>;
@@ -32,11 +35,6 @@ export interface ExportTarget {
 
 const STANDARD_OUTPUT: readonly string[] = ['-', '/dev/stdout', '/dev/fd/1', '/proc/self/fd/1'];
 const READER_POLL_MS = 50;
-/**
- * After an interruption, the reader of a pipe has this long to take the line that marks the export
- * as incomplete.
- */
-const LAST_WRITE_MS = 1_000;
 
 export const isStandardOutputPath = (path: string): boolean => STANDARD_OUTPUT.includes(path);
 
@@ -52,7 +50,10 @@ export async function openExportTarget(
       );
     }
     return {
-      write: (data) => writeWithBackpressure(out, data),
+      write: async (data) => {
+        out.write(data);
+        await out.flush?.();
+      },
       restart: null,
       finish: done,
       discard: done,
@@ -74,6 +75,23 @@ export async function openExportTarget(
   } catch (error) {
     if (signal.aborted) throw error;
     throw new UsageError(`cannot write ${path}`, { next: describeWriteError(error) });
+  }
+}
+
+/** Replaces a file so that a full disk or a signal leaves the old one. */
+export async function writeWholeFile(
+  path: string,
+  text: string,
+  io: CliIo,
+  signal: AbortSignal,
+): Promise<void> {
+  const target = await openExportTarget(path, io, signal);
+  try {
+    await target.write(text);
+    await target.finish();
+  } catch (error) {
+    await target.discard();
+    throw new Error(`cannot write ${path}: ${errorMessageOf(error)}`, { cause: error });
   }
 }
 
@@ -104,28 +122,35 @@ function resolveLinks(path: string): string {
 
 async function fileTarget(path: string, old: Stats | null): Promise<ExportTarget> {
   assertValidFileName(path);
-  const draft = `${path}.${process.pid}.tmp`;
-  const create = (): Promise<FileHandle> => open(draft, 'ax', 0o600);
-  let file = await create();
-  const discard = async (): Promise<void> => {
-    await file.close().catch(() => {});
-    await removeFile(draft);
-  };
+  const draft = reserveTemporaryPath(path);
+  const create = (): Promise<FileHandle> => open(draft.path, 'ax', 0o600);
+  let file = await create().catch((error: unknown) => {
+    draft[Symbol.dispose]();
+    throw error;
+  });
+  const close = (): Promise<void> => file.close().catch(() => {});
 
   return {
     write: (data) => file.appendFile(data),
     // Windows cannot truncate a file that is open for appending.
     restart: async () => {
-      await discard();
+      await close();
+      await removeFile(draft.path);
       file = await create();
     },
     finish: async () => {
       if (old !== null) await keepAccess(file, old);
       await file.sync();
       await file.close();
-      await rename(draft, path);
+      await rename(draft.path, path).catch((error: unknown) => {
+        throw systemErrorCodeOf(error) === 'ENOENT' ? vanishedDraftError(path, draft.path) : error;
+      });
+      draft[Symbol.dispose]();
     },
-    discard,
+    discard: async () => {
+      await close();
+      draft[Symbol.dispose]();
+    },
   };
 }
 

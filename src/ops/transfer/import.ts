@@ -30,7 +30,7 @@ export async function runImportCommand(
   checkPruneFlags(flags);
   const wanted = { ...readOptions(flags), flagWords: invocation.flagWords };
   const path = invocation.args[0] ?? '-';
-  const interrupt = installInterruptHandler();
+  const interrupt = installInterruptHandler({ finishing: 'waiting for the writes in flight' });
   let source: ImportByteSource | null = null;
   let driver: ClusterDriver | null = null;
   try {

@@ -38,7 +38,7 @@ export async function runOperatorCommand({
     if (!globals.quiet) io.err.write(`seed ${seed}: ${name}\n`);
   };
 
-  const interrupt = installInterruptHandler();
+  const interrupt = installInterruptHandler({ finishing: 'stopping the nodes' });
   const options = {
     seed,
     steps,

@@ -2,6 +2,7 @@
  * Creates, reads and deletes the folder of a local cluster. Everything read from the folder is
  * validated.
  */
+
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
@@ -39,6 +40,7 @@ import {
   readPrivateFile,
   replacePrivateFile,
 } from './private-files.ts';
+import { createTemporaryFolder, hiddenStemOf, reserveTemporaryPath } from './temporary.ts';
 
 export type AccessTokenRole = 'client' | 'admin' | 'peer';
 const ROLES: readonly AccessTokenRole[] = ['client', 'admin', 'peer'];
@@ -83,8 +85,8 @@ export async function createClusterDir(home: string, config: ClusterConfig): Pro
 
   await ensureClustersHome(home);
   const dir = clusterDirPath(home, config.name);
-  const draft = join(home, `.new-${config.name}-${randomBytes(6).toString('hex')}`);
-  await createPrivateDir(draft);
+  using folder = createTemporaryFolder(hiddenStemOf(dir));
+  const draft = folder.path;
   try {
     await Promise.all([
       ...ROLES.map((role) =>
@@ -100,7 +102,6 @@ export async function createClusterDir(home: string, config: ClusterConfig): Pro
     // contains files, so only one of two concurrent creations succeeds.
     await rename(draft, dir);
   } catch (error) {
-    await removeFolder(draft);
     if (systemErrorCodeOf(error) === 'ENOTEMPTY' || systemErrorCodeOf(error) === 'EEXIST') {
       throw new ClusterError(`A cluster named '${config.name}' already exists in ${home}.`);
     }
@@ -319,15 +320,15 @@ export async function listClusterNames(home: string): Promise<readonly string[]>
 /** Deletes a cluster's folder. It is renamed first, so that no command finds it half deleted. */
 export async function deleteClusterDir(dir: string): Promise<void> {
   refuseToDeleteAuthority(dir);
-  const trash = join(dirname(dir), `.old-${basename(dir)}-${randomBytes(6).toString('hex')}`);
-  await rename(dir, trash).catch((cause: unknown) => {
+  using trash = reserveTemporaryPath(hiddenStemOf(dir));
+  await rename(dir, trash.path).catch((cause: unknown) => {
     if (!isBusyError(cause)) throw cause;
     throw new ClusterError(
       `${dir} could not be deleted. Close any program or terminal that uses it, and try again.`,
       { cause },
     );
   });
-  await removeFolder(trash);
+  await removeFolder(trash.path);
 }
 
 /**

@@ -4,8 +4,9 @@
  *
  *     prod/n1/node.json  prod/n1/{client,admin,peer}.token  prod/n1/{ca.crt,node.crt,node.key}  prod/n1/data/
  */
+
 import { randomBytes } from 'node:crypto';
-import { mkdir, readdir, rm } from 'node:fs/promises';
+import { mkdir, readdir } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { basename, dirname, join, resolve } from 'node:path';
 import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts';
@@ -33,6 +34,7 @@ import {
   TOKEN_ROLES,
 } from './operator-folder.ts';
 import { createPrivateDir, createPrivateFile } from './private-files.ts';
+import { reserveDraftFolder } from './temporary.ts';
 
 /** What a new node.json needs besides the members and the settings. */
 export interface NodeSurroundings {
@@ -115,19 +117,20 @@ export async function createMachineFolders(
 
   await refuseUsedFolder(dir);
   await mkdir(dirname(dir), { recursive: true });
-  const draft = join(dirname(dir), `.new-${basename(dir)}-${randomBytes(6).toString('hex')}`);
+  using folder = reserveDraftFolder(dir);
+  const draft = folder.path;
   try {
     await createPrivateDir(draft);
     await fillDraft(draft, access, options);
     for (const { path, text } of files) await createPrivateFile(join(draft, path), text);
     for (const { id } of configs) await fsyncDir(operatorFolderPaths.node(draft, id));
+    folder.assertIntact();
     await fsyncDir(draft);
     // If two calls create the same folder at once, one wins entirely: a folder cannot be renamed
     // onto a non-empty one.
     await rename(draft, dir);
     await fsyncDir(dirname(dir));
   } catch (error) {
-    await rm(draft, { recursive: true, force: true });
     if (systemErrorCodeOf(error) === 'ENOTEMPTY' || systemErrorCodeOf(error) === 'EEXIST') {
       await refuseUsedFolder(dir);
     }

@@ -4,14 +4,16 @@
  * A symbolic link, a foreign owner or a looser mode is refused and not repaired: another user may
  * have read the tokens already.
  */
-import { randomBytes } from 'node:crypto';
-import { closeSync, constants, fstatSync, readFileSync, type Stats } from 'node:fs';
-import { lstat, mkdir, open, readdir, stat, unlink } from 'node:fs/promises';
-import { basename, dirname, join, resolve } from 'node:path';
+
+import { closeSync, constants, fstatSync, type Stats } from 'node:fs';
+import { lstat, mkdir, open, readdir, stat } from 'node:fs/promises';
+import { dirname, join, resolve } from 'node:path';
+import { readBoundedFile } from '../../../base/bounded-read.ts';
 import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import { accessBitsOf, fsyncDir, openSharedFile, rename } from '../../../base/file-system.ts';
 import { editedText } from '../../../base/text/edited-text.ts';
 import { quoteForPosixShell } from '../../../base/text/quote.ts';
+import { hiddenStemOf, reserveTemporaryPath } from './temporary.ts';
 
 const { O_CREAT, O_EXCL, O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_WRONLY } = constants;
 const GROUP_OR_OTHERS = 0o077;
@@ -95,10 +97,11 @@ export async function readPrivateFile(path: string, maxBytes: number): Promise<s
     if ((accessBitsOf(found) & GROUP_OR_OTHERS) !== 0) {
       throw await openToOthers(path, dirname(path), '600');
     }
-    if (found.size > maxBytes) {
+    const bytes = readBoundedFile(file, maxBytes);
+    if (bytes === null) {
       throw new ClusterError(`${path} has ${found.size} bytes, over the limit of ${maxBytes}.`);
     }
-    return editedText(readFileSync(file));
+    return editedText(bytes);
   } finally {
     closeSync(file);
   }
@@ -129,24 +132,19 @@ export async function replacePrivateFile(
   text: string,
   options: { readonly durable: boolean; readonly like?: Stats },
 ): Promise<void> {
-  const temporary = join(dirname(path), `.${basename(path)}.${randomBytes(6).toString('hex')}`);
+  using draft = reserveTemporaryPath(hiddenStemOf(path));
+  const file = await open(draft.path, O_CREAT | O_EXCL | O_NOFOLLOW | O_WRONLY, 0o600);
   try {
-    const file = await open(temporary, O_CREAT | O_EXCL | O_NOFOLLOW | O_WRONLY, 0o600);
-    try {
-      await file.writeFile(text);
-      const { like } = options;
-      if (like !== undefined) await file.chmod(like.mode & 0o777);
-      if (like !== undefined && process.getuid?.() === 0) await file.chown(like.uid, like.gid);
-      if (options.durable) await file.sync();
-    } finally {
-      await file.close();
-    }
-    await rename(temporary, path);
-  } catch (error) {
-    await unlink(temporary).catch(() => undefined);
-    throw error;
+    await file.writeFile(text);
+    const { like } = options;
+    if (like !== undefined) await file.chmod(like.mode & 0o777);
+    if (like !== undefined && process.getuid?.() === 0) await file.chown(like.uid, like.gid);
+    if (options.durable) await file.sync();
+  } finally {
+    await file.close();
   }
 
+  await rename(draft.path, path);
   if (options.durable) await fsyncDir(dirname(path));
 }
 

@@ -1,9 +1,8 @@
 /** Creates a new local cluster from the state in a backup. */
 
-import { randomBytes } from 'node:crypto';
 import { basename, join } from 'node:path';
 import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
-import { fsyncDir, removeFolder, rename } from '../../../base/file-system.ts';
+import { fsyncDir, rename } from '../../../base/file-system.ts';
 import { FIRST_START_FILE } from '../../../store/node/data/first-start-mark.ts';
 import type { RestoredClusterInitialData } from '../../../store/node/recovery/seed.ts';
 import {
@@ -20,6 +19,7 @@ import {
 } from '../files/find-cluster.ts';
 import { cliCommandForCluster } from '../files/home.ts';
 import { createPrivateFile, ensureClustersHome } from '../files/private-files.ts';
+import { reserveDraftFolder } from '../files/temporary.ts';
 import {
   createClusterFolder,
   removeCluster,
@@ -40,6 +40,11 @@ export interface RestoreClusterOptions
    * complete.
    */
   readonly ifExists: 'refuse' | 'keep' | 'delete';
+  /**
+   * Called before the new cluster takes the place of the old one. The result is disposed of
+   * afterwards. A process that ends between the two leaves neither cluster under that name.
+   */
+  readonly onReplace?: () => Disposable;
 }
 
 /** `home` is the folder that contains the kept cluster. */
@@ -67,40 +72,40 @@ export async function createClusterFromBackup(
   options: RestoreClusterOptions,
   seed: RestoredClusterInitialData,
 ): Promise<RestoredCluster> {
-  const { ifExists, ...which } = options;
+  const { ifExists, onReplace, ...which } = options;
   const home = resolveClustersHome(which);
   const dir = resolveClusterDir(which);
   if (ifExists === 'refuse') await assertClusterNameFree(which);
-  const draftHome = join(home, `.restore-${randomBytes(6).toString('hex')}`);
-  try {
-    const draft = await createClusterFolder({ ...which, home: draftHome });
-    const ids = draft.file.nodes.map(({ id }) => id);
-    for (const id of ids) {
-      await writeInitialNodeData(
-        { id, dataDir: clusterFilePaths.data(draft.dir, id) },
-        draft.file.clusterId,
-        ids,
-        seed,
-      );
-      // These folders are used in place, so no disk came before them.
-      await createPrivateFile(
-        join(clusterFilePaths.data(draft.dir, id), FIRST_START_FILE),
-        'new cluster\n',
-      );
-    }
-    await writeNodeConfigs(draft.dir, draft.file, ids);
-    await fsyncClusterDir(draft.dir, ids);
-    const former = await makeRoom(which, ifExists);
-    await rename(draft.dir, dir).catch(() => {
-      throw new ClusterError(
-        `${dir} was created by another program in the meantime. Check it with: ${cliCommandForCluster(dir, 'status')}`,
-      );
-    });
-    await fsyncDir(home);
-    return { dir, file: draft.file, former };
-  } finally {
-    await removeFolder(draftHome);
+  await ensureClustersHome(home);
+  using draftHome = reserveDraftFolder(dir);
+  const draft = await createClusterFolder({ ...which, home: draftHome.path });
+  const ids = draft.file.nodes.map(({ id }) => id);
+  for (const id of ids) {
+    await writeInitialNodeData(
+      { id, dataDir: clusterFilePaths.data(draft.dir, id) },
+      draft.file.clusterId,
+      ids,
+      seed,
+    );
+    // These folders are used in place, so no disk came before them.
+    await createPrivateFile(
+      join(clusterFilePaths.data(draft.dir, id), FIRST_START_FILE),
+      'new cluster\n',
+    );
   }
+  await writeNodeConfigs(draft.dir, draft.file, ids);
+  await fsyncClusterDir(draft.dir, ids);
+  draftHome.assertIntact();
+
+  using _ = onReplace?.();
+  const former = await makeRoom(which, ifExists);
+  await rename(draft.dir, dir).catch(() => {
+    throw new ClusterError(
+      `${dir} was created by another program in the meantime. Check it with: ${cliCommandForCluster(dir, 'status')}`,
+    );
+  });
+  await fsyncDir(home);
+  return { dir, file: draft.file, former };
 }
 
 async function makeRoom(

@@ -1,8 +1,8 @@
 /** Writes the memory of one local node into a new private backup file. */
 
-import { mkdir, open, rm } from 'node:fs/promises';
+import { mkdir, open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { dirname, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import type { NodeId } from '../../../base/brand.ts';
 import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
 import { RpcError } from '../../../base/errors.ts';
@@ -10,6 +10,7 @@ import { fsyncDir, rename } from '../../../base/file-system.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
 import type { MemberStatus } from '../../../store/replica/status.ts';
 import type { SavedCopy } from '../driver.ts';
+import { hiddenStemOf, reserveTemporaryPath } from '../files/temporary.ts';
 import { type BackupSummary, copyIntoBackup } from './backup-copy.ts';
 import { PAGE_DEADLINE_MS } from './revision-reader.ts';
 import { nameSavedFile, savedFilesFolder } from './saved-files.ts';
@@ -74,17 +75,16 @@ async function saveSettledNode(
 ): Promise<SavedNode> {
   const askStatus = (): Promise<MemberStatus> =>
     client.status(node, { deadlineMs: PAGE_DEADLINE_MS, signal });
-  const save = async (status: MemberStatus, path: string): Promise<SavedNode> => {
-    const { keys, revision, time } = await saveNode(client, node, path, signal);
-    if (path !== file) await rename(path, file).then(() => fsyncDir(dirname(file)));
+  const save = async (status: MemberStatus): Promise<SavedNode> => {
+    const { keys, revision, time } = await saveNode(client, node, file, signal);
     return { copy: { node, file, keys, revision }, savedAt: time, status };
   };
 
-  let saved = await save(await askStatus(), file);
+  let saved = await save(await askStatus());
   for (let attempt = 1; attempt < MAX_ATTEMPTS; attempt += 1) {
     const status = await askStatus().catch(() => saved.status);
     if (status.appliedIndex === saved.status.appliedIndex) break;
-    saved = await save(status, `${file}.tmp`).catch(() => saved);
+    saved = await save(status).catch(() => saved);
   }
   return saved;
 }
@@ -95,17 +95,19 @@ async function saveNode(
   file: string,
   signal: AbortSignal,
 ): Promise<BackupSummary> {
-  const handle = await open(file, 'wx', 0o600);
+  // The name of the file has the time in it, which the next attempt could not know.
+  using draft = reserveTemporaryPath(hiddenStemOf(join(dirname(file), node)));
+  const handle = await open(draft.path, 'wx', 0o600);
+  let summary: BackupSummary;
   try {
     const target = { write: (bytes: Uint8Array) => handle.appendFile(bytes), restart: null };
-    const summary = await copyIntoBackup({ kv, target, from: node, revision: null, signal });
+    summary = await copyIntoBackup({ kv, target, from: node, revision: null, signal });
     await handle.sync();
-    await fsyncDir(dirname(file));
-    return summary;
-  } catch (error) {
-    await rm(file, { force: true });
-    throw error;
   } finally {
     await handle.close();
   }
+
+  await rename(draft.path, file);
+  await fsyncDir(dirname(file));
+  return summary;
 }
