@@ -17,8 +17,8 @@ interface PrivateUse {
   readonly examples: readonly string[];
   /** None may be found. */
   readonly allowed: readonly string[];
-  /** Files that only recognize what a user has set, and work without it. */
-  readonly readers?: readonly string[];
+  /** Files that only name it in their advice to a user, and work without it. */
+  readonly advisers?: readonly string[];
 }
 
 const PRIVATE_USES: readonly PrivateUse[] = [
@@ -71,7 +71,7 @@ const PRIVATE_USES: readonly PrivateUse[] = [
       "execArgv: ['--single-threaded']",
     ],
     allowed: ['node --enable-source-maps', 'raftkv-tui start --json', '--max-warnings'],
-    readers: ['src/client/waiting/old-generation.ts', 'test/client/waiting/old-generation.test.ts'],
+    advisers: ['src/client/waiting/allowance.ts'],
   },
   {
     what: 'a module inside of Node or of a package',
@@ -107,10 +107,10 @@ const texts = new Map(
   ]),
 );
 
-describe.each(PRIVATE_USES)('$what', ({ pattern, examples, allowed, readers = [] }) => {
+describe.each(PRIVATE_USES)('$what', ({ pattern, examples, allowed, advisers = [] }) => {
   it('is used nowhere', () => {
     const found = [...texts]
-      .filter(([path]) => !readers.includes(path))
+      .filter(([path]) => !advisers.includes(path))
       .flatMap(([path, text]) => [...text.matchAll(pattern)].map(([use]) => `${path}: ${use}`));
     expect(found).toEqual([]);
   });

@@ -1,306 +1,255 @@
 /**
- * Plain programs that a released client completes, as bursts and as servers. Each resolves with
- * what it has achieved, or throws. run.ts starts each in a thread of its own, on the heap of a
+ * The bursts and servers that the client must serve on real nodes, with no setting. Each resolves
+ * with what it has achieved, or throws. run.ts starts each in a thread of its own, on the heap of a
  * container.
  */
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
-import { type AddressInfo, createServer } from 'node:net';
-import { setTimeout as sleep } from 'node:timers/promises';
-import type { RaftKvClient } from '../../src/cli/client-library.ts';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
+import type { CallOptions, RaftKvClient } from '../../src/cli/client-library.ts';
 
-/** The client of this name is 400 ms from the nodes, so it completes about 640 writes a second. */
-export const DISTANT_CLIENT = 'distant';
+/** How far the clients of these names are from the nodes. `far` completes 640 writes a second. */
+export const DELAYS_MS = { near: 40, far: 400 };
 
 export interface Surroundings {
-  readonly Client: typeof RaftKvClient;
-  connect(options?: Parameters<typeof RaftKvClient.local>[0]): Promise<RaftKvClient>;
+  connect(clientName?: keyof typeof DELAYS_MS): Promise<RaftKvClient>;
   /** Stops all nodes for a while, without closing their connections. */
   freezeNodes(ms: number): Promise<void>;
 }
 
 export interface Program {
-  readonly containerMiB: 512 | 2_048;
-  readonly variables?: Readonly<Record<string, string>>;
+  /** Default: the 256 MiB that Node has in a container of 512 MiB. */
+  readonly heapMiB?: number;
   run(surroundings: Surroundings): Promise<string>;
 }
 
-const DISTANT = { clientName: DISTANT_CLIENT };
-/** A slow machine must not fail a program that is about something else. */
-const PATIENT = { defaultDeadlineMs: 100_000 };
+/** Its times count from the start of the server. */
+interface Request {
+  readonly hasSucceeded: boolean;
+  readonly calledAt: number;
+  readonly endedAt: number;
+}
 
 const times = <T>(length: number, make: (id: number) => T): T[] =>
   Array.from({ length }, (_, id) => make(id));
 const increment = (count: string | null): string => String(Number(count) + 1);
 const ignore = (): void => {};
+/** Each is a string of its own, as the body of a request is. */
+const createDocument = (): string => Buffer.alloc(500_000, 'v').toString();
 
 async function completeAll(what: string, calls: readonly Promise<unknown>[]): Promise<string> {
-  const failures = (await Promise.allSettled(calls)).filter((each) => each.status === 'rejected');
-  const [first] = failures;
-  assert(!first, `${failures.length} of ${calls.length} ${what} failed, with ${first?.reason}`);
+  const failures: unknown[] = [];
+  const noteFailure = (error: unknown): number => failures.push(error);
+  await Promise.all(calls.map((call) => call.then(ignore, noteFailure)));
+
+  const summary = `${failures.length} of ${calls.length} ${what} failed, with ${failures[0]}`;
+  assert(failures.length === 0, summary);
   return `${calls.length} ${what} succeeded`;
 }
 
-/** Makes calls at a steady rate, as the requests of a server do. */
-async function offer(perSecond: number, seconds: number, call: (id: number) => void) {
+/** Makes calls at a steady rate, with an `await` after each. It does not wait for their ends. */
+async function offer(
+  perSecond: number,
+  seconds: number,
+  call: (id: number) => void,
+): Promise<void> {
   const beganAt = performance.now();
   for (let made = 0; made < perSecond * seconds; await sleep(5)) {
     const due = Math.min(seconds, (performance.now() - beganAt) / 1_000) * perSecond;
-    while (made < due) call(made++);
+    while (made < due) {
+      call(made++);
+      await (made % 16 === 0 ? nextTurn() : null);
+    }
   }
 }
 
-export const PROGRAMS: Readonly<Record<string, Program>> = {
-  'many-gets': {
-    containerMiB: 512,
-    async run({ connect }) {
-      const kv = await connect(PATIENT);
-      return completeAll(
-        'gets',
-        times(20_000, (id) => kv.get(`item/${id}`)),
-      );
-    },
-  },
+/** Like `offer`, but resolves when all calls have ended. */
+async function serve(
+  perSecond: number,
+  seconds: number,
+  call: (id: number) => Promise<unknown>,
+): Promise<Request[]> {
+  const beganAt = performance.now();
+  const now = (): number => performance.now() - beganAt;
+  const requests: Promise<Request>[] = [];
+  await offer(perSecond, seconds, (id) => {
+    const calledAt = now();
+    const end = (hasSucceeded: boolean): Request => ({ hasSucceeded, calledAt, endedAt: now() });
+    requests.push(
+      call(id).then(
+        () => end(true),
+        () => end(false),
+      ),
+    );
+  });
+  return Promise.all(requests);
+}
 
-  'many-puts': {
-    containerMiB: 512,
+function countSuccesses(requests: readonly Request[], fromMs = 0, toMs = Infinity): number {
+  return requests.filter(
+    ({ hasSucceeded, endedAt }) => hasSucceeded && endedAt >= fromMs && endedAt < toMs,
+  ).length;
+}
+
+/** The burst keeps the order of each key, a lease and a lock, and lets other calls through. */
+async function burstWithNeighbours(kv: RaftKvClient, length: number): Promise<string> {
+  const keys = 5_000;
+  const ttlMs = Math.max(60_000, length);
+  const lease = await kv.lease({ ttlMs });
+  const lock = await kv.lock(`job/${length}`, { ttlMs });
+
+  const revisions: number[] = [];
+  const puts = times(length, (id) =>
+    kv.put(`item/${id % keys}`, 'x').then(({ revision }) => {
+      revisions[id] = revision;
+    }),
+  );
+  const others = Promise.resolve(puts[1_000]).then(() =>
+    Promise.all([kv.get('connected'), kv.put('single', 'x'), kv.tryLock(`other/${length}`)]),
+  );
+
+  const result = await completeAll('calls', [...puts, others]);
+  const isInOrder = revisions.every((revision, id) => revision > (revisions[id - keys] ?? 0));
+  assert(isInOrder, 'the writes of a key are out of order');
+  assert(!lease.signal.aborted && !lock.signal.aborted, 'a lease or a lock is lost');
+  return result;
+}
+
+export const PROGRAMS: Readonly<Record<string, Program>> = {
+  'small-burst': {
     async run({ connect }) {
       const kv = await connect();
       return completeAll(
         'puts',
-        times(10_000, (id) => kv.put(`item/${id}`, 'x')),
+        times(100_000, (id) => kv.put(`item/${id}`, 'x')),
       );
     },
   },
 
-  'many-updates': {
-    containerMiB: 512,
+  'burst-with-neighbours': {
+    run: async ({ connect }) => burstWithNeighbours(await connect(), 50_000),
+  },
+
+  'long-burst-with-neighbours': {
+    heapMiB: 4_096,
+    run: async ({ connect }) => burstWithNeighbours(await connect(), 200_000),
+  },
+
+  stream: {
     async run({ connect }) {
-      const kv = await connect(PATIENT);
-      const updates = times(15_000, (id) => kv.update(`count/${id % 500}`, increment));
-      const result = await completeAll('updates of 500 keys', updates);
-      for await (const { value } of kv.entries('count/')) assert.equal(value, '30');
+      const kv = await connect('far');
+      const puts: Promise<unknown>[] = [];
+      for await (const id of times(10_000, Number)) puts.push(kv.put(`row/${id}`, 'x'));
+      return completeAll('puts', puts);
+    },
+  },
+
+  'large-burst': {
+    async run({ connect }) {
+      const kv = await connect();
+      return completeAll(
+        'puts of 500 kB',
+        times(240, (id) => kv.put(`file/${id % 8}`, createDocument())),
+      );
+    },
+  },
+
+  'calls-beside-an-upload': {
+    async run({ connect }) {
+      const kv = await connect();
+      const upload = times(120, (id) => kv.put(`file/${id % 8}`, createDocument()));
+      await sleep(1);
+
+      const others = [kv.put('single', 'x'), kv.update('visits', increment), kv.get('connected')];
+      return completeAll('calls', [...upload, ...others]);
+    },
+  },
+
+  counters: {
+    async run({ connect }) {
+      const kv = await connect();
+      const updates = times(13_200, (id) => kv.update(`count/${id % 400}`, increment));
+      const result = await completeAll('updates of 400 keys', updates);
+
+      for await (const { value } of kv.entries('count/')) assert.equal(value, '33');
       return result;
     },
   },
 
-  'two-writes-to-each-key': {
-    containerMiB: 512,
-    async run({ connect }) {
-      const kv = await connect(PATIENT);
-      const value = 'v'.repeat(3_000);
-      return completeAll(
-        'puts of 3 kB',
-        times(8_600, (id) => kv.put(`row/${id % 4_300}`, value)),
-      );
-    },
-  },
-
-  'beside-an-upload': {
-    containerMiB: 512,
-    async run({ connect }) {
-      const [uploader, kv] = await Promise.all([connect(PATIENT), connect(PATIENT)]);
-      const document = 'v'.repeat(800_000);
-      return completeAll('uploads, gets and updates', [
-        ...times(60, (id) => uploader.put(`document/${id % 4}`, document)),
-        ...times(6_000, () => kv.get('visits')),
-        ...times(20, () => kv.update('visits', increment)),
-      ]);
-    },
-  },
-
-  'beside-a-silent-cluster': {
-    containerMiB: 512,
-    async run({ Client, connect }) {
-      const server = createServer().listen(0, '127.0.0.1');
-      await once(server, 'listening');
-      const endpoints = [`ws://127.0.0.1:${(server.address() as AddressInfo).port}`];
-      const stuck = new Client({ endpoints, token: 'x'.repeat(43), ...PATIENT });
-      const kv = await connect(PATIENT);
-
-      const value = 'v'.repeat(50_000);
-      times(2_000, (id) => stuck.put(`item/${id}`, value).catch(ignore));
-      return completeAll(
-        'gets',
-        times(1_000, (id) => kv.get(`item/${id}`)),
-      );
-    },
-  },
-
-  'one-signal': {
-    containerMiB: 2_048,
-    async run({ connect }) {
+  'documents-in-an-outage': {
+    async run({ connect, freezeNodes }) {
       const kv = await connect();
-      const signal = AbortSignal.timeout(100_000);
-      const puts = times(45_000, (id) => kv.put(`item/${id}`, 'x', { signal }));
-      return completeAll('puts with one signal', puts);
-    },
-  },
-
-  'generous-signals': {
-    containerMiB: 2_048,
-    async run({ connect }) {
-      const kv = await connect(DISTANT);
-      const put = (key: string, ms: number) =>
-        kv.put(key, 'x', { signal: AbortSignal.timeout(ms) });
-      const puts = times(7_000, (id) => put(`item/${id}`, 100_000));
-      setInterval(() => put('health', 2_000).catch(ignore), 20);
-      return completeAll('puts beside impatient ones', puts);
-    },
-  },
-
-  'generous-signals-while-the-nodes-hang': {
-    containerMiB: 2_048,
-    async run({ connect, freezeNodes }) {
-      const kv = await connect(PATIENT);
-      const puts: Promise<unknown>[] = [];
-
-      // The outage is long enough for writes to time out in the backlog. The rate is below a third
-      // of what a slow machine can do, since the outage would otherwise leave an overload behind,
-      // in which generous writes do give way.
-      const thawed = freezeNodes(16_000);
-      await offer(800, 24, (id) => {
-        const isGenerous = id % 25 === 0;
-        const signal = AbortSignal.timeout(isGenerous ? 100_000 : 6_000);
-        const put = kv.put(`request/${id}`, 'x', { signal });
-        put.catch(ignore);
-        if (isGenerous) puts.push(put);
-      });
+      const thawed = freezeNodes(4_000);
+      const requests = await serve(200, 4, (id) => kv.put(`document/${id % 8}`, createDocument()));
       await thawed;
-      return completeAll('puts beside impatient ones', puts);
+
+      const successes = countSuccesses(requests);
+      assert(successes > 0, 'no put succeeded');
+      return `${successes} of ${requests.length} puts succeeded, and the heap has held`;
     },
   },
 
-  'reads-while-the-nodes-hang': {
-    containerMiB: 2_048,
-    async run({ connect, freezeNodes }) {
-      const kv = await connect({ defaultDeadlineMs: 8_000 });
-      const gets: Promise<unknown>[] = [];
-      const thawed = freezeNodes(4_200);
-      await offer(500, 6, (id) => {
-        gets[id] = kv.get(`item/${id}`);
-        gets[id].catch(ignore);
-      });
-      await thawed;
-      return completeAll('gets', gets);
-    },
-  },
-
-  'timeouts-under-overload': {
-    containerMiB: 2_048,
+  'requests-under-overload': {
     async run({ connect }) {
-      const kv = await connect({ ...DISTANT, ...PATIENT });
-      let succeeded = 0;
-      const put = (id: number): void => {
-        const signal = AbortSignal.timeout(10_000);
-        kv.put(`request/${id}`, 'x', { signal }).then(() => (succeeded += 1), ignore);
+      const kv = await connect('far');
+      let successes = 0;
+      await offer(4_000, 15, (id) => {
+        // Each request of this server holds 10 kB while it waits.
+        const request = new Array(1_250).fill(id);
+        kv.get(`item/${id}`).then(() => (successes += Math.sign(request.length)), ignore);
+      });
+
+      assert(successes > 0, 'no get succeeded');
+      return `${successes} gets succeeded, and the heap has held`;
+    },
+  },
+
+  'recovery-from-an-outage': {
+    async run({ connect, freezeNodes }) {
+      const kv = await connect('far');
+      const thawed = sleep(4_000).then(() => freezeNodes(5_000));
+      const requests = await serve(300, 23, (id) =>
+        kv.put(`item/${id}`, 'x', { deadlineMs: 4_000 }),
+      );
+      await thawed;
+
+      const later = requests.filter(({ calledAt }) => calledAt > 17_000);
+      const result = `${countSuccesses(later)} of ${later.length} later puts succeeded`;
+      assert(countSuccesses(later) >= later.length / 2, `only ${result}`);
+      return result;
+    },
+  },
+
+  'busy-counter': {
+    async run({ connect }) {
+      const kv = await connect('near');
+      let possible = 0;
+      for (const end = performance.now() + 10_000; performance.now() < end; possible += 1) {
+        await kv.update('hits', increment, { deadlineMs: 30_000 });
+      }
+
+      const visit = (): Promise<unknown> => kv.update('hits', increment, { deadlineMs: 2_000 });
+      const requests = await serve(Math.ceil(possible / 5), 20, visit);
+      const successes = countSuccesses(requests, 10_000, 20_000);
+      const result = `${successes} updates succeeded in ten seconds, where ${possible} are possible`;
+      assert(successes >= possible / 3, `only ${result}`);
+      return result;
+    },
+  },
+
+  'reads-with-timeout-signals': {
+    heapMiB: 1_024,
+    async run({ connect }) {
+      const kv = await connect('far');
+      const overload = async (limit: () => CallOptions): Promise<number> => {
+        const requests = await serve(2_500, 16, (id) => kv.get(`item/${id}`, limit()));
+        return countSuccesses(requests, 10_000, 16_000);
       };
 
-      await offer(2_000, 18, put);
-      succeeded = 0;
-      await offer(2_000, 6, put);
-      assert(succeeded >= 1_500, `only ${succeeded} puts succeeded in the last six seconds`);
-      return `${succeeded} puts succeeded in the last six seconds`;
-    },
-  },
-
-  'reads-under-overload': {
-    containerMiB: 512,
-    async run({ connect }) {
-      const kv = await connect(DISTANT);
-      let succeeded = 0;
-      await offer(3_000, 20, (id) => {
-        // Each request of this server holds 8 kB while it waits.
-        const request = new Array(1_000).fill(id);
-        kv.get(`item/${id}`).then(() => (succeeded += Math.sign(request.length)), ignore);
-      });
-      assert(succeeded >= 5_000, `only ${succeeded} gets succeeded`);
-      return `${succeeded} gets succeeded, and the heap has held`;
-    },
-  },
-
-  'large-requests-while-the-nodes-hang': {
-    containerMiB: 512,
-    async run({ connect, freezeNodes }) {
-      const clients = await Promise.all([connect(PATIENT), connect(PATIENT)]);
-      const gets: Promise<unknown>[] = [];
-      const thawed = freezeNodes(5_000);
-      await offer(8_000, 5, (id) => {
-        // Each request of this server holds 8 kB while it waits.
-        const request = new Array(1_000).fill(id);
-        const get = clients[id % 2]?.get(`item/${id}`);
-        gets.push(Promise.resolve(get).then(() => request.length, ignore));
-      });
-      await thawed;
-
-      const succeeded = (await Promise.all(gets)).filter(Boolean).length;
-      assert(succeeded >= 10_000, `only ${succeeded} gets succeeded`);
-      return `${succeeded} gets succeeded, and the heap has held`;
-    },
-  },
-
-  'documents-while-the-nodes-hang': {
-    containerMiB: 512,
-    variables: { RAFTKV_HEAP_GUARD: 'on' },
-    async run({ connect, freezeNodes }) {
-      const kv = await connect(PATIENT);
-      const body = Buffer.alloc(32_000, 'v');
-      const calls: Promise<unknown>[] = [];
-      const thawed = freezeNodes(4_500);
-      await offer(2_000, 4, (id) => {
-        // Each request of this server holds a document, and every other one stores it at once.
-        const key = `document/${id}`;
-        const document = body.toString();
-        const call = id % 2 === 0 ? kv.put(key, document) : kv.update(key, () => document);
-        calls.push(call.catch(ignore));
-      });
-      await thawed;
-
-      const succeeded = (await Promise.all(calls)).filter(Boolean).length;
-      assert(succeeded >= 4_000, `only ${succeeded} calls succeeded`);
-      return `${succeeded} calls succeeded, and the heap has held`;
-    },
-  },
-
-  'reads-beside-a-large-cache': {
-    containerMiB: 512,
-    async run({ connect, freezeNodes }) {
-      const kv = await connect(PATIENT);
-      const cache = times(1_600, (id) => new Array(8_192).fill(id + 0.5));
-      const body = Buffer.alloc(22_000, 'v');
-      const calls: Promise<unknown>[] = [];
-      const thawed = freezeNodes(2_500);
-      await offer(4_000, 2, (id) => {
-        const key = `cached/${id}`;
-        calls.push(id % 2 === 0 ? kv.put(key, body.toString()) : kv.get(key));
-        calls.at(-1)?.catch(ignore);
-      });
-      await thawed;
-
-      return `${await completeAll('calls', calls)} beside a cache of ${cache.length} arrays`;
-    },
-  },
-
-  'polling-for-locks': {
-    containerMiB: 2_048,
-    async run({ connect }) {
-      const kv = await connect(DISTANT);
-      const [held] = await Promise.all(times(100, (id) => kv.lock(`job/${id}`, { ttlMs: 60_000 })));
-      const allHaveTried = Promise.withResolvers<void>();
-      let attempts = 0;
-      times(700, async (id) => {
-        for (;;) {
-          await sleep(id % 100);
-          await kv.tryLock(`job/${id % 100}`).catch(ignore);
-          attempts += 1;
-          if (attempts === 700) allHaveTried.resolve();
-        }
-      });
-
-      await allHaveTried.promise;
-      const work = kv.put('result', 'done').then(() => held?.release());
-      assert(await Promise.race([work.then(() => true), sleep(25_000)]), 'a put has starved');
-      return `a put and a release succeeded beside ${attempts} attempts`;
+      const withDeadline = await overload(() => ({ deadlineMs: 3_000 }));
+      const withSignal = await overload(() => ({ signal: AbortSignal.timeout(3_000) }));
+      const result = `${withSignal} gets succeeded with a signal, and ${withDeadline} with a deadline`;
+      assert(withDeadline > 0 && withSignal >= withDeadline / 3, `only ${result}`);
+      return result;
     },
   },
 };

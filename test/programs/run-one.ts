@@ -13,10 +13,8 @@ assert(program, `There is no program '${name}'.`);
 const library: typeof Library = await import(pathToFileURL(join(folder, 'dist/client.js')).href);
 
 const result = await program.run({
-  Client: library.RaftKvClient,
-
-  async connect(options) {
-    const kv = await library.RaftKvClient.local(options);
+  async connect(clientName) {
+    const kv = await library.RaftKvClient.local(clientName && { clientName });
     await kv.put('connected', 'yes', { deadlineMs: 60_000 });
     return kv;
   },

@@ -1,29 +1,23 @@
 /**
- * `node test/programs/run.ts [--package FOLDER] [NAME…]` runs plain programs with the built client,
- * on three real nodes and on the heaps that Node has in small containers. With the folder of a
- * release, it shows what that release completes.
+ * `node test/programs/run.ts [NAME…]` runs plain programs with the built client, on three real nodes
+ * and on the heaps that Node has in containers.
  */
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { parseArgs, promisify } from 'node:util';
 import { Worker } from 'node:worker_threads';
-import { DISTANT_CLIENT, PROGRAMS } from './programs.ts';
+import { DELAYS_MS, PROGRAMS } from './programs.ts';
 
 /** A bound for what hangs, not for what is slow. */
 const TIMEOUT_MS = 180_000;
-const HEAPS = {
-  512: { maxOldGenerationSizeMb: 256, maxYoungGenerationSizeMb: 3 },
-  2048: { maxOldGenerationSizeMb: 1_024, maxYoungGenerationSizeMb: 12 },
-};
+/** Node's default for the young generation is 3/64 of the old one, up to this size. */
+const MAX_YOUNG_MIB = 96;
 
-const { positionals, values } = parseArgs({
-  allowPositionals: true,
-  options: { package: { type: 'string', default: join(import.meta.dirname, '../..') } },
-});
-const folder = resolve(values.package);
+const { positionals } = parseArgs({ allowPositionals: true });
+const folder = join(import.meta.dirname, '../..');
 const home = mkdtempSync(join(tmpdir(), 'raftkv-programs-'));
 const env = { ...process.env, RAFTKV_HOME: home, XDG_CONFIG_HOME: home, XDG_STATE_HOME: home };
 
@@ -33,9 +27,13 @@ async function raftkv(...args: string[]): Promise<string> {
 }
 
 async function runProgram(name: string, nodePids: readonly number[]): Promise<void> {
+  const heapMiB = PROGRAMS[name]?.heapMiB ?? 256;
   const thread = new Worker(new URL('run-one.ts', import.meta.url), {
-    env: { ...env, ...PROGRAMS[name]?.variables },
-    resourceLimits: HEAPS[PROGRAMS[name]?.containerMiB ?? 512],
+    env,
+    resourceLimits: {
+      maxOldGenerationSizeMb: heapMiB,
+      maxYoungGenerationSizeMb: Math.min(MAX_YOUNG_MIB, (3 * heapMiB) / 64),
+    },
     workerData: { folder, name, nodePids },
   });
 
@@ -54,7 +52,10 @@ async function runProgram(name: string, nodePids: readonly number[]): Promise<vo
 
 try {
   await raftkv('start', '3', '--detach', '--quiet');
-  await raftkv('fault', 'link', `client:${DISTANT_CLIENT}`, 'all', '--delay', '400ms');
+  for (const [name, ms] of Object.entries(DELAYS_MS)) {
+    await raftkv('fault', 'link', `client:${name}`, 'all', '--delay', `${ms}ms`);
+  }
+
   const { nodes }: { nodes: { pid: number }[] } = JSON.parse(await raftkv('nodes', '--json'));
   const nodePids = nodes.map(({ pid }) => pid);
 

@@ -20,18 +20,22 @@ export type Network = (
   params: Readonly<Record<string, unknown>>,
 ) => Promise<unknown>;
 
-class LoggingStore extends FakeService {
+/** Like a leader, it refuses a write that arrives before one that it must follow. */
+export class OrderedStore extends FakeService {
+  protected refuseIfEarly(command: KvCommand): void {
+    const request = command.type === 'open-session' ? null : command.request;
+    if (request?.after?.some((each) => !this.machine.hasUsedSequence(request.session, each))) {
+      throw new RpcError('OVERLOADED');
+    }
+  }
+}
+
+class LoggingStore extends OrderedStore {
   /** The numbers in the values `#N`, in the order in which their writes changed the store. */
   readonly applied: number[] = [];
 
   override async propose(command: KvCommand): Promise<AppliedCommandReply> {
-    const request = command.type === 'open-session' ? null : command.request;
-    if (
-      request?.after?.some((earlier) => !this.machine.hasUsedSequence(request.session, earlier))
-    ) {
-      throw new RpcError('OVERLOADED');
-    }
-
+    this.refuseIfEarly(command);
     const before = this.machine.revision;
     const reply = super.propose(command);
     if (this.machine.revision > before) {

@@ -6,7 +6,7 @@ import { LIMITS } from '../../base/limits.ts';
 import { isOtherCluster } from '../connection/cluster-pin.ts';
 import type { NodeConnection } from '../connection/connection.ts';
 import type { ConnectionPool, NodeEndpoint } from '../connection/connection-pool.ts';
-import { TIMED_OUT } from '../waiting/deadline.ts';
+import { TIMED_OUT, TIMER_TOLERANCE_MS } from '../waiting/deadline.ts';
 import { type AttemptOutcome, Attempts, mayMeanUnknownParameter } from './attempts.ts';
 import type { ClientCall } from './client-call.ts';
 import type { LeaderFinder } from './leader-finder.ts';
@@ -25,11 +25,6 @@ const FIRST_SURVEY_MS = 500;
  * has no response.
  */
 const SURVEY_EVERY_MS = 100;
-/**
- * The client starts no further attempt with less than this many milliseconds left, since timers may
- * fire slightly early.
- */
-const TIMER_TOLERANCE_MS = 2;
 
 export class Caller {
   readonly #pool: ConnectionPool;

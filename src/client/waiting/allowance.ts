@@ -1,57 +1,57 @@
-import { LIMITS } from '../../base/limits.ts';
+import { RpcError } from '../../base/errors.ts';
 import type { Runtime } from '../runtime.ts';
-import { ALLOWED_CALLS } from './call-memory.ts';
 
-export type CallKind = 'read' | 'write' | 'update';
+/** Each kind of call may take this much, however much the others take. */
+export const RESERVED_BYTES = 18 * 2 ** 20;
 
-/**
- * For how long a full lane admits further calls, unless the heap is nearly full. This is enough for
- * a burst, but stops a server under lasting overload. Writes get no such time, since they hold
- * values.
- */
-const GRACE_MS: Readonly<Record<CallKind, number>> = {
-  read: LIMITS.requestDeadlineMs,
-  update: LIMITS.requestDeadlineMs,
-  write: 0,
-};
+const REFUSAL =
+  'The unfinished calls of this program take a quarter of its heap, so this call was not sent. Await some calls before you make more, give them a deadlineMs, or raise --max-old-space-size.';
 
 /**
- * The rule of admission, for the unfinished calls of one lane of one client. A call is refused only
- * if its lane has used up its allowance and the process has used up its memory for calls. If the
- * allowances together exhaust the heap, a program can choose that all its lanes share one.
+ * The rule of admission, for one kind of call of one client. It keeps an outage or an overload from
+ * filling the heap. An allowance becomes full only when the program awaits something, so a loop is
+ * never cut in two. The errors for the rest of a loop would take as much room as its small calls.
  */
 export class Allowance {
   readonly #runtime: Runtime;
-  readonly #kind: CallKind;
-  readonly #calls: number;
-  #count = 0;
-  #filledAt = Number.NEGATIVE_INFINITY;
+  #bytes = 0;
+  #isInLoop = false;
 
-  constructor(runtime: Runtime, kind: CallKind, calls: number = ALLOWED_CALLS) {
+  constructor(runtime: Runtime) {
     this.#runtime = runtime;
-    this.#kind = kind;
-    this.#calls = calls;
   }
 
-  /** The steps of locks and watches are urgent. `isAllowed` can extend the allowance. */
-  admits(bytes: number, isUrgent = false, isAllowed?: () => boolean): boolean {
-    const { callMemory, clock } = this.#runtime;
-    if (!isUrgent) callMemory.checkHeap();
-    if (callMemory.isShortOfHeap() && !isUrgent) return false;
+  get isFull(): boolean {
+    if (this.#isInLoop || this.#bytes <= RESERVED_BYTES) return false;
 
-    const hasRoom = callMemory.hasRoomFor(bytes);
-    if (hasRoom || this.#count < this.#calls || isAllowed?.() === true) return true;
-    return clock.now() - this.#filledAt < GRACE_MS[this.#kind] && !callMemory.isHeapNearlyFull();
+    const { callMemory } = this.#runtime;
+    return callMemory.usedBytes > callMemory.limitBytes();
   }
 
   take(bytes: number): void {
-    this.#count += 1;
-    if (this.#count === this.#calls) this.#filledAt = this.#runtime.clock.now();
-    this.#runtime.callMemory.take(bytes);
+    const mayBeginLoop = !this.#isInLoop && !this.isFull;
+    this.#bytes += bytes;
+    this.#runtime.callMemory.usedBytes += bytes;
+    if (!mayBeginLoop || this.#bytes <= RESERVED_BYTES) return;
+
+    this.#isInLoop = true;
+    void Promise.resolve().then(() => {
+      this.#isInLoop = false;
+    });
   }
 
   free(bytes: number): void {
-    this.#count -= 1;
-    this.#runtime.callMemory.free(bytes);
+    this.#bytes -= bytes;
+    this.#runtime.callMemory.usedBytes -= bytes;
+  }
+
+  /**
+   * A loop that repeats a refused call must not keep the calls ahead of it from finishing. The error
+   * is made in the next turn too, since its stack would otherwise keep the call's values in memory.
+   */
+  refuse(): Promise<never> {
+    return new Promise((_, reject) => {
+      this.#runtime.clock.nextTurn(() => reject(new RpcError('OVERLOADED', { detail: REFUSAL })));
+    });
   }
 }

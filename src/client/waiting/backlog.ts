@@ -1,28 +1,22 @@
 /**
  * Keeps calls waiting before they cost the client or a node any work. A write that waits here has
  * no sequence number, so its failure is definite. docs/decisions/0028-waiting-calls.md explains the
- * three rules: admission (`Allowance`), turns (`Line`) and giving way (`#judgeTurn`).
+ * three rules: admission (`Allowance`), turns (`Line`) and giving way (`Lateness`).
  */
 import type { CancelTimer } from '../../base/clock.ts';
 import { RpcError } from '../../base/errors.ts';
-import { WINDOW } from '../../store/wire/session-numbers.ts';
-import { closedError, failInNextTurn, gaveWayError, toAbortError } from '../call-errors.ts';
+import { closedError, toAbortError } from '../call-errors.ts';
 import type { Runtime } from '../runtime.ts';
 import { Allowance } from './allowance.ts';
-import { CallDuration } from './call-duration.ts';
-import { estimateCallBytes } from './call-memory.ts';
+import { BYTES_PER_CALL, estimateCallBytes } from './call-memory.ts';
 import type { ClientDeadline, QueueProgress } from './deadline.ts';
+import { Lateness } from './lateness.ts';
 import { LANES, type Lane, Line, type Spot } from './line.ts';
-import { Pace } from './pace.ts';
-import { Pauses } from './pauses.ts';
-import { SignalTimeouts } from './signal-timeouts.ts';
 
 export interface BacklogOptions {
   readonly runtime: Runtime;
-  /** A backlog that has both counts as one of writes. */
-  readonly kind: 'read' | 'write';
-  /** The allowance of each lane, if it is not the usual one. */
-  readonly allowedCalls?: number;
+  /** Whether calls must begin in their order. Their `work` then lets newer ones pass late ones. */
+  readonly isOrdered: boolean;
   /** How many calls may run at once. */
   readonly limit: () => number;
   /** An ordinary call that waits begins only once fewer ordinary calls than this run. */
@@ -36,14 +30,21 @@ export interface BacklogOptions {
 /** A search for late calls reads all that wait, so it pauses for a millisecond for this many. */
 const CHECKS_PER_MS = 1_000;
 
-type WaitEnd = 'turn' | 'late' | 'gave-way' | 'closed';
+/**
+ * A late call of an ordered backlog begins `aside`. It takes its place in the order but no room, so
+ * the backlog moves on to newer calls, which can then pass it.
+ */
+type WaitEnd = 'turn' | 'aside' | 'expired' | 'closed';
 
-/** A burst has 100,000 of these, so a waiting call has no timer and no suspended function. */
-interface Waiter {
+interface AcceptedCall {
   readonly deadline: ClientDeadline;
-  readonly calledAt: number;
+  readonly allowance: Allowance;
   readonly bytes: number;
   readonly work: () => Promise<unknown>;
+}
+
+/** A burst has 100,000 of these, so a waiting call has no timer and no suspended function. */
+interface Waiter extends AcceptedCall {
   readonly resolve: (spot: Spot<Waiter>) => void;
   stopListening: (() => void) | null;
   end: WaitEnd | null;
@@ -55,76 +56,68 @@ interface Waiter {
  */
 export class Backlog implements QueueProgress {
   advancedAt = Number.NEGATIVE_INFINITY;
+  readonly lateness: Lateness;
   readonly #options: BacklogOptions;
   readonly #line = new Line<Waiter>();
   readonly #allowances: Readonly<Record<Lane, Allowance>>;
-  readonly #pauses = new Pauses();
-  readonly #pace = new Pace(this.#pauses);
-  readonly #callDuration = new CallDuration(this.#pauses);
-  /** Only for writes, since a read that is sent too late leaves nothing in doubt. */
-  readonly #signalTimeouts: SignalTimeouts | null;
   #running = 0;
   #runningUrgent = 0;
+  #runningAside = 0;
   /** The calls that have not begun, which a new one must not overtake. */
   #waiting = 0;
-  /** When the newest call has begun to wait. */
-  #lastCalledAt = 0;
   /** One timer serves all waiting calls. */
   #timerAt = Number.POSITIVE_INFINITY;
   #cancelTimer: CancelTimer = () => {};
 
   constructor(options: BacklogOptions) {
-    const { allowedCalls, kind, runtime } = options;
-    const allow = (): Allowance => new Allowance(runtime, kind, allowedCalls);
+    const allow = (): Allowance => new Allowance(options.runtime);
+    this.lateness = new Lateness(options.runtime.clock);
     this.#options = options;
     this.#allowances = [allow(), allow(), allow()];
-    this.#signalTimeouts = kind === 'write' ? new SignalTimeouts(this.#pace) : null;
   }
 
   /** The calls that have had their turn and have not ended. */
   get running(): number {
-    return this.#running;
+    return this.#running + this.#runningAside;
   }
 
   get waiting(): number {
     return this.#waiting;
   }
 
-  /** Calls `work` at the call's turn. `isAllowed` can extend the allowance of its lane. */
+  /** Calls `work` at the call's turn. */
   run<T>(
     params: unknown,
     deadline: ClientDeadline,
     isUrgent: boolean,
     work: () => Promise<T>,
-    isAllowed?: () => boolean,
   ): Promise<T> {
-    const { runtime } = this.#options;
+    const { isOrdered, limit, runtime } = this.#options;
+    const { isInBurst } = deadline;
     const bytes = estimateCallBytes(params);
-    const lane = this.#laneOf(deadline, isUrgent);
-    const allowance = this.#allowances[lane];
-    this.#pace.noteCall();
-    this.#signalTimeouts?.noteCall(deadline, runtime.clock);
-    if (this.#canBeginAtOnce()) {
-      allowance.take(bytes);
-      this.#count(lane, 1);
-      return this.#perform(work, bytes, lane, null);
-    }
 
-    if (!allowance.admits(bytes, isUrgent, isAllowed)) {
-      // A loop that repeats a refused call must not keep the calls ahead of it from finishing.
-      return failInNextTurn(runtime.clock, runtime.callMemory.explainRefusal());
-    }
+    // Large values count as bulk too, so that an upload gets no small call refused.
+    const isBulk = isInBurst || bytes > 2 * BYTES_PER_CALL;
+    const allowance = this.#allowances[laneOf(isUrgent, isBulk)];
+    const isStepOfAcceptedBurst = isInBurst && deadline.isAccepted;
+    if (allowance.isFull && !isStepOfAcceptedBurst) return allowance.refuse();
 
     allowance.take(bytes);
+    deadline.isAccepted = true;
+
+    // Ordinary writes share one lane, which keeps the order of each key.
+    const lane = laneOf(isUrgent, isInBurst && !isOrdered);
+    if (this.#waiting === 0 && this.#running < limit()) {
+      this.#count(lane, 1);
+      return this.#perform({ allowance, bytes, deadline, work }, lane) as Promise<T>;
+    }
+
     const { promise, resolve } = Promise.withResolvers<Spot<Waiter>>();
-    const calledAt = runtime.clock.now();
-    const waiter = { deadline, calledAt, bytes, work, resolve, stopListening: null, end: null };
-    if (this.#line.firstSpot === null) this.#callDuration.restart(calledAt);
+    const waiter = { deadline, allowance, bytes, work, resolve, stopListening: null, end: null };
     const spot = this.#line.add(waiter, lane);
     this.#waiting += 1;
-    this.#lastCalledAt = calledAt;
-    spot.item.stopListening = deadline.onCancel(() => this.#endWait(spot, 'late'));
-    this.#scheduleCheck(deadline.remainingMs, calledAt);
+    spot.item.stopListening = deadline.onCancel(() => this.#endWait(spot, 'expired'));
+    this.#scheduleCheck(deadline.remainingMs, runtime.clock.now());
 
     const result = promise.then(this.#resume) as Promise<T>;
     this.refill();
@@ -138,36 +131,19 @@ export class Backlog implements QueueProgress {
 
   /** Gives waiting calls their turn. Call it when `refillLimit` has grown. */
   refill(): void {
-    for (let spot = this.#nextTurn(); spot !== null; spot = this.#nextTurn()) {
-      this.#endWait(spot, this.#judgeTurn(spot.item));
+    for (let first = this.#nextTurn(); first !== null; first = this.#nextTurn()) {
+      if (!this.#givesWay(first)) this.#giveTurn(first);
+      else if (this.#options.isOrdered) this.#endWait(first, 'aside');
+      else this.#giveTurn(this.#line.lastOf(first.lane) ?? first);
     }
   }
 
-  /** A write that has then waited in the key order asks this again at its turn there. */
-  isSignalRunningOut(deadline: ClientDeadline): boolean {
-    return this.#signalTimeouts?.isRunningOut(deadline, this.#lastCalledAt) === true;
+  #givesWay({ item: { deadline }, next }: Spot<Waiter>): boolean {
+    return next !== null && deadline.remainingIn(this) > 0 && this.lateness.givesWay(deadline);
   }
 
-  /** If all writes come too late, only their cancellations show that the cluster answers. */
-  noteAnswer(now: number): void {
-    this.#pauses.noteAnswer(now);
-  }
-
-  /** Ordinary writes share one lane, which keeps the order of each key. */
-  #laneOf({ isInBurst }: ClientDeadline, isUrgent: boolean): Lane {
-    if (isUrgent) return LANES.step;
-    return isInBurst && this.#options.kind === 'read' ? LANES.burst : LANES.single;
-  }
-
-  /**
-   * Writes beyond those in flight usually wait further on. They wait here if they may have to give
-   * way, or to be refused.
-   */
-  #canBeginAtOnce(): boolean {
-    const { limit, runtime } = this.#options;
-    if (this.#waiting > 0 || this.#running >= limit()) return false;
-    if (this.#signalTimeouts?.areKnown === true) return false;
-    return this.#running < WINDOW || !runtime.callMemory.isShortOfHeap();
+  #giveTurn(spot: Spot<Waiter>): void {
+    this.#endWait(spot, spot.item.deadline.remainingIn(this) > 0 ? 'turn' : 'expired');
   }
 
   #nextTurn(): Spot<Waiter> | null {
@@ -175,102 +151,57 @@ export class Backlog implements QueueProgress {
     const spot = this.#line.firstSpot;
     if (spot === null || this.#running >= limit()) return null;
 
-    const newest = this.#line.lastOf(spot.lane) ?? spot;
-    if (this.#letsPass(spot.item, newest.item)) return newest;
-
     const runningOrdinary = this.#running - this.#runningUrgent;
     return runningOrdinary < refillLimit() ? spot : this.#line.firstOf(LANES.step);
-  }
-
-  /**
-   * A slow link and an outage look alike until a new call has succeeded. Meanwhile a read that may
-   * be too late lets one with more time pass. A write cannot, since it must keep its order.
-   */
-  #letsPass(first: Waiter, newest: Waiter): boolean {
-    const { suspectedMs } = this.#callDuration;
-    if (suspectedMs === 0 || this.#options.kind === 'write') return false;
-
-    const leftMs = first.deadline.remainingIn(this);
-    return leftMs <= suspectedMs && leftMs < newest.deadline.remainingIn(this);
   }
 
   #endWait(spot: Spot<Waiter>, end: WaitEnd): void {
     const waiter = spot.item;
     this.#line.remove(spot);
     if (end === 'turn') this.#count(spot.lane, 1);
+    if (end === 'aside') this.#count('aside', 1);
     waiter.stopListening?.();
     waiter.end = end;
     waiter.resolve(spot);
 
-    if (this.#line.firstSpot === null) this.#noteEmpty();
-  }
-
-  #noteEmpty(): void {
-    this.#signalTimeouts?.noteEmpty(this.#options.runtime.clock.now());
+    if (this.#line.firstSpot !== null) return;
     this.#cancelTimer();
     this.#timerAt = Number.POSITIVE_INFINITY;
   }
 
   readonly #resume = ({ item, lane }: Spot<Waiter>): Promise<unknown> => {
-    const { bytes, deadline, end, work } = item;
     this.#waiting -= 1;
-    if (end === 'turn') return this.#perform(work, bytes, lane, item);
+    if (item.end === 'turn') return this.#perform(item, lane);
+    if (item.end === 'aside') return this.#perform(item, 'aside');
 
-    this.#signalTimeouts?.noteFailure(deadline, this.#options.runtime.clock.now());
-    this.#leave(bytes, lane);
-    if (end === 'closed') throw closedError();
-    throw end === 'gave-way' ? gaveWayError() : this.#neverSent(deadline);
+    this.#leave(item);
+    throw item.end === 'closed' ? closedError() : this.#neverSent(item.deadline);
   };
 
-  /** `waiter` is null if the call has not waited. */
-  async #perform<T>(
-    work: () => Promise<T>,
-    bytes: number,
-    lane: Lane,
-    waiter: Waiter | null,
-  ): Promise<T> {
-    const { clock } = this.#options.runtime;
-    const begunAt = clock.now();
+  async #perform(call: AcceptedCall, lane: Lane | 'aside'): Promise<unknown> {
     try {
-      const result = await work();
-      this.#pace.noteSuccess();
-      if (this.#waiting > 0) this.#noteProgress(waiter, begunAt);
+      const result = await call.work();
+      this.lateness.noteSuccess();
+      if (this.#waiting > 0) this.advancedAt = this.#options.runtime.clock.now();
       return result;
     } catch (error) {
-      if (waiter !== null) this.#noteFailure(waiter.deadline, begunAt);
+      this.lateness.noteFailure(call.deadline);
       throw error;
     } finally {
       this.#count(lane, -1);
       this.refill();
-      this.#leave(bytes, lane);
+      this.#leave(call);
     }
   }
 
-  #noteProgress(waiter: Waiter | null, begunAt: number): void {
-    const now = this.#options.runtime.clock.now();
-    this.advancedAt = now;
-    this.noteAnswer(now);
-    this.#callDuration.noteSuccess(begunAt, now, waiter !== null);
-    if (waiter === null) return;
-
-    this.#signalTimeouts?.noteSuccess(waiter.deadline, begunAt - waiter.calledAt, now);
-  }
-
-  #noteFailure(deadline: ClientDeadline, begunAt: number): void {
-    const now = this.#options.runtime.clock.now();
-    this.#signalTimeouts?.noteFailure(deadline, now);
-
-    const isTimeout = deadline.remainingMs === 0 && !deadline.cancelled;
-    if (isTimeout) this.#callDuration.noteTimeout(begunAt, now);
-  }
-
-  #count(lane: Lane, change: number): void {
-    this.#running += change;
+  #count(lane: Lane | 'aside', change: number): void {
+    if (lane === 'aside') this.#runningAside += change;
+    else this.#running += change;
     if (lane === LANES.step) this.#runningUrgent += change;
   }
 
-  #leave(bytes: number, lane: Lane): void {
-    this.#allowances[lane].free(bytes);
+  #leave({ allowance, bytes }: AcceptedCall): void {
+    allowance.free(bytes);
     this.#options.onEnd?.();
   }
 
@@ -286,28 +217,13 @@ export class Backlog implements QueueProgress {
     let nextMs = Number.POSITIVE_INFINITY;
     for (const spot of this.#line) {
       const leftMs = spot.item.deadline.remainingIn(this);
-      if (leftMs === 0) this.#endWait(spot, 'late');
+      if (leftMs === 0) this.#endWait(spot, 'expired');
       else nextMs = Math.min(nextMs, leftMs);
     }
 
     const pauseMs = Math.max(nextMs, this.#waiting / CHECKS_PER_MS);
     this.#scheduleCheck(pauseMs, this.#options.runtime.clock.now());
   };
-
-  /**
-   * Under lasting overload, every call would otherwise be sent just before its deadline, and none
-   * would succeed. A call gives up its turn only to much later ones, so the calls of one burst use
-   * all the time that they have.
-   */
-  #judgeTurn({ calledAt, deadline }: Waiter): WaitEnd {
-    if (deadline.remainingIn(this) === 0) return 'late';
-    if (this.isSignalRunningOut(deadline)) return 'gave-way';
-
-    const leadMs = this.#lastCalledAt - calledAt;
-    const callMs = deadline.source === 'built-in' ? 0 : this.#callDuration.ms;
-    const neededMs = Math.min(2 * callMs, 4 * leadMs);
-    return deadline.remainingMs > neededMs ? 'turn' : 'gave-way';
-  }
 
   #neverSent(deadline: ClientDeadline): RpcError {
     const cause = 'It waited for earlier calls of this client.';
@@ -322,4 +238,9 @@ export class Backlog implements QueueProgress {
       detail: [...why, failures].filter(Boolean).join(' '),
     });
   }
+}
+
+function laneOf(isUrgent: boolean, isBulk: boolean): Lane {
+  if (isUrgent) return LANES.step;
+  return isBulk ? LANES.burst : LANES.single;
 }

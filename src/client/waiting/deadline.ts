@@ -21,6 +21,11 @@ export type DeadlineSource = 'call' | 'client' | 'built-in';
 
 /** A program that makes more calls than this before it awaits anything makes a burst. */
 const BURST_CALLS = 256;
+/**
+ * The client starts no further attempt with less than this many milliseconds left, since timers may
+ * fire slightly early.
+ */
+export const TIMER_TOLERANCE_MS = 2;
 
 export class ClientDeadline {
   /** The deadlines that have begun since the program last awaited anything. */
@@ -29,7 +34,11 @@ export class ClientDeadline {
   readonly signal: AbortSignal | null;
   /** For the first calls of a burst, it becomes true only when the loop has ended. */
   isInBurst: boolean;
-  readonly #milliseconds: number;
+  /** True once a queue has accepted the call. Its later steps share this deadline. */
+  isAccepted = false;
+  /** When its signal has first come with a call. A signal of the whole program is soon old. */
+  readonly signalSeenAt: number;
+  readonly totalMs: number;
   #at: number;
   readonly #clock: Clock;
 
@@ -41,9 +50,12 @@ export class ClientDeadline {
   ) {
     this.source = source;
     this.#clock = clock;
-    this.#milliseconds = milliseconds;
-    this.#at = clock.now() + milliseconds;
+    this.totalMs = milliseconds;
+    const now = clock.now();
+    this.#at = now + milliseconds;
     this.signal = signal;
+    this.signalSeenAt = (signal && signalsSeenAt.get(signal)) ?? now;
+    if (signal !== null) signalsSeenAt.set(signal, this.signalSeenAt);
 
     const count = ClientDeadline.#newest.push(this);
     this.isInBurst = count > BURST_CALLS;
@@ -64,7 +76,7 @@ export class ClientDeadline {
 
   /** Gives the call its whole time again from `time`, unless that would shorten it. */
   #countFrom(time: number): void {
-    this.#at = Math.max(this.#at, time + this.#milliseconds);
+    this.#at = Math.max(this.#at, time + this.totalMs);
   }
 
   #restartAfter({ advancedAt, keyAdvancedAt }: QueueProgress): void {
@@ -86,7 +98,7 @@ export class ClientDeadline {
   /** Whether a call that has timed out in `queue` did so because the queue is long, not stuck. */
   sawProgressOf(queue: QueueProgress): boolean {
     const endedAt = Math.min(this.#at, this.#clock.now());
-    return endedAt - queue.advancedAt < this.#milliseconds / 2;
+    return endedAt - queue.advancedAt < this.totalMs / 2;
   }
 
   /**
@@ -207,6 +219,7 @@ export function onAbort(signal: AbortSignal | undefined, run: () => void): () =>
   return () => void all?.delete(run);
 }
 
+const signalsSeenAt = new WeakMap<AbortSignal, number>();
 const waiting = new WeakMap<AbortSignal, Set<() => void>>();
 
 /**

@@ -70,7 +70,7 @@ export class Line<T> {
 
   /** Call it only once for each spot. */
   remove(spot: Spot<T>): void {
-    if (spot === this.firstSpot) this.#nextLane = spot.lane + 1;
+    if (spot.lane === this.firstSpot?.lane) this.#nextLane = spot.lane + 1;
     this.#link(spot.lane, spot.previous, spot.next);
 
     // A spot that has left must not keep the later ones in memory.

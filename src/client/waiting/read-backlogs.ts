@@ -42,7 +42,7 @@ export class ReadBacklogs implements QueueProgress {
 
     const backlog = new Backlog({
       runtime: this.#runtime,
-      kind: 'read',
+      isOrdered: false,
       limit: () => this.#limit(to === 'each-in-turn' ? this.#finder.endpoints.length : 1),
       failures: () => this.#finder.failures,
     });

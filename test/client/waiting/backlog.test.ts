@@ -1,10 +1,9 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { REAL_RUNTIME } from '../../../src/client/runtime.ts';
-import { Allowance } from '../../../src/client/waiting/allowance.ts';
-import { BYTES_PER_CALL, limitForHeap } from '../../../src/client/waiting/call-memory.ts';
 import { WriteOrder } from '../../../src/client/write/write-order.ts';
-import { kindOf, memoryFor, silent, times } from '../../support/many-calls.ts';
+import { spyOnInnerCalls } from '../../support/inner-calls.ts';
+import { kindOf, silent, times } from '../../support/many-calls.ts';
 import { connect, type Network, outcomeOf, settle, slow } from '../../support/one-node-client.ts';
 
 /** Four calls run at once, and two writes are in flight, so small bursts reach every queue. */
@@ -245,63 +244,11 @@ describe('the order of a burst', () => {
   });
 });
 
-describe('the memory of waiting calls', () => {
-  it.each([
-    [128 * 2 ** 20, 32 * 2 ** 20],
-    [320 * 2 ** 20, 44 * 2 ** 20],
-    [4 * 2 ** 30, 512 * 2 ** 20],
-  ])('of a heap of %d bytes is at most %d', (heap, limit) => {
-    expect(limitForHeap(heap)).toBe(limit);
-  });
-
-  it('is shared by writes, reads and updates, and is free again afterwards', async () => {
-    const { kv } = connect(slow(10), { ...SMALL, ...memoryFor(20) }, slow(10));
-
-    for (let round = 0; round < 2; round += 1) {
-      const accepted = [
-        ...times(8, (id) => kv.put(`k${id}`, '#0')),
-        ...times(8, (id) => kv.get(`k${id}`)),
-        ...times(4, () => kv.update('u', () => undefined)),
-      ].map(kindOf);
-      const refused = kindOf(kv.put('k', '#0'));
-      const allowed = [kv.get('k'), kv.update('u', () => undefined)].map(kindOf);
-
-      expect(await refused).toBe('OVERLOADED');
-      expect(new Set(await settle([...accepted, ...allowed]))).toEqual(new Set(['ok']));
-    }
-  });
-
-  it('limits reads and updates only after they have exceeded their allowance for 5 s', () => {
-    let time = 0;
-    const { runtime } = memoryFor(0);
-    const now = () => time as ReturnType<typeof runtime.clock.now>;
-    const allowance = new Allowance({ ...runtime, clock: { ...runtime.clock, now } }, 'read', 2);
-    times(3, () => allowance.take(1));
-
-    expect(allowance.admits(BYTES_PER_CALL)).toBe(true);
-    time = 5_000;
-    expect(allowance.admits(BYTES_PER_CALL)).toBe(false);
-    times(2, () => allowance.free(1));
-    expect(allowance.admits(BYTES_PER_CALL)).toBe(true);
-  });
-
-  it('does not limit as many writes as may run, both behind their keys and others', async () => {
-    const { kv } = connect(slow(10), { ...SMALL, ...memoryFor(0) });
-    const putAll = () => times(5, (id) => kindOf(kv.put(`k${id % 4}${id > 3 ? 'x' : ''}`, '#0')));
-    const firsts = putAll();
-    const seconds = putAll();
-
-    expect(await Promise.all([firsts[4], seconds[4]])).toEqual(['OVERLOADED', 'OVERLOADED']);
-    const accepted = [...firsts.slice(0, 4), ...seconds.slice(0, 4)];
-    expect(await settle(accepted)).toEqual(times(8, () => 'ok'));
-  });
-});
-
 describe('a lease beside a burst of its own client', () => {
   it('is renewed while its revocation waits behind the writes that need it', async () => {
     const { kv, store } = connect(slow(500), SMALL);
     const [lease] = await settle([kv.lease({ ttlMs: 3_000 })], 500);
-    const renewals = vi.spyOn(kv, 'keepLeasesAlive');
+    const renewals = spyOnInnerCalls('keepLeasesAlive');
     const puts = times(40, (id) => kv.put(`k${id}`, `#${id}`, { lease: lease?.id ?? 0 }));
     const revoked = lease?.revoke();
 

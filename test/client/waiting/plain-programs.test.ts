@@ -1,13 +1,12 @@
 /**
- * What ordinary programs achieve with the client, in virtual time. A released client has served
- * each of them, so every later one must. test/programs runs such programs on real nodes.
+ * What ordinary programs achieve with a client whose limits are lowered, in virtual time.
+ * acceptance.test.ts has the real limits, and test/programs has real nodes.
  */
 import { describe, expect, it, vi } from 'vitest';
 import { pause } from '../../../src/base/wait.ts';
 import { REAL_RUNTIME } from '../../../src/client/runtime.ts';
-import { Allowance } from '../../../src/client/waiting/allowance.ts';
-import { CallMemory, type HeapPolicy } from '../../../src/client/waiting/call-memory.ts';
-import { kindOf, memoryFor, silent, times } from '../../support/many-calls.ts';
+import { spyOnInnerCalls } from '../../support/inner-calls.ts';
+import { increment, kindOf, memoryFor, silent, times } from '../../support/many-calls.ts';
 import {
   connect,
   connectForOutage,
@@ -18,26 +17,6 @@ import {
 } from '../../support/one-node-client.ts';
 
 const ALL_OK = new Set(['ok']);
-const increment = (count: string | null): string => String(Number(count) + 1);
-
-const ignore = (): void => {};
-
-class ObservedMemory extends CallMemory {
-  calls = 0;
-  bytes = 0;
-
-  override take(bytes: number) {
-    super.take(bytes);
-    this.calls += 1;
-    this.bytes += bytes;
-  }
-
-  override free(bytes: number) {
-    super.free(bytes);
-    this.calls -= 1;
-    this.bytes -= bytes;
-  }
-}
 
 /** Makes `count` calls every `stepMs`, as the requests of a server do. */
 async function offer<T>(steps: number, stepMs: number, count: number, call: (id: number) => T) {
@@ -100,12 +79,12 @@ describe('a server', () => {
     expect(secondHalf.filter((each) => each === 'applied').length).toBeGreaterThan(75);
   });
 
-  it('says so if a write gives way long before its signal fires', async () => {
+  it('says so if a write to a busy key gives way long before its signal fires', async () => {
     const { kv } = connect(slow(50), { maxRunningCalls: 8, sessionWindow: 4 });
-    const put = (id: number, ms: number) => kv.put(`k${id}`, '', { signal: timeoutSignal(ms) });
-    await offer(100, 50, 8, (id) => kindOf(put(id, 1_000)));
-    const generous = await offer(20, 50, 8, (id) =>
-      put(id, 30_000).then(
+    const put = (ms: number) => kv.put('hot', '', { signal: timeoutSignal(ms) });
+    await offer(100, 50, 8, () => kindOf(put(1_000)));
+    const generous = await offer(20, 50, 8, () =>
+      put(30_000).then(
         () => null,
         (error) => error,
       ),
@@ -220,20 +199,6 @@ describe('a server', () => {
     ]);
   });
 
-  it('sends no read too late if an overload begins abruptly', async () => {
-    let sent = 0;
-    const reads: Network = (serve, params) => {
-      sent += 1;
-      return slow(200)(serve, params);
-    };
-    const { kv } = connect(slow(200), { maxRunningCalls: 50 }, reads);
-    const gets = await offer(60, 33, 20, (id) => kindOf(kv.get(`k${id}`, { deadlineMs: 320 })));
-
-    const kinds = await settle(gets);
-    expect(kinds).toContain('OVERLOADED');
-    expect(kinds.filter((each) => each === 'ok')).toHaveLength(sent);
-  });
-
   it('keeps its throughput if giving way empties the backlog again and again', async () => {
     const { kv } = await connectForOutage(400, { maxRunningCalls: 50 });
     const gets = await offer(200, 100, 20, (id) => kindOf(kv.get(`k${id}`, { deadlineMs: 520 })));
@@ -288,209 +253,6 @@ describe('a program on a small heap', () => {
     expect((await settle([kv.get('count/0')]))[0]?.kv?.value).toBe('50');
   });
 
-  it('has reads refused before they could fill the heap', async () => {
-    let made = 0;
-    const callMemory = new CallMemory(() => 0, {
-      measureUsed: () => made / 8_000,
-      measureLive: () => 0,
-    });
-    const { kv } = connect(slow(1), { runtime: { ...REAL_RUNTIME, callMemory } }, silent);
-    const gets = times(8_000, (id) => {
-      made += 1;
-      return kindOf(kv.get(`k${id}`));
-    });
-
-    const kinds = await settle(gets);
-    expect([kinds[4_700], kinds[4_900]]).toEqual(['NO_QUORUM', 'OVERLOADED']);
-  });
-
-  describe('whose heap is about to run out', () => {
-    const GUARDED = { shouldRefuse: () => true, warn: () => expect.unreachable() };
-    const UNGUARDED = { shouldRefuse: () => false, warn: ignore };
-
-    /** The heap is half full with few calls, and has the given shares with 4,000 or more. */
-    function exhaustedHeap(limitBytes = 0, policy: HeapPolicy = GUARDED) {
-      const heap = { liveShare: 0.76, usedShare: 0.8 };
-      const callMemory = new ObservedMemory(
-        () => limitBytes,
-        {
-          measureUsed: () => (callMemory.calls < 4_000 ? 0.5 : heap.usedShare),
-          measureLive: () => (callMemory.calls < 4_000 ? 0.5 : heap.liveShare),
-        },
-        policy,
-      );
-      return { heap, options: { runtime: { ...REAL_RUNTIME, callMemory } } };
-    }
-
-    /** A heap of 256 MiB that holds a cache, and `keptBytes` for each call besides its own. */
-    function heapWithCache(cacheShare: number, keptBytes: number, policy: HeapPolicy = UNGUARDED) {
-      const shareOf = (bytes: number) => bytes / 2 ** 28;
-      const measure = () => cacheShare + shareOf(callMemory.bytes + callMemory.calls * keptBytes);
-      const callMemory = new ObservedMemory(
-        () => 2 ** 26,
-        { measureUsed: measure, measureLive: measure },
-        policy,
-      );
-      return { runtime: { ...REAL_RUNTIME, callMemory } };
-    }
-    type Client = ReturnType<typeof connect>['kv'];
-    const gets = (kv: Client, count: number) => times(count, (id) => kindOf(kv.get(`k${id}`)));
-    const puts = (kv: Client, count: number) =>
-      times(count, (id) => kindOf(kv.put(`k${id}`, '#0')));
-    const countOk = async (calls: Promise<string>[]) =>
-      (await settle(calls)).filter((kind) => kind === 'ok').length;
-
-    const VALUE = `#0${' '.repeat(12_000)}`;
-    const putsAndGets = (kv: Client) =>
-      times(8_000, (id) => (id % 2 === 0 ? kv.put(`k${id}`, VALUE) : kv.get(`k${id}`)));
-
-    it('completes reads behind large writes if a cache fills most of the heap', async () => {
-      const { kv } = connect(slow(1), heapWithCache(0.55, 0), slow(1));
-      const writes = times(4_000, (id) => kindOf(kv.put(`k${id}`, VALUE)));
-
-      expect(await countOk([...writes, ...gets(kv, 1_500)])).toBe(5_500);
-    });
-
-    it('completes reads among large writes if a cache fills most of the heap', async () => {
-      const { kv } = connect(slow(1), heapWithCache(0.55, 0), slow(1));
-
-      expect(await countOk(putsAndGets(kv).map(kindOf))).toBe(8_000);
-    });
-
-    it('completes a few updates among writes that each keep more than they count as', async () => {
-      const { kv } = connect(slow(1), heapWithCache(0.45, 8_000), slow(1));
-      const calls = times(5_400, (id) =>
-        id % 5 === 0 ? kv.update('count', increment) : kv.put(`k${id}`, VALUE),
-      );
-
-      expect(await countOk(calls.map(kindOf))).toBe(5_400);
-    });
-
-    it('completes its bursts with one warning unless it has turned the guard on', async () => {
-      const warn = vi.fn();
-      const options = heapWithCache(0.3, 16_000, { shouldRefuse: () => false, warn });
-      const { kv } = connect(slow(1), options, slow(1));
-
-      expect(await countOk(putsAndGets(kv).map(kindOf))).toBe(8_000);
-      expect(await countOk(putsAndGets(kv).map(kindOf))).toBe(8_000);
-      expect(warn).toHaveBeenCalledOnce();
-    });
-
-    it('learns the cause of a refusal if it keeps a document for each call', async () => {
-      const { kv } = connect(slow(1), heapWithCache(0.3, 16_000, GUARDED), slow(1));
-      const errors = await settle(putsAndGets(kv).map((call) => call.then(ignore, String)));
-
-      expect(errors[4_352]).toBeUndefined();
-      expect(errors.at(-1)).toContain('The heap of this program is nearly full');
-    });
-
-    it('has one allowance for its writes, reads and updates together', async () => {
-      const { kv } = connect(slow(1), exhaustedHeap().options, slow(1));
-      const accepted = [...puts(kv, 2_000), ...gets(kv, 2_352)];
-      const refused = [...gets(kv, 10), ...puts(kv, 10), kindOf(kv.update('count', increment))];
-
-      expect(await countOk(accepted)).toBe(4_352);
-      expect(new Set(await settle(refused))).toEqual(new Set(['OVERLOADED']));
-      expect(await countOk(gets(kv, 1_000))).toBe(1_000);
-    });
-
-    it('keeps both allowances for writes without the guard', async () => {
-      const { kv } = connect(slow(1), exhaustedHeap(0, UNGUARDED).options, slow(1));
-      const updates = times(100, () => kindOf(kv.update('count', increment)));
-      const writes = times(8_000, (id) => kindOf(kv.put(`k${id % 4_000}`, '#0')));
-
-      expect(await countOk([...updates, ...writes])).toBe(8_100);
-    });
-
-    it('has one allowance for writes with the guard', async () => {
-      const { kv } = connect(slow(1), exhaustedHeap().options, slow(1));
-      const writes = times(8_000, (id) => kindOf(kv.put(`k${id % 4_000}`, '#0')));
-
-      expect(await countOk(writes)).toBe(4_352);
-    });
-
-    it('keeps its allowances if only the step of a lock has found no room', () => {
-      const { runtime } = exhaustedHeap().options;
-      const reads = new Allowance(runtime, 'read');
-      times(5_000, (id) => {
-        if (id < 2_000) reads.admits(1);
-        reads.take(1);
-      });
-
-      reads.admits(1, true);
-      expect(runtime.callMemory.isShortOfHeap()).toBe(false);
-
-      reads.admits(1, false);
-      expect(runtime.callMemory.isShortOfHeap()).toBe(true);
-    });
-
-    it('is warned although its memory for calls has room, and has nothing refused', async () => {
-      const warn = vi.fn();
-      const { options } = exhaustedHeap(2 ** 30, { shouldRefuse: () => false, warn });
-      const { kv } = connect(slow(1), options, slow(1));
-
-      expect(await countOk(gets(kv, 4_400))).toBe(4_400);
-      expect(warn).toHaveBeenCalledOnce();
-    });
-
-    it('has calls refused by the guard although its memory for calls has room', async () => {
-      const { kv } = connect(slow(1), exhaustedHeap(2 ** 30).options, slow(1));
-
-      expect(await countOk(gets(kv, 4_400))).toBe(4_352);
-    });
-
-    it('has no write refused that can begin at once, unless a call has been refused', async () => {
-      const { kv } = connect(slow(1), exhaustedHeap().options, slow(1));
-
-      expect(await countOk([...gets(kv, 4_000), ...puts(kv, 1_000)])).toBe(5_000);
-    });
-
-    it('is then held to 60 % of its heap, until few of its calls are left', async () => {
-      const { heap, options } = exhaustedHeap();
-      const { kv } = connect(slow(1), options, slow(1));
-      const others = [...puts(kv, 2_000), ...gets(kv, 2_353)];
-      heap.liveShare = 0.5;
-      const probes = [0.61, 0.59, 0.61].map((share) => {
-        heap.usedShare = share;
-        return kindOf(kv.get('k'));
-      });
-      await settle(others);
-      expect(await settle(probes)).toEqual(['OVERLOADED', 'ok', 'OVERLOADED']);
-
-      heap.liveShare = 0.74;
-      expect(await countOk([...puts(kv, 2_000), ...gets(kv, 2_400)])).toBe(4_400);
-    });
-
-    it('has calls accepted again as soon as others have ended', async () => {
-      const { kv } = connect(slow(1), exhaustedHeap().options, slow(200));
-      const writes = puts(kv, 2_000);
-      const reads = gets(kv, 2_353);
-      await settle(writes, 100);
-
-      expect(await countOk([...reads, ...gets(kv, 100)])).toBe(2_352 + 100);
-    });
-
-    it('keeps its allowances if it was near the limit with only a few calls', async () => {
-      const { heap, options } = exhaustedHeap();
-      const { kv } = connect(slow(1), options, slow(1));
-      const first = gets(kv, 2_400);
-      heap.liveShare = 0.7;
-
-      expect(await countOk([...first, ...puts(kv, 2_000), ...gets(kv, 100)])).toBe(4_500);
-    });
-
-    it('can still take a lock, and use another client', async () => {
-      const { options } = exhaustedHeap();
-      const { kv } = connect(slow(1), options, slow(1));
-      const { kv: other } = connect(slow(1), options, slow(1));
-      const calls = [...puts(kv, 300), ...gets(kv, 4_100)];
-      const lock = kindOf(kv.tryLock('job').then((held) => held?.release()));
-
-      expect(await countOk([lock, ...puts(other, 256)])).toBe(257);
-      expect(await countOk(calls)).toBe(4_352);
-    });
-  });
-
   it('is served by a healthy cluster while another one is silent', async () => {
     const memory = memoryFor(100);
     const { kv: stuck } = connect(silent, memory);
@@ -541,7 +303,7 @@ describe('the holder of a lock', () => {
     const { kv } = connect(slow(1), { runtime: { ...REAL_RUNTIME, clock: { ...clock, now } } });
     const [lease] = await settle([kv.lease({ ttlMs: 3_000 })], 10);
     const reply = Promise.withResolvers<null[]>();
-    vi.spyOn(kv, 'keepLeasesAlive').mockReturnValue(reply.promise);
+    spyOnInnerCalls('keepLeasesAlive').mockReturnValue(reply.promise);
 
     await vi.advanceTimersByTimeAsync(fromMs);
     busyMs = 4_000;

@@ -8,7 +8,6 @@ import { createSeededRandom, type RandomSource } from '../../../src/base/random.
 import { ClusterClient } from '../../../src/client/cluster-client.ts';
 import type { NodeConnection } from '../../../src/client/connection/connection.ts';
 import { createNodeDialer } from '../../../src/client/connection/dial.ts';
-import { CallMemory } from '../../../src/client/waiting/call-memory.ts';
 import { SimClock } from '../../../src/lab/sim/machine/clock.ts';
 import { SimDisk } from '../../../src/lab/sim/machine/disk.ts';
 import { EventQueue } from '../../../src/lab/sim/machine/event-queue.ts';
@@ -122,7 +121,7 @@ export class World {
       runtime: {
         clock: program.clock,
         random: () => random.next(),
-        callMemory: new CallMemory(),
+        callMemory: { usedBytes: 0, limitBytes: () => Number.POSITIVE_INFINITY },
         warn: () => {},
       },
     });
