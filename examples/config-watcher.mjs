@@ -14,9 +14,10 @@ const onChange = (changes) => {
 const mirror = await client.mirror('config', { onChange });
 apply(mirror.get('config'));
 
-// After a restore, the mirror ends and keeps its old value. This program then fails, so that its
-// supervisor starts it again.
+// After a restore, the mirror ends. This program then fails, so that its supervisor starts it
+// again.
 mirror.signal.addEventListener('abort', () => {
+  console.error(`The mirror has ended: ${mirror.signal.reason.message}`);
   process.exitCode = 1;
   client.close();
 });

@@ -10,7 +10,7 @@ async function reserve(kv, seat, guest) {
 
 test('a seat is sold once, although the leader dies', async (t) => {
   const cluster = await startCluster({ nodes: 3 });
-  t.after(() => cluster.close()); // From Node 24 on: await using cluster = ...
+  t.after(() => cluster.close());
   const kv = await cluster.client({ defaultDeadlineMs: 20_000 });
 
   assert.equal(await reserve(kv, '7A', 'ann'), true);

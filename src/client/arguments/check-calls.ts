@@ -17,12 +17,6 @@ export interface Signature {
   readonly rest?: Check;
 }
 
-/**
- * Options that a call does not obey, by a pattern for their names in lower case without `_`, and
- * what to do instead.
- */
-export type Advice = readonly [names: RegExp, instead: string];
-
 /** Replaces the named methods of `owner`, a prototype or a class, by checked ones. */
 export function checkCalls<T extends object>(
   owner: T,
@@ -110,31 +104,28 @@ export function noCallback(value: unknown): string | null {
   return typeof value === 'function' && Object.keys(value).length === 0 ? NO_CALLBACK : null;
 }
 
+export const object = (what: string): Check => must(what, 'an object', isRecord);
+
 /**
- * An object whose `fields` are checked if they are given. Other fields are tolerated, unless
- * `advice` names them.
+ * An object with no other fields than `fields`, which are checked unless they are `undefined`. The
+ * program itself may also pass the `internal` ones, which no error lists.
  */
 export function record(
   what: string,
   fields: Readonly<Record<string, Check>>,
-  advice: readonly Advice[] = [],
+  internal: readonly string[] = [],
 ): Check {
-  const isObject = must(what, 'an object', isRecord);
-  const known = new Map(Object.keys(fields).map((name) => [name.toLowerCase(), name]));
+  const isObject = object(what);
+  const names = Object.keys(fields).join(', ');
   return (value) => {
     if (!isRecord(value)) return typeof value === 'function' ? NO_CALLBACK : isObject(value);
     for (const name of Object.keys(value)) {
+      const isKnown = Object.hasOwn(fields, name) || internal.includes(name);
+      if (!isKnown) return `${what} cannot have '${name}', only ${names}`;
       if (value[name] === undefined) continue;
-      if (Object.hasOwn(fields, name)) {
-        const problem = fields[name]?.(value[name]) ?? null;
-        if (problem !== null) return problem;
-        continue;
-      }
-      const plain = name.toLowerCase().replaceAll('_', '');
-      const instead = known.has(plain)
-        ? `write ${known.get(plain)}`
-        : advice.find(([names]) => names.test(plain))?.[1];
-      if (instead !== undefined) return `${what} cannot have '${name}': ${instead}`;
+
+      const problem = fields[name]?.(value[name]) ?? null;
+      if (problem !== null) return problem;
     }
 
     return null;

@@ -20,10 +20,16 @@ export function refuseUnknown(what: string, input: unknown, known: readonly stri
   if (!isRecord(input)) {
     throw invalidInput(`${what} must be an object with the fields ${known.join(', ')}`);
   }
-  const [unknown] =
-    Object.entries(input).find(([name, value]) => value !== undefined && !known.includes(name)) ??
-    [];
+  const unknown = Object.keys(input).find((name) => !known.includes(name));
   if (unknown !== undefined) {
     throw invalidInput(`${what} has no field '${unknown}'; its fields are ${known.join(', ')}`);
+  }
+}
+
+/** Throws if a field that limits a write is present but `undefined`, which would lift the limit. */
+export function refuseUndefined(input: object, names: readonly string[]): void {
+  const lost = names.find((name) => name in input && Reflect.get(input, name) === undefined);
+  if (lost !== undefined) {
+    throw invalidInput(`${lost} is undefined: give it a value, or leave the field out`);
   }
 }

@@ -1,5 +1,5 @@
 import { sleep } from '../../base/clock.ts';
-import { errorMessageOf } from '../../base/cluster-error.ts';
+import { ClusterError, errorMessageOf } from '../../base/cluster-error.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';
 import { compareKeys } from '../../store/kv/key-order.ts';
 import { CLIENT_CLOSED, hasReason } from '../call-errors.ts';
@@ -32,7 +32,7 @@ export interface MirrorOptions extends CallOptions {
  * A copy in memory of the keys with a prefix. It reads them at one revision and watches from the
  * next. If the nodes have compacted changes that it has missed, it reads the keys again and reports
  * the differences. It changes by whole revisions, so it always shows a state that the store once
- * had.
+ * had. Once an error has ended it, reading its keys throws a `ClusterError`.
  */
 export class Mirror implements Iterable<KeyValue> {
   readonly #kv: KvClient;
@@ -41,6 +41,7 @@ export class Mirror implements Iterable<KeyValue> {
   readonly #end = new AbortController();
   #keys = new Map<string, KeyValue>();
   #revision = 0;
+  #hasFailed = false;
 
   private constructor(kv: KvClient, prefix: string, options: MirrorOptions) {
     this.#kv = kv;
@@ -67,7 +68,7 @@ export class Mirror implements Iterable<KeyValue> {
 
   /** The number of keys. */
   get size(): number {
-    return this.#keys.size;
+    return this.#readKeys().size;
   }
 
   /**
@@ -83,12 +84,13 @@ export class Mirror implements Iterable<KeyValue> {
    * does not exist.
    */
   get(key: string): KeyValue | null {
-    return this.#keys.get(key) ?? null;
+    return this.#readKeys().get(key) ?? null;
   }
 
   /** Iterates over the keys in the order of their UTF-8 bytes. */
   [Symbol.iterator](): Iterator<KeyValue> {
-    return [...this.#keys.values()].sort((one, other) => compareKeys(one.key, other.key)).values();
+    const kvs = [...this.#readKeys().values()];
+    return kvs.sort((one, other) => compareKeys(one.key, other.key)).values();
   }
 
   /** Stops following the store. The keys stay readable. */
@@ -98,6 +100,16 @@ export class Mirror implements Iterable<KeyValue> {
 
   [Symbol.dispose](): void {
     this.close();
+  }
+
+  #readKeys(): ReadonlyMap<string, KeyValue> {
+    if (!this.#hasFailed) return this.#keys;
+
+    const cause: unknown = this.#end.signal.reason;
+    throw new ClusterError(
+      `The mirror of '${this.#prefix}' has ended, so its keys are out of date. Open another one. The cause was: ${errorMessageOf(cause)}`,
+      { cause },
+    );
   }
 
   async #load(signal: AbortSignal | undefined): Promise<void> {
@@ -166,7 +178,7 @@ export class Mirror implements Iterable<KeyValue> {
   }
 
   #apply(event: PutOrDeleteEvent): PutOrDeleteEvent {
-    const previous = this.get(event.key);
+    const previous = this.#keys.get(event.key) ?? null;
     if (event.type === 'put') this.#keys.set(event.key, event.kv);
     else this.#keys.delete(event.key);
     return { ...event, previous };
@@ -201,21 +213,11 @@ export class Mirror implements Iterable<KeyValue> {
     if (!this.#end.signal.aborted) runCallback(callback, (error) => this.#fail(error));
   }
 
-  /**
-   * No call of the program can throw the error, and a mirror that stops in silence would serve old
-   * data for ever.
-   */
+  /** Closing the client is like closing the mirror: the program knows that its keys get old. */
   #fail(error: unknown): void {
     if (this.#end.signal.aborted) return;
+    this.#hasFailed = !hasReason(error, CLIENT_CLOSED);
     this.#end.abort(error);
-    if (hasReason(error, CLIENT_CLOSED)) return;
-    this.#kv.runtime.warn(
-      `raftkv-tui: the mirror of '${this.#prefix}' has ended: ${errorMessageOf(error)}`,
-      {
-        code: 'RAFTKV_MIRROR_ENDED',
-        detail: 'Its keys do not change any more. Its signal has the error as its reason.',
-      },
-    );
   }
 }
 

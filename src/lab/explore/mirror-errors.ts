@@ -1,6 +1,6 @@
 /**
- * A mirror ends when its callback throws, and reports that only through its signal. So a program
- * that never uses it has a bug.
+ * A mirror ends when its callback throws, and reports that only through its signal and its reads. So
+ * a program that uses neither has a bug.
  */
 import { CLIENT_CLOSED, hasReason } from '../../client/call-errors.ts';
 import type { Mirror } from '../../client/recipes/mirror.ts';
@@ -17,9 +17,9 @@ export const MIRROR_ADVICE =
 export function onMirrorError(mirror: Mirror, onError: (error: MirrorError) => void): void {
   const { close, signal } = mirror;
   let isClosed = false;
-  let isSignalUsed = false;
+  let isNoticed = false;
   const takeSignal = (): AbortSignal => {
-    isSignalUsed = true;
+    isNoticed = true;
     return signal;
   };
 
@@ -33,9 +33,18 @@ export function onMirrorError(mirror: Mirror, onError: (error: MirrorError) => v
     close: { value: noteClose, configurable: true, writable: true },
   });
 
+  // A read of an ended mirror throws, which fails the run unless the program catches it.
+  for (const name of ['get', 'size', Symbol.iterator]) {
+    const noteRead = (): unknown => {
+      isNoticed ||= signal.aborted;
+      return Reflect.get(Object.getPrototypeOf(mirror), name, mirror);
+    };
+    Object.defineProperty(mirror, name, { get: noteRead, configurable: true });
+  }
+
   signal.addEventListener('abort', () => {
     if (!isClosed && !hasReason(signal.reason, CLIENT_CLOSED)) {
-      onError({ error: signal.reason, isHandled: () => isSignalUsed });
+      onError({ error: signal.reason, isHandled: () => isNoticed });
     }
   });
 }

@@ -5,6 +5,8 @@ import { RaftKvClient } from '../../../src/cli/client-library.ts';
 import { CLIENT_SIGNATURES } from '../../../src/client/arguments/signatures.ts';
 import { ClusterClient } from '../../../src/client/cluster-client.ts';
 import { KvClient } from '../../../src/client/kv-client.ts';
+import { silent } from '../../support/many-calls.ts';
+import { connect, settle } from '../../support/one-node-client.ts';
 import { startStore } from '../../support/start-store.ts';
 
 const PUT = { put: 'k', value: 'new' };
@@ -25,7 +27,7 @@ it.each([
   ['cas', ['k', undefined, 'new'], 'a string or a Uint8Array'],
   ['put', ['k', 'new', { fence: { key: 'lock/1', createRevision: 1 } }], "'fence'"],
   ['deleteRange', [{ prefix: 'k' }, { limit: 1 }], "'limit'"],
-  ['lock', ['k', { ttl: 5 }], 'use ttlMs'],
+  ['lock', ['k', { ttl: 5 }], "'ttl'"],
   ['transaction', [{ success: [PUT] }, { lease: 1 }], "'lease'"],
   ['transaction', [[PUT]], 'must be an object'],
   ['transaction', [{ compares: [], success: [PUT] }], "'compares'"],
@@ -42,9 +44,6 @@ it.each([
   ['put', ['k', 'new', 60], 'not a number'],
   ['put', ['k', 'new', () => {}], 'No callback'],
   ['put', ['k', 'new', {}, () => {}], 'No callback'],
-  ['put', ['k', 'new', { timeout: 100 }], 'use deadlineMs'],
-  ['put', ['k', 'new', { deadline_ms: 100 }], 'write deadlineMs'],
-  ['put', ['k', 'new', { prevKv: true }], 'get step'],
   ['put', ['k', 'new', AbortSignal.abort()], '{ signal }'],
   ['put', ['k', 'new', { signal: new AbortController() }], 'controller.signal'],
   ['put', ['k', 'new', { ordered: 'false' }], 'true or false'],
@@ -52,33 +51,23 @@ it.each([
   ['put', ['k', Promise.resolve('new')], 'needs await'],
   ['put', [{ key: 'k', value: 'new' }], 'put(key, value'],
   ['get', ['k', 'other'], 'get(key'],
-  ['get', ['k', { prefix: true }], 'range()'],
-  ['get', ['k', { rev: 1 }], 'use revision'],
   ['get', ['k', { readFrom: 'follower' }], "'leader' or 'any'"],
   ['getBytes', ['k', 1], 'revision?'],
   ['delete', ['k', 'other'], 'deleteRange()'],
-  ['delete', ['k', { prefix: true }], 'deleteRange({ prefix })'],
   ['delete', ['k', { if: true }], 'a condition'],
   ['deleteRange', ['k'], 'deleteRange({ prefix })'],
-  ['deleteRange', [{ start: 'a' }, { end: 'b' }], 'into the range'],
   ['range', ['a', 'z'], 'start?, end?'],
   ['range', [7], 'an object'],
-  ['range', [{ prefix: 'k', consistency: 'stale' }], 'into the options'],
-  ['range', [{ prefix: 'k' }, { limit: 1 }], 'into the query'],
   ['entries', [{ prefix: 'k' }], 'entries(prefix'],
-  ['entries', ['k', { reverse: true }], 'use range()'],
   ['history', ['k', 5], 'limit?'],
-  ['history', ['k', {}, { revision: 1 }], 'the page'],
   ['watch', ['k'], 'watch({ key }'],
   ['watch', [{ key: undefined }], 'undefined'],
   ['watch', [{ key: 'k' }, () => {}], 'for await'],
-  ['watch', [{ key: 'k' }, { fromRevision: 1 }], 'put it into the query'],
-  ['watch', [{ key: 'k' }, { prefix: true }], 'put it into the query'],
   ['transaction', [Promise.resolve({ success: [PUT] })], 'needs await'],
   ['transaction', [{ success: [{ get: undefined }] }], '{ get: key }'],
-  ['transaction', [{ success: [{ range: 'k' }] }], '{ prefix }'],
+  ['transaction', [{ success: [{ range: 'k' }] }], 'prefix, start, end'],
   ['lease', [5_000], 'lease({ ttlMs })'],
-  ['lease', [{ ttl: 5 }], 'use ttlMs'],
+  ['lease', [{ ttl: 5 }], "'ttl'"],
   ['grantLease', [{ ttlMs: 5_000 }], 'grantLease(ttlMs)'],
   ['revokeLease', [{ id: 1 }], 'lease.id'],
   ['keepLeasesAlive', [1], 'an array'],
@@ -87,8 +76,6 @@ it.each([
   ['lock', ['k', {}, async () => {}], 'lock.release()'],
   ['lock', ['k', 5_000], 'ttlMs?'],
   ['lock', [['a', 'b']], 'not an Array'],
-  ['lock', ['k', { ifAvailable: true }], 'tryLock()'],
-  ['lock', ['k', { mode: 'shared' }], "'exclusive'"],
   ['tryLock', [{ name: 'k' }], 'tryLock(name'],
   ['election', ['k', 'value'], 'campaign(value'],
   ['subscribe', ['n1', ['raft'], () => {}], 'onEvent'],
@@ -102,17 +89,39 @@ it.each([
   ['deleteRange', [{ start: 'a', end: undefined }], 'end is undefined'],
   ['deleteRange', [{}], 'selects no keys'],
   ['range', [{ start: 'a', end: '\0' }], 'omit end'],
-  ['range', [{ prefix: 'k', sortOrder: 'DESCEND' }], 'reverse: true'],
-  ['watch', [{ prefix: 'k', startRevision: 1 }], 'use fromRevision'],
   ['watch', [{ key: 'k', prefix: true }], 'prefix must be a string'],
-  ['watch', [{ prefix: 'k' }, { filters: ['NOPUT'] }], 'by their type'],
-  ['lease', [{ ttlMs: 5_000, autoKeepAlive: false }], 'not renewed'],
   ['grantLease', [10], 'in milliseconds'],
   ['put', ['k', 'new', { deadlineMs: 1_800_000_000_000 }], 'a duration'],
   ['put', ['k', 'new', { lease: null }], 'leave it out'],
   ['update', ['k', String, { lease: null }], 'leave it out'],
-  ['update', ['k', String, { ttlMs: 5_000 }], 'pass it as { lease }'],
   ['put', ['k', { name: 'ann' }], 'JSON.stringify()'],
+  [
+    'put',
+    ['k', 'new', { overwrite: false }],
+    "'overwrite', only ordered, lease, deadlineMs, signal",
+  ],
+  ['put', ['k', 'new', { if: undefined }], "'if'"],
+  ['get', ['k', { rev: 1 }], 'revision, deadlineMs'],
+  ['range', [{ prefix: 'k', sortOrder: 'DESCEND' }], 'limit, reverse'],
+  ['range', [{ prefix: 'k' }, { limit: 1 }], "'limit'"],
+  ['history', ['k', { max: 1 }], 'only limit, before'],
+  ['watch', [{ prefix: 'k', startRevision: 1 }], 'fromRevision'],
+  ['watch', [{ prefix: 'k' }, { filters: [] }], "'filters'"],
+  ['update', ['k', String, { ttlMs: 5_000 }], 'only lease'],
+  ['mirror', ['k', { onError: String }], 'only onChange, onTrouble'],
+  ['lock', ['k', { isBackground: true }], 'only ttlMs, owner'],
+  ['delete', ['k', { ifModRevision: 7 }], 'only ordered, if'],
+  ['delete', ['k', { if: undefined }], 'if is undefined'],
+  ['transaction', [{ compare: undefined, success: [PUT] }], 'compare is undefined'],
+  ['transaction', [{ success: [{ ...PUT, if: undefined }] }], "'if'"],
+  ['transaction', [{ success: [{ delete: { start: 'a', end: undefined } }] }], 'end is undefined'],
+  [
+    'transaction',
+    [{ failure: [{ delete: { start: undefined, end: 'z' } }] }],
+    'start is undefined',
+  ],
+  ['transaction', [{ success: [{ delete: { start: 'a', to: undefined } }] }], "'to'"],
+  ['deleteRange', [{ prefix: undefined, start: 'a', end: 'z' }], 'prefix is undefined'],
   ['close', [() => {}], 'No callback'],
 ] as const)('refuses %s %j', async (method, args, cause) => {
   const kv = (await startStore()).connect();
@@ -169,12 +178,12 @@ it.each([
   [{ endpoints: 'ws://127.0.0.1:1', token: 't' }, 'an array'],
   [{ endpoints: ['ws://127.0.0.1:1'] }, 'token must be a string'],
   [{ endpoints: ['ws://127.0.0.1:1'], token: Buffer.from('t') }, "'utf8'"],
-  [{ endpoints: ['ws://127.0.0.1:1'], token: 't', keyPrefix: 'app:' }, 'before each key'],
+  [{ endpoints: ['ws://127.0.0.1:1'], token: 't', keyPrefix: 'app:' }, "'keyPrefix'"],
 ])('refuses a client of %j', (options, cause) => {
   expect(() => Reflect.construct(RaftKvClient, [options])).toThrow(cause);
 });
 
-it.each([['prod'], [{ name: 'prod' }], [{ url: 'ws://127.0.0.1:1' }]])(
+it.each([['prod'], [{ clustr: 'test' }], [{ url: 'ws://127.0.0.1:1' }]])(
   'does not take the default cluster for %j',
   async (options) => {
     await expect(Reflect.apply(RaftKvClient.local, RaftKvClient, [options])).rejects.toThrow(
@@ -183,16 +192,57 @@ it.each([['prod'], [{ name: 'prod' }], [{ url: 'ws://127.0.0.1:1' }]])(
   },
 );
 
-it('keeps calls working that have more arguments or options than they need', async () => {
+it('tolerates the arguments of callbacks, listeners and test hooks', async (context) => {
   const kv = (await startStore()).connect();
-  const shared = { deadlineMs: 10_000, consistency: 'linearizable', traceId: 'abc' } as const;
-  await kv.put('k', 'v', shared);
+  await kv.put('k', 'v');
   expect(
     await Promise.all(Reflect.apply(Array.prototype.map, ['k', 'none'], [kv.get, kv])),
   ).toMatchObject([{ kv: { value: 'v' } }, { kv: null }]);
-  const lock = await Reflect.apply(kv.lock, kv, [42, { mode: 'exclusive' }, undefined]);
+  const lock = await Reflect.apply(kv.lock, kv, [42, {}, undefined]);
   expect(lock.key).toMatch(/^42\//);
   await lock.release('SIGTERM', 15);
+
+  const hookArgument = { name: 'a test', timeout: 5 };
+  const lease = await kv.lease({ ttlMs: 60_000 });
+  await Reflect.apply(lease.revoke, lease, [hookArgument]);
+  await kv.lock('held');
+  await Reflect.apply(kv.end, kv, [{ ...context, ...hookArgument }]);
+});
+
+it('takes undefined for a lease and the bounds of a read, and null for an open end', async () => {
+  const kv = (await startStore()).connect();
+  for (const key of ['a', 'b', 'c']) {
+    await Reflect.apply(kv.put, kv, [key, '', { lease: undefined }]);
+  }
+  const query = { start: undefined, end: undefined };
+
+  expect(await Reflect.apply(kv.range, kv, [query])).toMatchObject({ count: 3 });
+  expect(await Reflect.apply(kv.transaction, kv, [{ success: [{ range: query }] }])).toMatchObject({
+    results: [{ count: 3 }],
+  });
+  expect(await kv.deleteRange({ start: 'b', end: null })).toMatchObject({ deleted: 2 });
+});
+
+it('lists no option that a call does not have', async () => {
+  const election = (await startStore()).connect().election('e');
+  const options = { endpoints: ['ws://127.0.0.1:1'], token: 't', timeout: 5 };
+
+  await expect(
+    Reflect.apply(election.lead, election, ['me', String, { deadlineMs: 5 }]),
+  ).rejects.toThrow('only ttlMs, signal.');
+  expect(() => Reflect.construct(RaftKvClient, [options])).toThrow(/only (?!.*runtime)/);
+});
+
+it('refuses an unknown option of retry(), and leaves the outcome unknown', async () => {
+  const { kv } = connect(silent);
+  const [error] = await settle([kv.put('k', '').catch((failure) => failure)]);
+
+  expect(
+    (await settle([error.retry({ timeout: 5 }).catch((failure: unknown) => failure)]))[0],
+  ).toMatchObject({
+    outcome: 'unknown',
+    cause: { kind: 'INVALID_PARAMS', message: expect.stringContaining('deadlineMs, signal') },
+  });
 });
 
 it.each([
@@ -212,9 +262,8 @@ it.each([
 it('obeys all relations of a condition, the key that it names, and the lease of a swap', async () => {
   const kv = (await startStore()).connect();
   const holds = [];
-  const tolerated = { deadlineMs: Number.POSITIVE_INFINITY, traceId: 'abc', ttlMs: undefined };
   for (let version = 1; version <= 3; version += 1) {
-    await kv.put('k', '', tolerated);
+    await kv.put('k', '');
     holds.push(
       (await kv.transaction({ compare: [{ key: 'k', version: { above: 1, below: 3 } }] }))
         .succeeded,

@@ -6,10 +6,12 @@ import { createSeededRandom } from '../../../src/base/random.ts';
 import type { ClusterClient } from '../../../src/client/cluster-client.ts';
 import { dialNode } from '../../../src/client/connection/dial.ts';
 import { LeaseLostError } from '../../../src/client/kept-leases.ts';
+import { KvClient } from '../../../src/client/kv-client.ts';
 import { REAL_RUNTIME } from '../../../src/client/runtime.ts';
 import { ClientMachine } from '../../../src/lab/sim/clients/client-machine.ts';
 import type { FakeService } from '../../support/fake-service.ts';
 import { inCluster } from '../../support/in-cluster.ts';
+import { spyOnInnerCalls } from '../../support/inner-calls.ts';
 import { startStore } from '../../support/start-store.ts';
 import { VirtualClients } from '../../support/virtual-clients.ts';
 
@@ -49,8 +51,8 @@ describe('a lock', () => {
 
   it('fails after one write if the store does not show the lease of its claim', async () => {
     const client = (await startStore()).connect();
-    const transaction = client.transaction.bind(client);
-    const write = vi.spyOn(client, 'transaction').mockImplementation(async (...args) => {
+    const transaction = KvClient.prototype.transaction.bind(client);
+    const write = spyOnInnerCalls('transaction').mockImplementation(async (...args) => {
       const result = JSON.stringify(await transaction(...args));
       return JSON.parse(result, (name, value) => (name === 'lease' ? undefined : value));
     });
@@ -203,7 +205,7 @@ describe('a lock among other keys and faults', () => {
     'waits through a failed read, with a deadline of %d ms',
     async (deadlineMs) => {
       const kv = (await startStore()).connect();
-      vi.spyOn(kv, 'range').mockRejectedValueOnce(new RpcError('NO_QUORUM'));
+      spyOnInnerCalls('range').mockRejectedValueOnce(new RpcError('NO_QUORUM'));
       expect(
         (await kv.lock('report', { deadlineMs, ttlMs: LIMITS.maxLeaseTtlMs })).signal.aborted,
       ).toBe(false);
@@ -258,7 +260,7 @@ describe('an election', () => {
       .observe({ maxOutageMs: 400, onTrouble, signal: AbortSignal.timeout(10_000) });
     await observer.next();
     await kv.election('scheduler').campaign('a');
-    vi.spyOn(kv, 'range').mockRejectedValue(new RpcError('NO_QUORUM'));
+    spyOnInnerCalls('range').mockRejectedValue(new RpcError('NO_QUORUM'));
     await expect(observer.next()).rejects.toMatchObject({ kind: 'NO_QUORUM' });
     expect(onTrouble).toHaveBeenCalled();
   });
@@ -352,7 +354,7 @@ it('grants no lock on a response that has waited in a paused process for longer 
 it('tells a holder that its claim was deleted while its watch was broken', () =>
   VirtualClients.run(async (kv, world) => {
     const broken = Promise.withResolvers<never>();
-    vi.spyOn(kv, 'watch').mockReturnValueOnce({
+    spyOnInnerCalls('watch').mockReturnValueOnce({
       [Symbol.asyncIterator]: () => ({ next: () => broken.promise }),
     } as never);
     const lock = await kv.lock('report');

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
-import { expect, it, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import { RpcError } from '../../../src/base/errors.ts';
+import { spyOnInnerCalls } from '../../support/inner-calls.ts';
 import { startStore } from '../../support/start-store.ts';
 import { VirtualClients } from '../../support/virtual-clients.ts';
 
@@ -27,7 +28,7 @@ it('reports the differences after a compaction', async () => {
   const kv = (await startStore()).connect();
   for (const key of ['a/kept', 'a/changed', 'a/deleted']) await kv.put(key, 'old');
   const compacted = Promise.withResolvers<never>();
-  vi.spyOn(kv, 'watch').mockReturnValueOnce({
+  spyOnInnerCalls('watch').mockReturnValueOnce({
     [Symbol.asyncIterator]: () => ({ next: () => compacted.promise }),
   });
 
@@ -46,19 +47,44 @@ it('reports the differences after a compaction', async () => {
     .toEqual(['a/changed', 'a/kept', 'a/later']);
 });
 
-it('ends with a warning when its callback throws, and without one when its client is closed', async () => {
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+it('cannot be read once an error has ended it, even if it is closed afterwards', async () => {
   const kv = (await startStore()).connect();
-  const broken = await kv.mirror('', { onChange: () => expect.fail('a bug') });
-  const other = await kv.mirror('');
-  await Promise.all([once(broken.signal, 'abort'), kv.put('a', '')]);
-  kv.close();
-  await once(other.signal, 'abort');
-  expect(warn.mock.calls).toMatchObject([
-    [expect.stringContaining('a bug'), { code: 'RAFTKV_MIRROR_ENDED' }],
-  ]);
-  warn.mockRestore();
+  const mirror = await kv.mirror('', { onChange: () => expect.fail('a bug') });
+  await Promise.all([once(mirror.signal, 'abort'), kv.put('a', '')]);
+  mirror.close();
+
+  for (const read of [() => mirror.get('a'), () => mirror.size, () => [...mirror]]) {
+    expect(read).toThrow(
+      expect.objectContaining({
+        message: expect.stringMatching(/Open another one.*a bug/),
+        cause: mirror.signal.reason,
+      }),
+    );
+  }
 });
+
+it.each(['mirror', 'client'] as const)('can be read after its %s is closed', async (closed) => {
+  const client = (await startStore()).connect();
+  await client.put('a', 'kept');
+  const mirror = await client.mirror('');
+  const ended = once(mirror.signal, 'abort');
+  ({ client, mirror })[closed].close();
+  await ended;
+
+  expect(mirror.get('a')?.value).toBe('kept');
+});
+
+it('can be read during an outage', () =>
+  VirtualClients.run(async (kv, world) => {
+    await kv.put('a', 'kept');
+    const troubles: Error[] = [];
+    using mirror = await kv.mirror('', { onTrouble: (error) => troubles.push(error) });
+    world.cut();
+    await world.sleep(40_000);
+
+    expect(troubles).not.toEqual([]);
+    expect(mirror.get('a')?.value).toBe('kept');
+  }));
 
 it.each(['onChange', 'onTrouble'])('ends when an async %s rejects', (name) =>
   VirtualClients.run(async (kv, world) => {

@@ -212,6 +212,20 @@ describe('a mirror whose callback throws', () => {
     });
     expect(await replay(test(fail, (_, client) => client.close()))).toMatchObject({ runs: 1 });
   });
+
+  it('is left to a program that catches the error of a read', async () => {
+    const errors: unknown[] = [];
+    const read = (mirror: Mirror): void => {
+      try {
+        mirror.get('a');
+      } catch (error) {
+        errors.push(error);
+      }
+    };
+
+    await replay(test(fail, (mirror) => setTimeout(read, 500, mirror)));
+    expect(errors).toHaveLength(1);
+  });
 });
 
 describe('a place', () => {

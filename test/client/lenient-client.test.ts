@@ -1,13 +1,13 @@
 /** What a client makes of nodes of a later release, and of its own caller's change of mind. */
 import { describe, expect, it } from 'vitest';
-import { asNodeId } from '../../../src/base/brand.ts';
-import { RpcError } from '../../../src/base/errors.ts';
-import { ClusterClient } from '../../../src/client/cluster-client.ts';
-import { EventFormatter } from '../../../src/ops/cluster/watch/event-formatter.ts';
-import type { RaftEvent } from '../../../src/store/raft/messages.ts';
-import { parseNotificationParams, parseRpcResult } from '../../../src/store/wire/check.ts';
-import { fakeCluster } from '../../ops/cluster/fake-nodes.ts';
-import { fakeStatus } from '../../support/fake-status.ts';
+import { asNodeId } from '../../src/base/brand.ts';
+import { RpcError } from '../../src/base/errors.ts';
+import { ClusterClient } from '../../src/client/cluster-client.ts';
+import { EventFormatter } from '../../src/ops/cluster/watch/event-formatter.ts';
+import type { RaftEvent } from '../../src/store/raft/messages.ts';
+import { parseNotificationParams, parseRpcResult } from '../../src/store/wire/check.ts';
+import { fakeCluster } from '../ops/cluster/fake-nodes.ts';
+import { fakeStatus } from '../support/fake-status.ts';
 
 const status = (changes: object): unknown =>
   JSON.parse(JSON.stringify({ ...fakeStatus(asNodeId('n1')), ...changes }));
