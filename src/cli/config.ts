@@ -24,7 +24,7 @@ import {
   userConfigDir,
   userSettingsPath,
 } from '../ops/terminal/settings-file.ts';
-import { findSettingWarning } from './config-warnings.ts';
+import { findSettingWarning, refuseMistakenSetting } from './config-warnings.ts';
 
 type Name = keyof typeof USER_SETTING_SCHEMAS;
 type Environment = CliCommandInvocation['io']['env'];
@@ -241,6 +241,7 @@ async function set(
     throw new UsageError(`${name} cannot be "${value}"`, { next: 'true or false' });
   }
 
+  await refuseMistakenSetting(invocation, name, value, String(before[name] ?? ''));
   try {
     write(invocation.io.env, name, wantsSwitch ? value === 'true' : value);
   } catch (error) {
@@ -250,7 +251,7 @@ async function set(
     throw new UsageError(`${name} cannot be "${value}"`, { next: near ?? schema.summary });
   }
 
-  const warning = await findSettingWarning(invocation, name, value, String(before[name] ?? ''));
+  const warning = await findSettingWarning(invocation, name, value);
   return warning === null ? [] : [`warning: ${warning}`];
 }
 

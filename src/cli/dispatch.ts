@@ -22,7 +22,12 @@ import type { CliCommandInvocation, CliIo, GlobalCliOptions } from '../ops/termi
 import { repeatLine } from '../ops/terminal/repeat-line.ts';
 import { readUserSettings } from '../ops/terminal/settings-file.ts';
 import { wrongCountError } from './argv-mistake.ts';
-import { GLOBAL_FLAGS, printableValueOf, typedClusterFlags } from './global-flags.ts';
+import {
+  assertSelectionNotEmpty,
+  GLOBAL_FLAGS,
+  printableValueOf,
+  typedClusterFlags,
+} from './global-flags.ts';
 import { LOADERS } from './loaders.ts';
 
 export interface ParsedArgv {
@@ -37,6 +42,7 @@ export async function dispatch(
   io: CliIo,
   { spec, word, positional, given }: ParsedArgv,
 ): Promise<number> {
+  assertSelectionNotEmpty(given, spec.flags);
   const globals = globalsOf(given, io, spec, positional);
   const isRemote = given.some(({ key }) => key === spec.remoteFlag);
   assertSupportsCluster(isRemote ? { ...spec, cluster: 'any' } : spec, globals);
@@ -146,16 +152,12 @@ async function clusterOnDisk(
 
 function globalsOf(
   given: readonly GivenFlag[],
-  { env, err }: CliIo,
+  { env }: CliIo,
   spec: CommandSpec,
   positional: readonly string[],
 ): GlobalCliOptions {
   const flags = parseFlags(GLOBAL_FLAGS, given);
   const settings = readUserSettings(env);
-  if (settings.warning !== undefined && spec.cluster !== 'none') {
-    err.write(`warning: ${escapeForTerminal(settings.warning)}\n`);
-  }
-
   const home = flags.home ?? env['RAFTKV_HOME'] ?? null;
   const json = flags.json || flags.writeOut === 'json';
   const login = {
@@ -235,7 +237,7 @@ function assertSupportsCluster(spec: CommandSpec, globals: GlobalCliOptions): vo
   }
   if (unclear != null && spec.cluster !== 'none') {
     throw new UsageError(unclear, {
-      next: 'correct the line, or give both --home DIR and --cluster NAME',
+      next: 'correct the file, or give both --home DIR and --cluster NAME',
     });
   }
 }

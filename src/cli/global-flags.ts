@@ -1,6 +1,7 @@
 /** The flags that are valid before and after every command. */
 import { resolve } from 'node:path';
 import type { TypedFlags } from '../base/text/advised-line.ts';
+import { UsageError } from '../base/usage-error.ts';
 import { OUTPUT_FORMATS } from '../ops/commands/command.ts';
 import { type Flags, flag, type GivenFlag, listFlags } from '../ops/commands/flag.ts';
 
@@ -68,6 +69,20 @@ export function typedClusterFlags(given: readonly GivenFlag[], own: Flags = {}):
     },
   );
   return Object.fromEntries(entries);
+}
+
+/** An empty variable in a script must not select the default cluster. */
+export function assertSelectionNotEmpty(given: readonly GivenFlag[], own: Flags = {}): void {
+  const empty = SELECTING_FLAGS.find(
+    ({ key, kind }) =>
+      kind !== null &&
+      !(key in own) &&
+      given.some((each) => each.key === key && /^[\s,]*$/.test(each.text)),
+  );
+  if (empty === undefined) return;
+  throw new UsageError(`--${empty.name} is empty`, {
+    next: 'give it a value, or leave the flag out',
+  });
 }
 
 /** The password of `--user NAME:PASSWORD` is never printed. */

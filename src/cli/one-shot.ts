@@ -15,6 +15,7 @@ import {
   type CommandSpec,
   effectOf,
 } from '../ops/commands/command.ts';
+import type { Consent } from '../ops/commands/consent.ts';
 import { commandResultFromError } from '../ops/commands/failure.ts';
 import { refreshFor } from '../ops/commands/fresh-status.ts';
 import { withFullWidthAdvice } from '../ops/commands/full-width.ts';
@@ -23,8 +24,8 @@ import { applyOutputFormat } from '../ops/commands/output.ts';
 import { commandLineWordsFromArgv } from '../ops/commands/parse-arguments.ts';
 import { COMMAND_REGISTRY } from '../ops/commands/registry.ts';
 import type { ActionConsequence } from '../ops/explain/consequence.ts';
-import { differenceNotice, withNotice } from '../ops/shell/spellings.ts';
-import { canPromptUser, confirm } from '../ops/terminal/ask.ts';
+import { refuseBareCursor } from '../ops/shell/spellings.ts';
+import { askConsent, canPromptUser, confirm } from '../ops/terminal/ask.ts';
 import { installInterruptHandler } from '../ops/terminal/interrupt.ts';
 import type { CliCommandInvocation, CliIo } from '../ops/terminal/io.ts';
 import { printCommandResult, printPartialResult } from '../ops/terminal/print.ts';
@@ -42,6 +43,7 @@ export async function runOneShot(
   word: string,
 ): Promise<number> {
   const { io, globals } = invocation;
+  refuseBareCursor(commandLineWordsFromArgv([word, ...invocation.args]));
   const complete = await withStandardInput(spec, typed, io);
   const known = spec.withoutCluster?.(complete) ?? null;
   if (known !== null) return printCommandResult(io, globals, known);
@@ -69,6 +71,8 @@ export async function runOneShot(
     if (spec.group === 'keys and values') refuseStopped(driver);
     await refreshFor(spec, args, driver);
     const asks = canPromptUser(io) && !globals.yes;
+    const consent: Consent = (question) =>
+      askConsent(invocation, question, { name: driver.status().name, signal: interrupt.signal });
     const context: CommandContext = {
       driver,
       marked: [],
@@ -88,22 +92,14 @@ export async function runOneShot(
       ...(canPromptUser(io) && {
         confirm: (lines, consequence) => askToConfirm(io, lines, consequence, interrupt.signal),
       }),
-      ...(asks && {
-        confirmUnsaved: (question) => askToConfirm(io, [], question, interrupt.signal),
-      }),
+      consent,
     };
     const prepared = prepareCommand(spec, args, context);
-    const question = asks ? await prepared.question('argv') : null;
-    if (
-      question !== null &&
-      !(await confirm(io, question, driver.status().name, interrupt.signal))
-    ) {
+    const question = await prepared.question(asks ? 'argv' : 'script');
+    if (question !== null && !(await consent(question))) {
       io.err.write('nothing was done\n');
       return 1;
     }
-
-    const warning = asks ? undefined : prepared.consequence?.warning;
-    if (warning !== undefined) io.err.write(`warning: ${escapeForTerminal(warning)}\n`);
 
     const announce = (): void => {
       if (prepared.action !== null && isMembershipChangeAction(prepared.action) && !globals.quiet) {
@@ -113,10 +109,7 @@ export async function runOneShot(
     // Only the leader knows whether the name of a new member was used before.
     const isAdd = prepared.action?.type === 'add-member';
     if (!isAdd) announce();
-    const answer = withNotice(
-      await prepared.run(),
-      differenceNotice(commandLineWordsFromArgv([word, ...invocation.args])),
-    );
+    const answer = await prepared.run();
     if (isAdd && answer.exit === 0) announce();
     const result = await applyOutputFormat(answer, globals.table === true ? 'table' : 'simple');
     const isSignalled = interrupt.signal.aborted && !outputLost.aborted;

@@ -4,8 +4,8 @@
  */
 
 import { Command, CommanderError, Help, Option } from 'commander';
-import { escapeForTerminal } from '../base/safe.ts';
 import { readProgramVersion } from '../base/text/program-version.ts';
+import { quoteForUserShell } from '../base/text/quote.ts';
 import { UsageError } from '../base/usage-error.ts';
 import type { CommandParamSpec, CommandSpec } from '../ops/commands/command.ts';
 import { argvName } from '../ops/commands/command.ts';
@@ -56,8 +56,8 @@ export async function runCli(
     refuseRedisConnection(argv);
     const parsed = parseArgv(argv, io);
     if (parsed === null) return 0;
-    warnOfTakenFlags(parsed, argv, io);
-    warnOfMissingProgram(parsed, argv, io);
+    refuseTakenFlags(parsed, argv);
+    refuseMissingProgram(parsed, argv);
     return await (await import('./dispatch.ts')).dispatch(io, parsed);
   } catch (error) {
     if (error instanceof CommanderError && error.exitCode === 0) return 0;
@@ -98,30 +98,28 @@ function refuseRedisConnection([first = '', ...rest]: readonly string[]): void {
   });
 }
 
-/** `lock NAME make --quiet` is accepted as by etcdctl, but the flag does not reach the program. */
-function warnOfTakenFlags(
-  { spec, word, positional }: ParsedArgv,
-  argv: readonly string[],
-  io: CliIo,
-): void {
+/** In `lock NAME make --quiet`, the flag would not reach the program. */
+function refuseTakenFlags({ spec, word, positional }: ParsedArgv, argv: readonly string[]): void {
   const program =
     positional[spec.params.findIndex(({ name, rest }) => name === 'command' && rest === true)];
   if (program === undefined || argv.includes('--')) return;
-  const taken = argv.slice(argv.lastIndexOf(program)).find((each) => /^--?[a-z]/.test(each));
+  const start = argv.lastIndexOf(program);
+  const taken = argv.slice(start).find((each) => /^--?[a-z]/.test(each));
   if (taken === undefined) return;
-  io.err.write(
-    `${escapeForTerminal(`${taken} is read by ${word}, not by ${program}: put -- before the program`)}\n`,
-  );
+
+  const line = argv.toSpliced(start, 0, '--').map(quoteForUserShell).join(' ');
+  throw new UsageError(`${taken} may be meant for ${word} or for ${program}`, {
+    next: `put the flags of ${word} before the program. If it is for ${program}, write: raftkv-tui ${line}`,
+  });
 }
 
 /**
- * With an empty variable, `lock NAME -- $JOB` and `lock $NAME -- ./job` run nothing, and hold a
- * lock for ever.
+ * With an empty variable, `lock NAME -- $JOB` and `lock $NAME -- ./job` would run nothing, and hold
+ * a lock for ever.
  */
-function warnOfMissingProgram(
+function refuseMissingProgram(
   { spec, word, positional }: ParsedArgv,
   argv: readonly string[],
-  io: CliIo,
 ): void {
   if (!['lock', 'claim'].includes(spec.name) || !argv.includes('--')) return;
   const lacksOnlyProgram = positional.length === spec.params.length - 1;
@@ -129,9 +127,11 @@ function warnOfMissingProgram(
   const needsSeparator = argv.slice(argv.indexOf('--') + 1).some((each) => each.startsWith('-'));
   if (!lacksOnlyProgram || needsSeparator) return;
 
-  const problem = `${word} has no program to run, so it will hold '${positional[0]}' until it is stopped`;
-  io.err.write(
-    `warning: ${escapeForTerminal(problem)}; check for an empty variable, or leave out --\n`,
+  throw new UsageError(
+    `${word} has no program to run, so it would hold '${positional[0]}' until it is stopped`,
+    {
+      next: 'check for an empty variable; to hold it without a program, leave out --',
+    },
   );
 }
 

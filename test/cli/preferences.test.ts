@@ -174,7 +174,7 @@ it.each(['set theme dark', 'set keys.undo Z', 'unset theme'])(
 
 it.each([
   ['config', 1],
-  ['put k v', 0],
+  ['put k v', 2],
   ['learn ls', 0],
 ])('tells the user of %s that a file cannot be read', async (line, exit) => {
   for (const name of ['config', 'lessons']) mkdirSync(file(name));
@@ -184,28 +184,42 @@ it.each([
   });
 });
 
+async function setPreference(line: string) {
+  for (const name of ['default', 'staging']) {
+    mkdirSync(join(folder, 'home', name), { recursive: true });
+  }
+  writeFileSync(file(), '{"read-only": "remote"}');
+  return cli(['config', ...line.split(' ')], {
+    env: { ...env(), RAFTKV_HOME: join(folder, 'home') },
+  });
+}
+
 it.each([
   ['read-only true', /config set read-only remote,default\n$/],
   ['read-only on --cluster staging', /config set read-only remote,staging\n$/],
   ['read-only all', /config set read-only remote,default,staging\n$/],
   ['read-only false', /config unset read-only\n$/],
+  ['home ~/clusters', /config set home '?\/.*clusters/],
+])('refuses config %s, and names the line that was probably meant', async (line, advice) => {
+  expect(await setPreference(line)).toEqual({
+    exit: 2,
+    out: '',
+    err: expect.stringMatching(advice),
+  });
+  expect(readFileSync(file(), 'utf8')).toBe('{"read-only": "remote"}');
+});
+
+it.each([
   ['read-only remote,stagign', /config set read-only remote,staging\n$/],
   ['read-only staging,etcd-b2bd2b84', /^$/],
   ['cluster stagign', /config set cluster staging\n$/],
-  ['home ~/clusters', /config set home '?\/.*clusters/],
   ['home /clusters', /unset RAFTKV_HOME\n$/],
 ])('accepts config %s, and warns if another line was probably meant', async (line, warning) => {
-  for (const name of ['default', 'staging']) {
-    mkdirSync(join(folder, 'home', name), { recursive: true });
-  }
-  writeFileSync(file(), '{"read-only": "remote"}');
-  const run = await cli(['config', ...line.split(' ')], {
-    env: { ...env(), RAFTKV_HOME: join(folder, 'home') },
-  });
+  const run = await setPreference(line);
   expect(run).toEqual({ exit: 0, out: '', err: expect.stringMatching(warning) });
 });
 
-it('warns of a file in which read-only is a switch', async () => {
-  writeFileSync(file(), '{"read-only": true}');
-  expect((await cli(['get', 'k'], { env: env() })).err).toContain('Write: "read-only": "default"');
+it.each(['true', '"true"'])('protects every cluster if a file has %s as read-only', (value) => {
+  writeFileSync(file(), `{"read-only": ${value}}`);
+  expect(readUserSettings(env()).readOnly?.('prod')).toBe(true);
 });

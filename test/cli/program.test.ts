@@ -162,7 +162,7 @@ describe('a remote cluster', () => {
     '%s refuses --url instead of acting here',
     async (path, words) => {
       const opened: (ClusterTarget & CliDriverOptions)[] = [];
-      const run = await cli([...path.split(' '), ...words, ...ELSEWHERE, '--yes'], {}, opened);
+      const run = await cli([...path.split(' '), ...ELSEWHERE, '--yes', ...words], {}, opened);
       const advice = `If ${path} accepts --url, add it to BY_URL`;
       expect([run.exit, opened], advice).toEqual([2, []]);
       expect(run.err, advice).toContain(`${path} cannot be used with --url`);
@@ -515,13 +515,13 @@ describe('sh', () => {
       out: 'OK\n',
     });
 
-    const run = await cli(['sh'], {
+    const run = await cli(['sh', '--keep-going'], {
       cluster,
       input: '# a remark\nget k\nget none\nbogus\nget k\nquit\nput never 1\n',
     });
 
     expect(run.out).toBe('a b\na b\n');
-    expect(run.exit).toBe(3);
+    expect(run.exit).toBe(2);
     expect(run.err).toContain('there is no command "bogus"');
     expect(cluster.store.has('never')).toBe(false);
   });
@@ -529,7 +529,7 @@ describe('sh', () => {
   it('remembers an earlier refusal within a script', async () => {
     const cluster = fakeCluster();
     cluster.failWith = new RpcError('OVERLOADED');
-    const run = await cli(['sh'], { cluster, input: 'put a 1\nwhy refused\n' });
+    const run = await cli(['sh', '--keep-going'], { cluster, input: 'put a 1\nwhy refused\n' });
     expect(run.out).toContain("The node's queue was full");
   });
 

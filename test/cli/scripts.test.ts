@@ -35,9 +35,9 @@ describe('input of a script', () => {
 });
 
 describe('lock with a program', () => {
-  it('names the flags after the program that it takes for its own', async () => {
+  it('refuses the flags after the program, which it would take for its own', async () => {
     expect((await cli(['lock', '--ttl', '5s', 'a', 'true', '--yes'])).err).toContain(
-      '--yes is read by lock, not by true',
+      '--yes may be meant for lock or for true',
     );
     expect((await cli(['lock', 'a', '--yes', '--', 'true', '--yes'])).err).toBe('');
   });

@@ -2,6 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import { ESCAPE_BASE } from '../byte-text.ts';
 import { UsageError } from '../usage-error.ts';
+import { quoteConsoleShellWord } from './quote.ts';
 
 export interface CommandLineWord {
   readonly text: string;
@@ -80,7 +81,22 @@ function plainRun(line: string, at: number, run: RegExp): string {
   return run.exec(line)?.[0] ?? '';
 }
 
+const HERE_DOCUMENT = /<<[-~]? ?["'\\]?[\p{L}_][^\s>]*(?!\S)/uy;
+
+/** Whether the word at `start` is one such as `<<EOF`, after which other shells read text. */
+export function beginsHereDocument(line: string, start: number): boolean {
+  HERE_DOCUMENT.lastIndex = start;
+  return HERE_DOCUMENT.test(line);
+}
+
 function readWord(line: string, start: number, escapesBeforeSpace: boolean): CommandLineWord {
+  if (beginsHereDocument(line, start)) {
+    throw new UsageError('there are no here-documents', {
+      column: start,
+      next: 'put the text in double quotes, which may enclose several lines',
+    });
+  }
+
   let text = '';
   let quoted = false;
   let at = start;
@@ -97,6 +113,9 @@ function readWord(line: string, start: number, escapesBeforeSpace: boolean): Com
         character === '"'
           ? readDoubleQuoted(line, at)
           : readSingleQuoted(line, at, escapesBeforeSpace);
+      if (hasLetterOutside(line, at, part.end)) {
+        throw quoteInWordError(line.slice(start, part.end) + plainRun(line, part.end, /\S+/y), at);
+      }
       text += part.text;
       at = part.end;
       quoted = true;
@@ -108,6 +127,21 @@ function readWord(line: string, start: number, escapesBeforeSpace: boolean): Com
   }
 
   return { text, start, end: at, quoted };
+}
+
+/** Quotes with a letter or a digit on their outside, as in O'Brien,D'Arcy, may be meant as text. */
+const hasLetterOutside = (line: string, start: number, end: number): boolean =>
+  /[\p{L}\p{N}]$/u.test(line.slice(Math.max(0, start - 2), start)) ||
+  /^[\p{L}\p{N}]/u.test(line.slice(end, end + 2));
+
+function quoteInWordError(word: string, column: number): UsageError {
+  const isPlain = word.length <= MAX_ADVISED_UNITS && !/^["']|\s/.test(word);
+  return new UsageError('a quote is inside a word', {
+    column,
+    next: isPlain
+      ? `to keep the quotes, write ${quoteConsoleShellWord(word)}`
+      : 'put the whole text in double quotes',
+  });
 }
 
 function readSingleQuoted(

@@ -1,8 +1,9 @@
 /** Runs the commands that the user enters, in their order: in the shell and at the prompt. */
 
+import { stopsScript } from '../../ops/commands/failure.ts';
 import { COMMAND_REGISTRY, findCommand } from '../../ops/commands/registry.ts';
 import { readCommands } from '../../ops/shell/command-reader.ts';
-import { describeSkipped, stopsCommandList } from '../../ops/shell/pasted-text.ts';
+import { describeSkipped } from '../../ops/shell/pasted-text.ts';
 import { PASTE_PAUSE_MS } from '../../ops/shell/unbracketed-paste.ts';
 import { keyName } from '../input/key-input.ts';
 import { lastAnswer } from '../state/answer.ts';
@@ -24,7 +25,7 @@ const findRunning = (state: State): TranscriptEntry | undefined =>
 export function hasLastLineFailed(state: State): boolean | null {
   const result = findRunning(state)?.result;
   if (result === null || enteredLines.get(state).waiting.length > 0) return null;
-  return result === undefined || stopsCommandList(result.exit);
+  return result === undefined || stopsScript(result);
 }
 
 /** A list of commands runs in the Shell view, which shows all their results. */
@@ -106,7 +107,7 @@ export function continueEnteredLines(state: State, message: Message): State {
     return isEndless(running) && !waiting[0]?.continuesList ? runFirst(state, waiting) : state;
   }
 
-  const hasFailed = running === undefined || stopsCommandList(running.result.exit);
+  const hasFailed = running === undefined || stopsScript(running.result);
   const next = hasFailed ? waiting.findIndex(({ continuesList }) => !continuesList) : 0;
   const end = next < 0 ? waiting.length : next;
   const started = runFirst(state, waiting.slice(end));

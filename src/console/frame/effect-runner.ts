@@ -359,11 +359,11 @@ export class EffectRunner {
     );
 
     const late = new LateQuestion();
-    const { confirmUnsaved } = late;
+    const { consent } = late;
     const context = {
       ...this.#context(effect.marked, effect.cursor, followed.driver),
       emit: batcher.emit,
-      confirmUnsaved,
+      consent,
     };
 
     const prepared = parseShellLineToCommand(line, context);
@@ -401,11 +401,10 @@ export class EffectRunner {
 
       batcher.flush();
       followed.onResult(prepared.command, result);
-      const hidesValues = this.#deps.driver.dialect?.hidesValues === true && usesKeys;
       finish(
         markAsPast(result, spec, moment, this.#deps.state().wall),
         changes && (result.toEdit ?? result.toRevert) === undefined
-          ? redactCommand(nameChange(line, action), hidesValues)
+          ? redactCommand(nameChange(line, action), usesKeys)
           : null,
         action,
       );
@@ -451,7 +450,7 @@ export class EffectRunner {
     discardsUnsaved,
   }: Effect & { type: 'act' }): Promise<void> {
     const late = new LateQuestion();
-    const options = discardsUnsaved === true ? {} : { confirmUnsaved: late.confirmUnsaved };
+    const options = discardsUnsaved === true ? {} : { consent: late.consent };
     const run = (): Promise<CommandResult> =>
       runAction(this.#deps.driver, action, {}, options).catch((error: unknown) =>
         commandResultFromError(error, true),
@@ -500,16 +499,13 @@ function defer(run: () => void): void {
   queueMicrotask(run);
 }
 
-/**
- * The event list is recorded, so it omits the value of a command that is secret, and all values if
- * the driver asks for that.
- */
-function redactCommand(line: string, hidesValues: boolean): string {
+/** The event list is recorded, and a recording is meant to be shared, so it has no values. */
+function redactCommand(line: string, usesKeys: boolean): string {
   const words = line.trim().split(/\s+/);
   const isSecret =
     /^\s/.test(line) ||
     /\s--secret\b/.test(line) ||
-    (hidesValues &&
+    (usesKeys &&
       words.length > 2 &&
       !/^(del|lease|revert|copy|cp|rename|mv)$/.test(words[0] ?? ''));
   return isSecret

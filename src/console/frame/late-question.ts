@@ -8,7 +8,7 @@ import type { Message, Question } from '../state/messages.ts';
 export class LateQuestion {
   #consequence: ActionConsequence | null = null;
 
-  readonly confirmUnsaved = async (consequence: ActionConsequence): Promise<boolean> => {
+  readonly consent = async (consequence: ActionConsequence): Promise<boolean> => {
     this.#consequence = consequence;
     return false;
   };

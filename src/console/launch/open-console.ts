@@ -8,7 +8,10 @@ import { overrideVariable } from '../../base/caller-environment.ts';
 import { isSource } from '../../base/package-files.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import { THEME_NAMES } from '../../ops/commands/command.ts';
+import type { Consent } from '../../ops/commands/consent.ts';
 import type { ConsoleFlags } from '../../ops/commands/programs/define.ts';
+import { askConsent, canPromptUser } from '../../ops/terminal/ask.ts';
+import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { readUserSettings, shellHistoryPath } from '../../ops/terminal/settings-file.ts';
 import { printNotes, stopAfterSaving } from '../../ops/terminal/unsaved-nodes.ts';
@@ -180,15 +183,14 @@ async function closeDriver(
   try {
     const onProgress = (line: string): void => printNotes(io, [line]);
     const copies = await driver.saveLastCopies(null, { onProgress });
-    if (
-      await stopAfterSaving(copies, {
-        io,
-        mayAsk: hasQuit && !globals.yes,
-        stop: () => driver.close(),
-      })
-    ) {
-      return;
-    }
+    // If no user is there to answer, the nodes keep running.
+    const consent: Consent = async (question) => {
+      if (!hasQuit || !canPromptUser(io)) return globals.yes;
+      const { done, signal } = installInterruptHandler();
+      return askConsent({ io, globals }, question, { signal }).finally(done);
+    };
+    if (await stopAfterSaving(copies, { io, consent, stop: () => driver.close() })) return;
+
     driver.detach();
     io.err.write('The nodes keep running.\n');
   } finally {

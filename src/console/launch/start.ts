@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { ClusterError } from '../../base/cluster-error.ts';
 import { warnOfExposedTokens } from '../../base/file-system.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { findOwnCommand } from '../../base/package-files.ts';
@@ -22,8 +23,14 @@ import { listSavedFiles } from '../../ops/cluster/saving/saved-files.ts';
 import { parseIntegerInRange } from '../../ops/commands/flag.ts';
 import { nodeSettings } from '../../ops/commands/node-flags.ts';
 import { clusterStatusJson } from '../../ops/commands/status-report.ts';
-import { warnAfterFailedStart, warnOfStartSettings } from '../../ops/manage/setting-warnings.ts';
+import type { ActionConsequence } from '../../ops/explain/consequence.ts';
+import {
+  refuseIgnoredSettings,
+  warnAfterFailedStart,
+  warnOfLocalSettings,
+} from '../../ops/manage/setting-warnings.ts';
 import { clusterSelectionFromOptions } from '../../ops/manage/stop.ts';
+import { askConsent } from '../../ops/terminal/ask.ts';
 import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { printLinesOrJson } from '../../ops/terminal/print.ts';
@@ -33,11 +40,13 @@ import { assertClusterNotReadOnly, protectWrites } from '../../ops/terminal/writ
 const EXIT_INTERRUPTED = 130;
 const RESPONSE_TIMEOUT_MS = 3_000;
 const RETRY_MS = 20;
-const EMPTIED = 'No node had any data, so the store is empty.';
 const OLDER_THAN_SAVED =
   'A saved backup has writes that the store lacks. Quit to see how to restore it.';
-const EMPTIED_ADVICE =
-  'If you did not intend that, stop the cluster, and put its data folders back or restore a backup.';
+const EMPTIED: ActionConsequence = {
+  level: 1,
+  text: 'No node has any data, so the store would start empty',
+  details: ['To keep the keys, put the data folders back, or restore a backup.'],
+};
 
 export async function runStartClusterCommand(
   invocation: CliCommandInvocation<'start'>,
@@ -51,6 +60,8 @@ export async function runStartClusterCommand(
 
   if (flags.traffic) assertClusterNotReadOnly(io.env, globals.cluster);
   const wanted = { ...startOptions(invocation), ...(await engineOption(invocation)) };
+  await refuseIgnoredSettings(invocation, wanted);
+
   const line = new StatusLine(io.err, globals.quiet);
   if (line.isLive) line.show(`starting ${globals.cluster}`);
   const detach = flags.detach;
@@ -63,13 +74,18 @@ export async function runStartClusterCommand(
         detach,
         signal: interrupt.signal,
         beforeChange: () => assertClusterNotReadOnly(io.env, globals.cluster),
+        beforeEmptyStart: async () => {
+          line.end();
+          if (await askConsent(invocation, EMPTIED, { signal: interrupt.signal })) return;
+          throw new ClusterError('No node was started.');
+        },
       },
       progressReporter(line, () => void preload(invocation, detach).catch(() => {})),
     );
   } catch (error) {
     line.end();
     if (!interrupt.signal.aborted) {
-      await warnAfterFailedStart(invocation, wanted);
+      await warnAfterFailedStart(io, wanted);
       throw error;
     }
     io.err.write('interrupted: stopped the nodes that had started\n');
@@ -80,9 +96,8 @@ export async function runStartClusterCommand(
   }
 
   warnOfExposedTokens(started.dir, io.err);
-  const warning = warnOfStartSettings(invocation, wanted, started);
+  warnOfLocalSettings(io, started);
   if (started.warning !== undefined) io.err.write(`${escapeForTerminal(started.warning)}\n`);
-  if (started.wasEmptied) io.err.write(`warning: ${EMPTIED} ${EMPTIED_ADVICE}\n`);
   const isOlderThanSaved = await warnIfOlderThanSaved(invocation, started);
   if (detach) return printSummary(invocation, started);
 
@@ -99,10 +114,9 @@ export async function runStartClusterCommand(
   const driver = await prepareConsole(invocation, started).finally(() => line.end());
   const [, { explainMissingScreen, showClusterUntilExit }] = await importConsole();
   explainMissingScreen(invocation, 'To leave the nodes running and return at once, add --detach.');
-  const otherWarning = isOlderThanSaved ? OLDER_THAN_SAVED : warning;
   return showClusterUntilExit(invocation, driver, {
     startsTraffic: flags.traffic,
-    warning: started.wasEmptied ? EMPTIED : otherWarning,
+    warning: isOlderThanSaved ? OLDER_THAN_SAVED : null,
   });
 }
 

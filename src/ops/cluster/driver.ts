@@ -396,8 +396,6 @@ export interface Dialect {
   readonly keepsWholeHistory?: boolean;
   /** Whether a member may have any name, such as that of its host. */
   readonly hasFreeMemberNames?: boolean;
-  /** Whether the values of typed commands stay out of events and recordings. */
-  readonly hidesValues?: boolean;
   /**
    * Whether a member cannot rejoin once its data is moved away. `refill` then has no manual steps
    * to offer either.

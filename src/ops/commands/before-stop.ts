@@ -4,24 +4,22 @@ import { throwIfInterrupted } from '../cluster/action-handlers.ts';
 import type { ActionOptions, ClusterAction, ClusterActionResult } from '../cluster/actions.ts';
 import type { ClusterDriver, LastCopies } from '../cluster/driver.ts';
 import type { ActionConsequence } from '../explain/consequence.ts';
+import { type Consent, requireConsent } from './consent.ts';
 
 export interface StopOptions extends ActionOptions {
-  /** Asks whether to stop a node that could not be saved. Without it, the result has a warning. */
-  readonly confirmUnsaved?: ((question: ActionConsequence) => Promise<boolean>) | undefined;
+  /** Asked before a node stops that could not be saved. */
+  readonly consent?: Consent | undefined;
 }
 
 export function askAboutUnsaved({ failures, notes }: LastCopies): ActionConsequence {
   const advice =
-    'Answer n to leave the nodes running. You can then try again, or save one with backup FILE --from NODE.';
+    'While the nodes run, you can try again, or save one with backup FILE --from NODE.';
   return {
     level: 1,
     text: 'Stopping may discard the last copy of the keys',
     details: [...failures, advice, ...notes],
   };
 }
-
-export const warnOfUnsaved = ({ failures }: LastCopies): readonly string[] =>
-  failures.map((failure) => `warning: ${failure}`);
 
 /** `kill` and `power-loss` stand for a crash, which saves nothing. */
 function saveFor(
@@ -54,19 +52,14 @@ async function actAfter(
 ): Promise<ClusterActionResult> {
   try {
     throwIfInterrupted(options?.signal);
-    if (
-      copies.failures.length > 0 &&
-      (await options?.confirmUnsaved?.(askAboutUnsaved(copies))) === false
-    ) {
-      throw new ClusterError('No node was stopped.');
-    }
+    if (copies.failures.length > 0) await requireConsent(options?.consent, askAboutUnsaved(copies));
   } catch (error) {
     await copies.finish();
     throw error;
   }
 
   const finish = async (): Promise<readonly string[]> => [
-    ...warnOfUnsaved(copies),
+    ...copies.failures,
     ...copies.notes,
     ...(await copies.finish()),
   ];

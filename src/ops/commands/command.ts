@@ -14,6 +14,7 @@ import type { ClusterAction } from '../cluster/actions.ts';
 import type { ClusterDriver, DriverCapability } from '../cluster/driver.ts';
 import type { ActionConsequence } from '../explain/consequence.ts';
 import type { LastFailure } from '../explain/explanation-context.ts';
+import type { Consent } from './consent.ts';
 import type { Flags, FlagValues, ValueKind } from './flag.ts';
 import type { WrittenKeys } from './keys/change/batch.ts';
 import type { Journal, JournalUpdate } from './keys/change/journal.ts';
@@ -98,18 +99,13 @@ export interface CommandContext {
   readonly emit?: (part: PartialCommandResult) => Promise<void> | void;
   /** Starts a bar on standard error. It is absent at a prompt, which shows partial results. */
   readonly startProgress?: () => ProgressDisplay;
-  /** Prints a warning in a script, which is not asked before a risky command. */
-  readonly warn?: (text: string) => void;
   /**
    * Shows `lines` and asks the user whether the command may continue. It is absent without a
    * terminal.
    */
   readonly confirm?: (lines: readonly string[], consequence: ActionConsequence) => Promise<boolean>;
-  /**
-   * Asks whether to stop a node whose memory could not be saved. It is absent in a script, and with
-   * --yes.
-   */
-  readonly confirmUnsaved?: (question: ActionConsequence) => Promise<boolean>;
+  /** Asked before a loss that the command foresees only while it runs. */
+  readonly consent?: Consent;
 
   /**
    * Where the command was typed. The default is `shell`, since scripts and scenarios use the
@@ -229,6 +225,11 @@ export interface CommandResult extends JournalUpdate {
   readonly lines: readonly string[];
   readonly json: unknown;
   readonly exit: 0 | 1 | 2 | 3 | 4 | 5;
+  /**
+   * Whether an exit code of 3 is an answer: a read or a delete has found nothing, or a condition
+   * that the user wrote does not hold. Any other 3 is a failure, such as a refused copy.
+   */
+  readonly isAnswer?: boolean;
 
   /**
    * Exit code of a program that the command has run. On the command line, raftkv-tui exits with it

@@ -65,6 +65,26 @@ export function readOptions(context: CommandContext, args: ReadArgs): ReadOption
   };
 }
 
+/**
+ * How many rows a listing may have. Only a person gets a default limit, since a program would take
+ * the first rows for all of them.
+ */
+export function rowLimit(
+  { isInteractive }: CommandContext,
+  typed: number | null,
+  rowsForPerson: number,
+): number {
+  const limit = typed ?? (isInteractive === true ? rowsForPerson : 0);
+  return limit === 0 ? Number.POSITIVE_INFINITY : limit;
+}
+
+export const limitFlag = (rowsForPerson: number, lead = ''): Flag<number | null> =>
+  flag.integer(
+    `${lead}at most this many; 0 means all (default: ${rowsForPerson} at a terminal, otherwise all)`,
+    0,
+    1e9,
+  );
+
 export function nodeScope({ driver, marked, cursor }: CommandContext): NodeSelectionContext {
   return { status: driver.status(), marked, cursor, random: Math.random };
 }

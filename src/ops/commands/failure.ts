@@ -114,13 +114,14 @@ export function commandResultFromError(
     ? (ADVICE_BY_REASON[reason] ?? null)
     : (ADVICE[error.kind] ?? null);
 
-  return failedResult(
+  const failed = failedResult(
     error.kind,
     outcome,
     message,
     String(error.name) === 'AbortError' || next === null ? null : (diagnosis ?? next),
     exitCodeForErrorKind(error.kind),
   );
+  return error.kind === 'LEASE_NOT_FOUND' && !changes ? { ...failed, isAnswer: true } : failed;
 }
 
 function describeUnknownOutcome(
@@ -211,3 +212,9 @@ export function failureOf({ json }: CommandResult): CommandErrorJson['error'] | 
 }
 
 export const isFailedCommandResult = (result: CommandResult): boolean => failureOf(result) !== null;
+
+/** Whether the commands that follow in a script, a paste or a repetition must not run. */
+export const stopsScript = (result: {
+  readonly exit: number;
+  readonly isAnswer?: boolean | undefined;
+}): boolean => (result.exit === 3 ? result.isAnswer !== true : result.exit !== 0);

@@ -52,9 +52,10 @@ export interface PreparedCommand {
   readonly consequence: ActionConsequence | null;
   /**
    * What the user must confirm before `run`; null if nothing. Only a prompt asks about every
-   * irreversible command: a script that is started in a terminal must not stop at one.
+   * irreversible command: a script that is started in a terminal must not stop at one. Where
+   * no user can answer, only a loss of data needs consent.
    */
-  readonly question: (where: 'prompt' | 'argv') => Promise<ActionConsequence | null>;
+  readonly question: (where: 'prompt' | 'argv' | 'script') => Promise<ActionConsequence | null>;
   /** Never rejects. */
   readonly run: () => Promise<CommandResult>;
 }
@@ -84,6 +85,7 @@ export function prepareCommand(
   let reviewed: CommandReview['run'];
 
   const question: PreparedCommand['question'] = async (where) => {
+    if (where === 'script') return consequence?.losesData === true ? consequence : null;
     if (consequence !== null && consequence.level > 0) return consequence;
     const rule = confirmationRule(spec, effect, driver, where);
     if (rule === null) return null;
@@ -114,9 +116,9 @@ export function prepareCommand(
       const onProgress = (notice: string): void =>
         void context.emit?.({ lines: [notice], json: null, raw: '', notice });
       if (action !== null) {
-        const { confirmUnsaved, signal } = context;
+        const { consent, signal } = context;
         const result = await runAction(driver, action, context, {
-          confirmUnsaved,
+          consent,
           signal,
           onProgress,
         });

@@ -70,7 +70,6 @@ export class EtcdDriver implements ClusterDriver {
     hasByteKeys: true,
     keepsWholeHistory: true,
     hasFreeMemberNames: true,
-    hidesValues: true,
     cannotRefill: true,
   };
   readonly checks: DriverChecks | undefined;

@@ -45,8 +45,8 @@ export interface ActionConsequence {
    * write.
    */
   readonly harm?: string;
-  /** The part of `text` that is printed even if the user is not asked. */
-  readonly warning?: string;
+  /** Whether data may be lost, so that even a script needs consent. */
+  readonly losesData?: boolean;
 }
 
 /** The status may be outdated, so the prediction is not a guarantee. */
@@ -151,7 +151,7 @@ function withLastCopies(
   return {
     level: 1,
     text: `${warning} (doctor shows how to keep it); ${consequence.text}`,
-    warning,
+    losesData: true,
   };
 }
 

@@ -1,4 +1,4 @@
-/** Warns of settings that a command does not apply, and of settings that cannot work together. */
+/** Refuses settings that `start` would not apply, and warns of those that cannot work together. */
 
 import { basename, join } from 'node:path';
 import { LIMITS } from '../../base/limits.ts';
@@ -6,9 +6,10 @@ import { escapeForTerminal } from '../../base/safe.ts';
 import { formatLine } from '../../base/text/advised-line.ts';
 import { formatByteSize } from '../../base/text/byte-size.ts';
 import { joinWithConjunction as list } from '../../base/text/wording.ts';
+import { UsageError } from '../../base/usage-error.ts';
 import type { ClusterSettings } from '../../store/replica/status.ts';
 import type { ClusterConfig } from '../cluster/files/file-schemas.ts';
-import { findCluster } from '../cluster/files/find-cluster.ts';
+import { findCluster, findMemberProcesses } from '../cluster/files/find-cluster.ts';
 import { cliCommandForCluster, findUnusedClusterDir } from '../cluster/files/home.ts';
 import type { StartClusterOptions } from '../cluster/launch/lifecycle.ts';
 import { findSlowHeartbeat } from '../cluster/settings.ts';
@@ -16,7 +17,7 @@ import type { CliCommandInvocation, CliIo } from '../terminal/io.ts';
 import { repeatLine } from '../terminal/repeat-line.ts';
 
 /**
- * The flags of `start` that an existing cluster ignores. Only a running one ignores --base-port.
+ * The flags of `start` that an existing cluster cannot take. A stopped one takes --base-port.
  */
 const FLAG_NAMES = {
   heartbeatMs: 'heartbeat-ms',
@@ -57,39 +58,31 @@ function settingsOf({
   return { ...defaults, ...options, basePort: options.basePort ?? nodes[0]?.port ?? null };
 }
 
-/**
- * Returns a form of the warning that fits the console's status line; null if the cluster has all
- * the wanted settings.
- */
-export function warnOfStartSettings(
-  invocation: CliCommandInvocation,
-  wanted: StartClusterOptions,
-  cluster: LocalCluster,
-): string | null {
-  const warning = warnOfIgnoredSettings(invocation, wanted, cluster);
-  warnOfLocalSettings(invocation.io, cluster);
-  return warning;
-}
-
-/** The settings may be the cause of the failure. The error itself explains a wrong --base-port. */
-export async function warnAfterFailedStart(
-  invocation: CliCommandInvocation,
-  { basePort: _, ...wanted }: StartClusterOptions,
-): Promise<void> {
+/** The settings may be the cause of the failure. */
+export async function warnAfterFailedStart(io: CliIo, wanted: StartClusterOptions): Promise<void> {
   const cluster = await findCluster(wanted).catch(() => null);
-  if (cluster !== null) warnOfStartSettings(invocation, wanted, cluster);
+  if (cluster !== null) warnOfLocalSettings(io, cluster);
 }
 
-function warnOfIgnoredSettings(
+/** An existing cluster keeps its settings, so a start with others would not do what was asked. */
+export async function refuseIgnoredSettings(
   invocation: CliCommandInvocation,
   wanted: StartClusterOptions,
-  { dir, file }: LocalCluster,
-): string | null {
+): Promise<void> {
+  // The start itself creates a missing cluster, and explains one that cannot be read.
+  const cluster = await findCluster(wanted).catch(() => null);
+  if (cluster === null) return;
+
+  const { dir, file } = cluster;
   const own = settingsOf(file);
-  const ignored = (Object.keys(FLAG_NAMES) as FixedSetting[]).filter(
+  const differing = (Object.keys(FLAG_NAMES) as FixedSetting[]).filter(
     (name) => (wanted[name] ?? own[name]) !== own[name],
   );
-  if (ignored.length === 0) return null;
+  if (differing.length === 0) return;
+
+  const isStopped = (await findMemberProcesses(dir, file)).every(({ state }) => state === 'down');
+  const ignored = differing.filter((name) => name !== 'basePort' || !isStopped);
+  if (ignored.length === 0) return;
 
   const describe = (name: FixedSetting): string => {
     const value = own[name];
@@ -97,7 +90,7 @@ function warnOfIgnoredSettings(
     return `--${FLAG_NAMES[name]} ${name === 'quotaBytes' ? formatByteSize(value) : value}`;
   };
 
-  const flags = `${list(ignored.map((name) => `--${FLAG_NAMES[name]}`))} ${ignored.length === 1 ? 'is' : 'are'} ignored`;
+  const flags = list(ignored.map((name) => `--${FLAG_NAMES[name]}`));
   const line = repeatLine(
     'start',
     { ...invocation, args: [String(wanted.count ?? file.nodes.length)] },
@@ -110,13 +103,12 @@ function warnOfIgnoredSettings(
     },
   );
 
-  const cause = `because '${file.name}' exists and keeps its settings (${ignored.map(describe).join('; ')})`;
-  warn(
-    invocation.io,
-    `${flags}, ${cause}. To get what you asked for, start another cluster: ${line}`,
+  throw new UsageError(
+    `'${file.name}' exists and keeps its settings (${ignored.map(describe).join('; ')})`,
+    {
+      next: `leave out ${flags}, or start another cluster: ${line}`,
+    },
   );
-
-  return `${flags}: '${file.name}' exists. Use another --cluster NAME.`;
 }
 
 /** etcd checks its own settings. */

@@ -6,7 +6,7 @@
  * nothing, and neither does a comment. Each line is scanned once, so a long value takes linear time.
  */
 
-import { splitCommandLine } from '../../base/text/command-line-words.ts';
+import { beginsHereDocument, splitCommandLine } from '../../base/text/command-line-words.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { MAX_COMMAND_BYTES } from '../terminal/standard-input.ts';
 
@@ -16,8 +16,8 @@ export interface ReadCommand {
   /** Why the command must not run. Its end is then unknown, so no later line may run either. */
   readonly refusal: UsageError | null;
   /**
-   * Whether it is refused, or its last quote may be a part of the value, as in `'If it's full`. If
-   * such a command is not valid, the following lines are probably text.
+   * Whether it is refused, or its last quote may be a part of the value, as in `'If it's full`, or
+   * it has `<<EOF`. If such a command is not valid, the following lines are probably text.
    */
   readonly isEndInDoubt: boolean;
 }
@@ -43,7 +43,7 @@ export class CommandReader {
     scanner.scan(line, this.#text.length);
     this.#text += line;
     if (!isJoined && (!scanner.isOpen || scanner.mistake !== null || isWholeCommand(line))) {
-      return this.#end(null, scanner.isOpen);
+      return this.#end(null, scanner.isOpen || scanner.hasHereDocument);
     }
 
     this.#bytes += Buffer.byteLength(line + lineEnd);
@@ -117,6 +117,7 @@ class WordScanner {
   mistake: UsageError | null = null;
   /** Whether anything but a flag follows a value of several lines. */
   hasWordAfterValue = false;
+  hasHereDocument = false;
   #quote: string | null = null;
   /** The brackets that must still be closed, the innermost last. */
   readonly #brackets: string[] = [];
@@ -151,6 +152,7 @@ class WordScanner {
         isInFirstWord = false;
         this.#isWordQuoted = false;
       } else {
+        this.hasHereDocument ||= beginsHereDocument(line, at);
         this.#scanInWord(line.charAt(at), line[at - 1] ?? ' ');
       }
     }

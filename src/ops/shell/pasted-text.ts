@@ -97,8 +97,5 @@ export function listCommands(text: string, maxRows: number): readonly string[] {
   ];
 }
 
-/** Exit code 3 is an answer, such as "no such key", so the list continues. */
-export const stopsCommandList = (exit: number): boolean => exit !== 0 && exit !== 3;
-
 export const describeSkipped = (count: number): string =>
   `Stopped: ${formatCountWithNoun(count, 'command')} of the list did not run.`;

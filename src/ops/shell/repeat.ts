@@ -6,7 +6,7 @@ import type { CommandLineWord } from '../../base/text/command-line-words.ts';
 import { formatPreciseTime } from '../../base/text/measured-time.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { CommandContext, CommandResult, CommandSpec } from '../commands/command.ts';
-import { isFailedCommandResult } from '../commands/failure.ts';
+import { isFailedCommandResult, stopsScript } from '../commands/failure.ts';
 import { formatForPipe } from '../commands/render-result.ts';
 
 /** A higher count is an error. `bench` generates and measures larger loads. */
@@ -64,11 +64,13 @@ export async function runCommandRepeatedly(
   for (let done = 1; ; done += 1) {
     const result = numberResult(await once(), done, times);
     if (exit === 0) exit = result.exit;
-    if (isFailedCommandResult(result)) {
+    if (isFailedCommandResult(result) || stopsScript(result)) {
       const left = done < times ? [`  stopped: ${times - done} of ${times} were not tried`] : [];
       return { ...result, lines: [...result.lines, ...left] };
     }
-    if (done === times) return { ...result, exit, trailer: `${times} times in ${spent()}` };
+    if (done === times) {
+      return { ...result, exit, isAnswer: true, trailer: `${times} times in ${spent()}` };
+    }
     if (signal.aborted) {
       await emit?.(partOf(result));
       const lines = [`(stopped) ${done} of ${times} are done, the others were not tried`];

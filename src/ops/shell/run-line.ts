@@ -15,6 +15,7 @@ import type {
   CommandSurface,
 } from '../commands/command.ts';
 import { OUTPUT_FORMATS, type OutputFormat } from '../commands/command.ts';
+import { requireConsent } from '../commands/consent.ts';
 import { commandResultFromError } from '../commands/failure.ts';
 import { refreshFor } from '../commands/fresh-status.ts';
 import { fixedResult, type PreparedCommand, prepareCommand } from '../commands/gate.ts';
@@ -40,12 +41,11 @@ import { expandHome } from '../commands/typed-path.ts';
 import { findRefusal, isComment } from './command-reader.ts';
 import { answerArgumentGuess, answerCommandGuess, findNodeGuess } from './guesses.ts';
 import { formatCommandHelp, formatCommandList } from './help-text.ts';
-import { warnOfHereDocument } from './here-document.ts';
 import { advisePipe, findPipe } from './pipe-advice.ts';
 import { assertCommandRepeatable, parseRepeatCount, runCommandRepeatedly } from './repeat.ts';
 import {
-  differenceNotice,
   REDIS_ETCD_COMMAND_NAMES,
+  refuseBareCursor,
   translateRedisEtcdSyntax,
   withNotice,
 } from './spellings.ts';
@@ -132,10 +132,7 @@ function parseWithPipeAdvice(
   context: CommandContext,
 ): ParsedLine<PreparedCommand> {
   const pipe = findPipe(line, typed.words);
-  if (pipe === null) {
-    const warning = context.isInteractive ? warnOfHereDocument(line) : null;
-    return parseWords(typed, specs, context, warning);
-  }
+  if (pipe === null) return parseWords(typed, specs, context, null);
 
   const words = splitCommandLine(pipe.command);
   const advice = advisePipe(pipe, words, context);
@@ -160,6 +157,7 @@ function parseWords(
 ): ParsedLine<PreparedCommand> {
   const repeated = parseRepeatCount(words);
   const { node, typed } = splitTargetNode(repeated?.rest ?? words);
+  refuseBareCursor(typed);
   const [name, ...rest] = withoutGroup(translateRedisEtcdSyntax(typed, specs, base), specs);
   const spec = findCommand(name.text, specs);
   if (node === null) refuseGuessedNode(typed, specs);
@@ -182,7 +180,7 @@ function parseWords(
       ...once,
       run: async () =>
         applyOutputFormat(
-          withNotice(await runAll(), notice ?? differenceNotice(typed) ?? adviseOnLs(name, base)),
+          withNotice(await runAll(), notice ?? adviseOnLs(name, base)),
           spec === OUTPUT_FORMAT_COMMAND ? 'simple' : format,
         ),
     };
@@ -251,13 +249,18 @@ function adviseHelp(line: string, surface: CommandSurface): string {
   return spec === null ? 'help lists all commands' : `see help ${spec.name}`;
 }
 
-/** Runs a command line of the shell without asking for confirmation. For scripts. */
+/** Runs a command line of a script. Only a loss that the command foresees needs consent. */
 export async function runShellLine(line: string, context: CommandContext): Promise<CommandResult> {
   const prepared = await prepareShellLine(line, context);
   if (!prepared.ok) return prepared.problem;
 
-  const warning = prepared.command.consequence?.warning;
-  if (warning !== undefined) context.warn?.(warning);
+  try {
+    const question = await prepared.command.question('script');
+    if (question !== null) await requireConsent(context.consent, question);
+  } catch (error) {
+    return errorResult(line, error);
+  }
+
   return prepared.command.run();
 }
 

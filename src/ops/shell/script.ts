@@ -51,7 +51,3 @@ export function withLineNumber(result: CommandResult, line: number | null): Comm
   const message = first.startsWith(ERROR_MARK) ? first.slice(ERROR_MARK.length) : first;
   return { ...result, lines: [`line ${line}: ${message}`, ...others] };
 }
-
-/** In etcdctl, redis-cli and SQL, the lines after such a command are one transaction. */
-export const looksLikeTransactionStart = (command: string): boolean =>
-  /^\s*(?:txn(?:\s[^"']*)?|(?:multi|begin|transaction)\s*)$/i.test(command);

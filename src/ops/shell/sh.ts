@@ -5,34 +5,35 @@
 import { isNonUtf8ByteText } from '../../base/byte-text.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { formatLine, type TypedFlags } from '../../base/text/advised-line.ts';
+import { UsageError } from '../../base/usage-error.ts';
 import type { ActiveFault, ClusterDriver } from '../cluster/driver.ts';
 import { describeReadablePart } from '../cluster/readable-prefixes.ts';
 import type { CommandContext, CommandResult } from '../commands/command.ts';
-import { failureOf, toLastFailure } from '../commands/failure.ts';
+import type { Consent } from '../commands/consent.ts';
+import { failureOf, stopsScript, toLastFailure } from '../commands/failure.ts';
 import { withFullWidthAdvice } from '../commands/full-width.ts';
 import { type Journal, labelOfLine, updateJournal } from '../commands/keys/change/journal.ts';
 import { createOutputFormatSetting } from '../commands/output.ts';
 import type { LastFailure } from '../explain/explanation-context.ts';
+import { askConsent } from '../terminal/ask.ts';
 import { installInterruptHandler } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printCommandResult, printPartialResult } from '../terminal/print.ts';
 import { ProgressBar } from '../terminal/progress-bar.ts';
 import { shellHistoryPath } from '../terminal/settings-file.ts';
-import { warnOfHereDocument } from './here-document.ts';
-import { stopsCommandList } from './pasted-text.ts';
 import { errorResult, runShellLine } from './run-line.ts';
-import {
-  looksLikeTransactionStart,
-  readScript,
-  type ScriptCommand,
-  toGivenCommand,
-  withLineNumber,
-} from './script.ts';
+import { readScript, type ScriptCommand, toGivenCommand, withLineNumber } from './script.ts';
 
 export async function runClusterShellCommand(
   invocation: CliCommandInvocation<'sh'>,
 ): Promise<number> {
   const { io, globals, flags } = invocation;
+  if (flags.stopOnError && flags.keepGoing) {
+    throw new UsageError('-e and --keep-going exclude each other', {
+      next: 'leave one of them out',
+    });
+  }
+
   const lines = flags.command;
   const interactive =
     lines.length === 0 &&
@@ -72,8 +73,8 @@ function activeFaultsNotice(faults: readonly ActiveFault[], flags: TypedFlags): 
 }
 
 /**
- * Runs the `given` commands, or reads standard input. Resolves with the exit code of the command
- * that stopped the script, or else with the first that is not 0.
+ * Runs the `given` commands, or reads standard input. Resolves with the exit code of the first
+ * failure. Without one, it is 3 if any command has answered with that code.
  */
 async function runScript(
   { io, globals, flags }: CliCommandInvocation<'sh'>,
@@ -82,6 +83,11 @@ async function runScript(
 ): Promise<number> {
   const interrupt = installInterruptHandler();
   const output = createOutputFormatSetting(globals);
+  const consent: Consent = (question) =>
+    askConsent({ io, globals }, question, {
+      signal: interrupt.signal,
+      next: 'to confirm, run the script with sh --yes',
+    });
   const commands =
     given.length === 0 ? readScript(io.input, interrupt.signal) : given.map(toGivenCommand);
   let lastFailure: LastFailure | null = null;
@@ -97,14 +103,13 @@ async function runScript(
         cursor: null,
         clusterFlags: globals.clusterFlags,
         startProgress: () => new ProgressBar(io.err, globals.quiet),
-        warn: (warning) => void io.err.write(`warning: ${escapeForTerminal(warning)}\n`),
+        consent,
         signal: interrupt.signal,
         output,
         lastFailure,
         journal,
         emit: (part) => printPartialResult(io, globals, part),
       };
-      warnOfMistake(command, context);
       const result =
         refusal === null ? await runShellLine(text, context) : errorResult(text, refusal, line);
 
@@ -113,40 +118,38 @@ async function runScript(
       if (result.lines.length > 0 || result.json !== null) {
         const advised = withLineNumber(withFullWidthAdvice(result, text), line);
         await printCommandResult(io, globals, withFinalNewline(advised));
-        if (exit === 0) exit = result.exit;
       }
 
-      const { stops, notice } = decideNextStep(command, result, flags.stopOnError);
-      if (notice !== null && given.length !== 1) io.err.write(`raftkv-tui: ${notice}\n`);
-      if (stops) return result.exit;
+      exit = combineExitCodes(exit, result);
+      const stop = describeStop(command, result, flags.keepGoing);
+      if (stop === null) continue;
+      if (given.length !== 1) io.err.write(`raftkv-tui: ${stop}\n`);
+      return exit;
     }
-    return interrupt.signal.aborted && exit === 0 ? 1 : exit;
+    return interrupt.signal.aborted && [0, 3].includes(exit) ? 1 : exit;
   } finally {
     interrupt.done();
   }
 }
 
-function warnOfMistake({ text, line }: ScriptCommand, { warn }: CommandContext): void {
-  const warning = warnOfHereDocument(text);
-  if (warning !== null) warn?.(line === null ? warning : `line ${line}: ${warning}`);
+/** A caller takes 3 for an answer, so a script with a failure never exits with it. */
+function combineExitCodes(soFar: number, result: CommandResult): number {
+  if (soFar !== 0 && soFar !== 3) return soFar;
+  if (!stopsScript(result)) return Math.max(soFar, result.exit);
+  return result.exit === 3 ? 1 : result.exit;
 }
 
-/** Whether the script stops after a command, and what standard error says about the later ones. */
-function decideNextStep(
-  { text, line, isEndInDoubt }: ScriptCommand,
+/** What standard error says if the script stops after this command; null if it continues. */
+function describeStop(
+  { line, isEndInDoubt }: ScriptCommand,
   result: CommandResult,
-  stopsOnError: boolean,
-): { readonly stops: boolean; readonly notice: string | null } {
-  const isRefused = failureOf(result)?.kind === 'USAGE';
+  keepsGoing: boolean,
+): string | null {
   const stopped = `stopped at ${line === null ? 'the command that failed' : `line ${line}`}`;
-  if (isRefused && isEndInDoubt) {
-    return { stops: true, notice: `${stopped}, because the end of its value is unknown` };
+  if (isEndInDoubt && failureOf(result)?.kind === 'USAGE') {
+    return `${stopped}, because the end of its value is unknown`;
   }
-  if (stopsOnError && stopsCommandList(result.exit)) return { stops: true, notice: stopped };
-
-  const warning =
-    'the following lines run one by one, not as a transaction; to stop at an error, use sh -e';
-  return { stops: false, notice: isRefused && looksLikeTransactionStart(text) ? warning : null };
+  return stopsScript(result) && !keepsGoing ? stopped : null;
 }
 
 /**

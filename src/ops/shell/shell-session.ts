@@ -14,7 +14,7 @@ import type {
   OutputFormatSetting,
   PartialCommandResult,
 } from '../commands/command.ts';
-import { toLastFailure } from '../commands/failure.ts';
+import { stopsScript, toLastFailure } from '../commands/failure.ts';
 import { withFullWidthAdvice } from '../commands/full-width.ts';
 import type { PreparedCommand } from '../commands/gate.ts';
 import { type Journal, labelOfLine, updateJournal } from '../commands/keys/change/journal.ts';
@@ -47,7 +47,7 @@ import {
   replaceEditorText,
 } from './line-editor.ts';
 import { LineHistory } from './line-history.ts';
-import { describeSkipped, listCommands, stopsCommandList } from './pasted-text.ts';
+import { describeSkipped, listCommands } from './pasted-text.ts';
 import { PromptDisplay } from './prompt-display.ts';
 import { prepareShellLine } from './run-line.ts';
 import {
@@ -374,7 +374,7 @@ export class ShellSession {
           this.#write(lines.map((line) => `${escapeForTerminal(line)}\n`).join(''));
           return this.#confirm(consequence);
         },
-        confirmUnsaved: (question: ActionConsequence) => this.#confirm(question),
+        consent: (question: ActionConsequence) => this.#confirm(question),
         ...this.#fixedContext,
         output: this.#output,
         lastFailure: this.#lastFailure,
@@ -406,7 +406,7 @@ export class ShellSession {
       this.#journal = updateJournal(this.#journal, labelOfLine(text), result);
       this.#lastFailure = toLastFailure(text, result, Date.now()) ?? this.#lastFailure;
       this.#show(withFullWidthAdvice(result, text));
-      return !stopsCommandList(result.exit) && !controller.signal.aborted;
+      return !stopsScript(result) && !controller.signal.aborted;
     } finally {
       this.#running = null;
     }
@@ -462,7 +462,7 @@ export class ShellSession {
       breaks(line) ? wrapWithHangingIndent(line, cells, '') : [line],
     );
 
-    for (const line of lines) this.#write(`${styleResultLine(line, result.exit, this.#color)}\n`);
+    for (const line of lines) this.#write(`${styleResultLine(line, result, this.#color)}\n`);
     if (result.trailer !== undefined) {
       this.#write(styleDimText(`${escapeForTerminal(result.trailer)}\n`, this.#color));
     }

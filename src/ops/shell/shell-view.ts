@@ -3,8 +3,9 @@ import stringWidth from 'string-width';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { splitGraphemes, takePiecesOfWidth } from '../../base/text/cell-width.ts';
 import type { ClusterStatus } from '../cluster/driver.ts';
+import type { CommandResult } from '../commands/command.ts';
+import { stopsScript } from '../commands/failure.ts';
 import { hasNoMatch, type LineEditorState } from './line-editor.ts';
-import { stopsCommandList } from './pasted-text.ts';
 
 /**
  * The shell's prompt with the cluster and its leader: `demo n1*> `, `demo (no leader)> `,
@@ -55,9 +56,9 @@ function fitStart(text: string, cells: number): string {
 }
 
 /** A failure is red, and an answer such as "no such key" is yellow, as in the console. */
-export function styleResultLine(line: string, exit: number, color: boolean): string {
-  if (!color || exit === 0) return line;
-  return `\x1b[${stopsCommandList(exit) ? '1;31' : '33'}m${line}\x1b[0m`;
+export function styleResultLine(line: string, result: CommandResult, color: boolean): string {
+  if (!color || result.exit === 0) return line;
+  return `\x1b[${stopsScript(result) ? '1;31' : '33'}m${line}\x1b[0m`;
 }
 
 /** With `isPart`, there are more words than these, and their number is unknown. */

@@ -395,8 +395,7 @@ const isCursor = (word: CommandLineWord | undefined): boolean => /^\d+$/.test(wo
 
 /**
  * Translates redis' `scan 0 match user:* count 10` to `keys`. The cursor is dropped, since the
- * result is always complete. With only a number after `scan`, the number is a key: see
- * `differenceNotice`.
+ * result is always complete.
  */
 function scanOf(
   [cursor, ...rest]: readonly CommandLineWord[],
@@ -419,13 +418,12 @@ function scanOf(
   return words;
 }
 
-/**
- * A notice for a line that redis-cli or etcdctl would interpret differently; null if there is none.
- */
-export function differenceNotice(words: readonly CommandLineWord[]): string | null {
-  const [first, cursor, ...more] = words;
-  if (first?.text.toLowerCase() !== 'scan' || !isCursor(cursor) || more.length > 0) return null;
-  return `scan ${cursor?.text} lists the keys from "${cursor?.text}" on; for all keys, as in redis-cli, write: scan 0 match *`;
+/** In redis-cli, `scan 0` lists all keys. Here it would leave out those that sort before "0". */
+export function refuseBareCursor([first, cursor, ...more]: readonly CommandLineWord[]): void {
+  if (first?.text.toLowerCase() !== 'scan' || !isCursor(cursor) || more.length > 0) return;
+  throw new UsageError(`${cursor?.text} may be a cursor of redis-cli, or the first key`, {
+    next: `to list all keys, write keys; to list those from "${cursor?.text}" on, write range ${cursor?.text}`,
+  });
 }
 
 /**

@@ -54,18 +54,35 @@ export async function confirm(
   );
 }
 
+interface ConsentOptions {
+  /** What the user must type at level 2. */
+  readonly name?: string;
+  readonly signal?: AbortSignal;
+  /** How to give consent without a terminal. */
+  readonly next?: string;
+}
+
 /**
- * Confirms the loss of a cluster's data by `--yes` or by the typed name. Throws a UsageError
- * without either a terminal or `--yes`.
+ * Gets consent to a loss that a command foresees: from `--yes`, or else from the user at the
+ * terminal. Throws a UsageError if there is neither.
  */
+export async function askConsent(
+  { io, globals }: Pick<CliCommandInvocation, 'io' | 'globals'>,
+  question: ActionConsequence,
+  { name = '', signal, next = 'add --yes to confirm' }: ConsentOptions = {},
+): Promise<boolean> {
+  if (globals.yes) return true;
+  if (canPromptUser(io)) return confirm(io, question, name, signal);
+  throw new UsageError(question.text, { details: question.details ?? [], next });
+}
+
+/** Asks for consent to the loss of a cluster's data. At a terminal, the user types its name. */
 export async function confirmLoss(
-  { io, globals }: CliCommandInvocation,
+  invocation: CliCommandInvocation,
   text: string,
   name: string,
 ): Promise<boolean> {
-  if (globals.yes) return true;
-  if (!canPromptUser(io)) throw new UsageError(text, { next: 'add --yes to confirm' });
-  const isConfirmed = await confirm(io, { level: 2, text }, name);
-  if (!isConfirmed) io.err.write('nothing was changed\n');
+  const isConfirmed = await askConsent(invocation, { level: 2, text }, { name });
+  if (!isConfirmed) invocation.io.err.write('nothing was changed\n');
   return isConfirmed;
 }

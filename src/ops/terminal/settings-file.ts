@@ -22,12 +22,10 @@ export interface UserSettings {
   readonly readOnly?: (cluster: string) => boolean;
   readonly keys: ReadonlyMap<string, string>;
   /**
-   * Position (FILE:LINE) and error of a damaged preferences file that may select the cluster or its
-   * home; undefined if there is none. Commands then refuse to guess the cluster.
+   * Position (FILE:LINE) and error of a damaged or unreadable preferences file that may select the
+   * cluster or its home; undefined if there is none. Commands then refuse to guess the cluster.
    */
   readonly problem?: string;
-  /** Says why the file, or its protection of clusters, has no effect. */
-  readonly warning?: string;
 }
 
 export const USER_SETTING_SCHEMAS = {
@@ -120,10 +118,8 @@ export function readUserSettings(env: Environment): UserSettings {
   try {
     content = readPreferenceFile(path);
   } catch (error) {
-    return {
-      keys: new Map(),
-      warning: `the preferences are ignored, because ${errorMessageOf(error)}`,
-    };
+    // The file may name another cluster, or protect any.
+    return { keys: new Map(), readOnly: () => true, problem: errorMessageOf(error) };
   }
 
   const damage = findJsonFileProblem(path, content);
@@ -156,22 +152,21 @@ export function readUserSettings(env: Environment): UserSettings {
         .map((name) => name.trim())
     : undefined;
 
+  // `true` names no cluster, so it protects all of them.
+  const isReadOnly = (name: string): boolean =>
+    [name, 'true'].some((each) => readOnly?.includes(each));
+
   const ascii = found.get('ascii');
   const wrong = ['cluster', 'home'].find((name) => found.has(name) && text(name) === undefined);
   return {
     ...defined({ theme, cluster, home, lang }),
-    ...(readOnly === undefined
-      ? {}
-      : { readOnly: (cluster: string) => readOnly.includes(cluster) }),
+    ...(readOnly === undefined ? {} : { readOnly: isReadOnly }),
     ...(found.get('mouse') === false ? { mouse: false } : {}),
     ...(text('colon') === 'required' ? { isColonRequired: true } : {}),
     ...(typeof ascii === 'boolean' ? { ascii } : {}),
     ...(wrong === undefined
       ? {}
       : { problem: `${path}:${settingLineNumber(content, wrong)}: ${wrong} must be text` }),
-    ...(found.get('read-only') === true && {
-      warning: `${path}:${settingLineNumber(content, 'read-only')}: read-only takes the names of clusters. Write: "read-only": "${cluster ?? 'default'}"`,
-    }),
     keys: keyBindingsFromSetting(found.get('keys')),
   };
 }

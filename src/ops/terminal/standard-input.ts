@@ -33,7 +33,7 @@ export interface InputLine {
   readonly end: string;
 }
 
-const LINE_END = /(\r\n|[\n\r\u2028\u2029])/;
+const LINE_END = /(\r\n|[\n\r])/;
 
 export const withoutByteOrderMark = (line: string): string => line.replace(/^\ufeff/, '');
 

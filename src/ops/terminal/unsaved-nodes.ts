@@ -4,14 +4,13 @@
  */
 import { escapeForTerminal } from '../../base/safe.ts';
 import type { LastCopies } from '../cluster/driver.ts';
-import { askAboutUnsaved, warnOfUnsaved } from '../commands/before-stop.ts';
-import { canPromptUser, confirm } from './ask.ts';
-import { installInterruptHandler } from './interrupt.ts';
+import { askAboutUnsaved } from '../commands/before-stop.ts';
+import type { Consent } from '../commands/consent.ts';
 import type { CliIo } from './io.ts';
 
 interface ClusterStop {
   readonly io: CliIo;
-  readonly mayAsk: boolean;
+  readonly consent: Consent;
   /** If it is aborted before the nodes are stopped, they keep running. */
   readonly signal?: AbortSignal;
   readonly stop: () => Promise<void>;
@@ -20,34 +19,23 @@ interface ClusterStop {
 /** Resolves with whether the nodes were stopped. */
 export async function stopAfterSaving(
   copies: LastCopies,
-  { io, mayAsk, signal, stop }: ClusterStop,
+  { io, consent, signal, stop }: ClusterStop,
 ): Promise<boolean> {
   let isGivenUp = true;
   try {
     isGivenUp =
       signal?.aborted === true ||
-      !(await mayStopAfter(copies, io, mayAsk)) ||
+      (copies.failures.length > 0 && !(await consent(askAboutUnsaved(copies)))) ||
       Boolean(signal?.aborted);
-    if (!isGivenUp) await stop();
-    return !isGivenUp;
+    if (isGivenUp) return false;
+
+    printNotes(io, [...copies.failures, ...copies.notes]);
+    await stop();
+    return true;
   } finally {
     const advice = await copies.finish();
     if (!isGivenUp) printNotes(io, advice);
   }
-}
-
-/**
- * If a node could not be saved, a user at a terminal decides whether the cluster may stop, and a
- * script gets a warning.
- */
-async function mayStopAfter(copies: LastCopies, io: CliIo, mayAsk: boolean): Promise<boolean> {
-  if (copies.failures.length > 0 && mayAsk && canPromptUser(io)) {
-    const interrupt = installInterruptHandler();
-    return confirm(io, askAboutUnsaved(copies), '', interrupt.signal).finally(interrupt.done);
-  }
-
-  printNotes(io, [...warnOfUnsaved(copies), ...copies.notes]);
-  return true;
 }
 
 export function printNotes(io: CliIo, lines: readonly string[]): void {

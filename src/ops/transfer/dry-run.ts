@@ -17,7 +17,6 @@ import { ProgressBar } from '../terminal/progress-bar.ts';
 import type { ImportPosition } from './checkpoint.ts';
 import { excerpt, type ImportRecord } from './formats/items.ts';
 import type { ImportReader } from './import-reader.ts';
-import { printWarnings, warnOfMissingSlash } from './import-warnings.ts';
 import { KeyTags } from './key-tags.ts';
 import { describeBad, type Tally } from './tally.ts';
 
@@ -90,7 +89,6 @@ export async function dryRun(
   ];
 
   const shown = first.map(({ key, value, change }) => ({ key, ...encodeWireValue(value), change }));
-  const warnings = warnOfMissingSlash(invocation, tally);
   await printLinesOrJson(io, globals, lines, {
     dryRun: true,
     format,
@@ -100,10 +98,8 @@ export async function dryRun(
     ...counts,
     ...tally.json(),
     first: shown,
-    ...(warnings.length > 0 && { warnings }),
   });
 
-  printWarnings(invocation, warnings);
   if (start.records > 0) {
     io.err.write(
       `the import would continue after line ${formatWithCommas(start.line)}; these counts are those of --restart\n`,

@@ -42,9 +42,7 @@ import {
 } from './export-target.ts';
 import { byteOrderMarkIfNeeded } from './formats/decode.ts';
 import { FAILED_EXPORT_LINE } from './formats/failed-export.ts';
-import { describeMisleadingName, keepReplacedFile } from './misleading-name.ts';
-
-const SECRETS_NOTICE = 'It may hold secrets, and Git may not ignore it under that name.';
+import { describeMissingCompression, refuseMisleadingName } from './misleading-name.ts';
 
 export async function runExportCommand(
   invocation: CliCommandInvocation<'export'>,
@@ -59,30 +57,22 @@ export async function runExportCommand(
     });
   }
 
+  refuseMisleadingName(invocation, path);
   const driver = await io.open(globals, { watch: false });
   warnIfStopped(invocation, driver);
   const interrupt = installInterruptHandler();
   const startedAt = performance.now();
   try {
     const target = await openExportTarget(path, io, interrupt.signal);
-    const warning = describeMisleadingName(invocation, path);
-    const { keys, leased, firstLeased, skipped, oversized, revision, kept } = await copy(
-      invocation,
-      {
-        kv: driver.kv,
-        format,
-        target,
-        signal: interrupt.signal,
-        keepsOldFile: warning !== null && flags.format === null,
-        skipsLeased: flags.skipLeased,
-      },
-    );
+    const warning = describeMissingCompression('export', path);
+    const { keys, leased, firstLeased, skipped, oversized, revision } = await copy(invocation, {
+      kv: driver.kv,
+      format,
+      target,
+      signal: interrupt.signal,
+      skipsLeased: flags.skipLeased,
+    });
     if (warning !== null) io.err.write(`warning: ${escapeForTerminal(warning)}\n`);
-    if (kept !== null) {
-      io.err.write(
-        `warning: ${escapeForTerminal(`the previous ${path} was kept as ${kept}`)}\n  ${SECRETS_NOTICE}\n`,
-      );
-    }
     const elapsedMs = performance.now() - startedAt;
     const rate = Math.round((keys / elapsedMs) * 1_000);
     const moment =
@@ -104,7 +94,6 @@ export async function runExportCommand(
       ...(flags.skipLeased && { skipped }),
       ...(oversized === 0 ? {} : { oversized }),
       ...(limited === null ? {} : { limited }),
-      ...(kept === null ? {} : { kept }),
     };
     if (!toOutput) {
       await printLinesOrJson(io, globals, [`${summary} to ${path}, as ${format}`, ...notes], json);
@@ -202,7 +191,6 @@ interface ExportJob {
   readonly format: ExportFormat;
   readonly target: ExportTarget;
   readonly signal: AbortSignal;
-  readonly keepsOldFile: boolean;
   readonly skipsLeased: boolean;
 }
 
@@ -224,7 +212,7 @@ interface ExportTotals {
 async function copy(
   invocation: CliCommandInvocation<'export'>,
   work: ExportJob,
-): Promise<ExportTotals & { readonly kept: string | null }> {
+): Promise<ExportTotals> {
   const { kv, signal, target } = work;
   const { anyRevision, prefix } = invocation.flags;
   const progress = new ProgressBar(invocation.io.err, invocation.globals.quiet);
@@ -242,9 +230,8 @@ async function copy(
           ),
         )
       : copyRevision(kv, { prefix, revision: null, signal }, target, write));
-    const kept = work.keepsOldFile ? await keepReplacedFile(invocation.args[0] ?? '-') : null;
     await target.finish();
-    return { ...exported, kept };
+    return exported;
   } catch (error) {
     await markAsFailed(work);
     await target.discard();

@@ -8,7 +8,6 @@ import { printLinesOrJson } from '../terminal/print.ts';
 import type { ImportPosition } from './checkpoint.ts';
 import { excerpt } from './formats/items.ts';
 import type { ImportReader } from './import-reader.ts';
-import { printWarnings, warnOfMissingSlash } from './import-warnings.ts';
 import type { Importer } from './importer.ts';
 import { describeBad, type Tally } from './tally.ts';
 
@@ -38,7 +37,6 @@ export async function printImportSummary(
     ...tally.lines(),
   ];
 
-  const warnings = warnOfMissingSlash(invocation, tally);
   await printLinesOrJson(io, globals, lines, {
     imported,
     ...tally.json(),
@@ -51,10 +49,8 @@ export async function printImportSummary(
     ...(error && {
       error: error.outcome === 'unknown' ? { ...error, next: 'repeat the import' } : error,
     }),
-    ...(warnings.length > 0 && { warnings }),
   });
 
-  printWarnings(invocation, warnings);
   if (!complete) io.err.write(`${escapeForTerminal(stopText(result))}\n`);
   return failed?.exit ?? (complete ? 0 : 1);
 }

@@ -14,6 +14,7 @@ import { type ImportResumeState, loadImportResumeState } from './import-resume.t
 import { type ImportByteSource, openImportSource, statImportFile } from './import-source.ts';
 import { printImportSummary } from './import-summary.ts';
 import { Importer } from './importer.ts';
+import { refusingMissingSlash } from './missing-slash.ts';
 import { checkPruneFlags, prune } from './prune.ts';
 import { Tally } from './tally.ts';
 
@@ -37,7 +38,7 @@ export async function runImportCommand(
     // The import file is opened first, so that its errors are reported before connecting to a
     // cluster.
     source = await openImportSource(path, statImportFile(path), io.input, interrupt.signal);
-    const reader = await openReader(path, source, wanted);
+    const reader = refusingMissingSlash(invocation, await openReader(path, source, wanted));
     driver = await io.open(globals, { watch: false });
     warnIfStopped(invocation, driver);
     if (flags.prune) return await prune(invocation, driver, reader, interrupt.signal);

@@ -1,21 +1,16 @@
 import { constants } from 'node:fs';
 import { copyFile, link, realpath } from 'node:fs/promises';
 import { systemErrorCodeOf } from '../../base/cluster-error.ts';
-import { fsyncFile, removeFile } from '../../base/file-system.ts';
+import { fsyncFile } from '../../base/file-system.ts';
 
 /**
  * Gives a file a second name, so that it outlasts its replacement, and resolves with that name. If
- * the name with `suffix` is taken, and `mayReplace` does not allow to reuse it, a number is added.
+ * the name with `suffix` is taken, a number is added.
  */
-export async function keepFile(
-  path: string,
-  suffix: string,
-  mayReplace?: (file: string) => Promise<boolean>,
-): Promise<string> {
+export async function keepFile(path: string, suffix: string): Promise<string> {
   const source = await realpath(path);
   for (let attempt = 1; ; attempt += 1) {
     const file = `${source}.${suffix}${attempt === 1 ? '' : `-${attempt}`}`;
-    if (await mayReplace?.(file)) await removeFile(file);
     try {
       // Some file systems have no hard links.
       await link(source, file).catch(() => copyFile(source, file, constants.COPYFILE_EXCL));

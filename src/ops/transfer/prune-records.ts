@@ -23,8 +23,6 @@ type Invocation = CliCommandInvocation<'import'>;
 export interface PruneRecords {
   /** The values by their whole keys. */
   readonly records: ReadonlyMap<string, string>;
-  /** The whole keys that the other documents of a YAML file would give. */
-  readonly otherKeys: ReadonlySet<string>;
   readonly tally: Tally;
 }
 
@@ -35,8 +33,6 @@ export async function readPruneRecords(
   signal: AbortSignal,
 ): Promise<PruneRecords> {
   const records = new Map<string, string>();
-  const otherKeys = new Set<string>();
-  const addedPrefix = invocation.flags.fullKeys ? '' : (invocation.flags.prefix ?? '');
   const tally = new Tally(false, () => {});
   let bytes = 0;
   let first: (ImportRecord & Place) | null = null;
@@ -46,9 +42,6 @@ export async function readPruneRecords(
       // An interruption cuts the last record short.
       if (signal.aborted) break;
       refuseIfIncomplete(item, tally);
-      if (item.type === 'note') {
-        for (const key of item.otherKeys ?? []) otherKeys.add(addedPrefix + key);
-      }
       if (item.type !== 'record') continue;
       first ??= item;
       checkRecord(invocation, item);
@@ -77,7 +70,7 @@ export async function readPruneRecords(
     throw repeatedPrefixError(invocation, first);
   }
 
-  return { records, otherKeys, tally };
+  return { records, tally };
 }
 
 function refuseIfIncomplete(item: Item, { stoppedBy }: Tally): void {

@@ -11,6 +11,7 @@ import type { CallOptions } from '../../client/kv-client.ts';
 import type { ClusterDriver } from '../cluster/driver.ts';
 import { describeReadablePart } from '../cluster/readable-prefixes.ts';
 import type { CommandContext } from '../commands/command.ts';
+import { requireConsent } from '../commands/consent.ts';
 import {
   checkRevert,
   EXIT_CODES,
@@ -30,19 +31,17 @@ import { type Batch, countKeys, type PlannedChange } from '../commands/keys/chan
 import { type PrunePlan, planPrune } from '../commands/keys/change/prune-plan.ts';
 import { describeNewKeys, describeProgress } from '../commands/keys/change/wording.ts';
 import { requireTransactionalStore } from '../commands/keys/transactional-store.ts';
+import { askConsent } from '../terminal/ask.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
 import { ProgressBar } from '../terminal/progress-bar.ts';
+import { repeatLine } from '../terminal/repeat-line.ts';
 import type { ImportReader } from './import-reader.ts';
-import { printWarnings, warnOfMissingSlash } from './import-warnings.ts';
 import {
   effectOf,
-  findRefusal,
+  findOtherWrites,
+  findTooManyDeletions,
   refuseNeighbours,
-  warnOfMismatch,
-  warnOfOtherDocuments,
-  warnOfOtherWriters,
-  warnOfZeros,
 } from './prune-checks.ts';
 import { readPruneRecords } from './prune-records.ts';
 
@@ -114,12 +113,7 @@ export async function prune(
     });
   }
 
-  const { records, otherKeys, tally } = await readPruneRecords(
-    invocation,
-    reader,
-    driver.dialect,
-    signal,
-  );
+  const { records, tally } = await readPruneRecords(invocation, reader, driver.dialect, signal);
 
   const readPlan = (): Promise<PrunePlan> =>
     noticeIfSlow(
@@ -130,24 +124,18 @@ export async function prune(
   const plan = await readPlan();
   refuseNeighbours(invocation, prefix, plan, records);
   const loss = await warnOfLoss(context, plan.changes, plan.selections ?? []);
-  const mismatches = [
-    ...warnOfMissingSlash(invocation, tally),
-    ...warnOfMismatch(invocation, plan, records),
-    ...warnOfOtherDocuments(plan, otherKeys),
-    ...warnOfZeros(reader.format, plan, records),
-  ];
-
-  printWarnings(invocation, mismatches);
-  const refusal = findRefusal(invocation, plan, loss);
-  if (refusal !== null && !flags.dryRun) throw refusal;
+  const refusal = findTooManyDeletions(invocation, plan);
+  if (!flags.dryRun) {
+    if (refusal !== null) throw refusal;
+    await confirmUnrevertible(invocation, loss, signal);
+  }
 
   const report = flags.dryRun
-    ? preview(plan, loss, refusal)
+    ? preview(plan, loss, refusal ?? predictConsent(invocation, loss))
     : await apply(invocation, context, plan, options);
 
   const { run } = report;
-  const otherWrites = await warnOfOtherWriters(run, readPlan);
-  const warnings = [...mismatches, ...otherWrites];
+  const otherWrites = await findOtherWrites(run, readPlan);
   const keys = { new: [], changed: [], deleted: [], ...Object.groupBy(report.changes, effectOf) };
   const counts = {
     new: keys.new.length,
@@ -161,14 +149,13 @@ export async function prune(
   );
 
   const blocked = plan.leased.filter(({ hasRecord }) => hasRecord).length;
+  const difference =
+    blocked === 0
+      ? otherWrites
+      : `--prune overwrites no key with a lease, so it leaves out ${formatCountWithNoun(blocked, 'record')}`;
   const failure =
     report.failure ??
-    (blocked === 0
-      ? null
-      : {
-          exit: EXIT_CODES.conflict,
-          text: `--prune overwrites no key with a lease, so it leaves out ${formatCountWithNoun(blocked, 'record')}`,
-        });
+    (difference === null ? null : { exit: EXIT_CODES.conflict, text: difference });
 
   const lines = [
     `read as ${reader.format} (${reader.encoding})${flags.dryRun ? '; a dry run writes nothing' : ''}`,
@@ -188,12 +175,35 @@ export async function prune(
     transactions: run.applied.length + run.pending.length,
     ...tally.json(),
     ...report.json,
-    ...(warnings.length > 0 && { warnings }),
+    ...(otherWrites !== null && { problem: otherWrites }),
   });
 
-  printWarnings(invocation, otherWrites);
   if (failure !== null) io.err.write(`raftkv-tui: ${escapeForTerminal(failure.text)}\n`);
   return failure?.exit ?? 0;
+}
+
+const UNREVERTIBLE = 'the history cannot hold this change';
+
+/** A dry run fails where a script with the same line would. */
+function predictConsent({ globals }: Invocation, loss: readonly string[]): UsageError | null {
+  return loss.length === 0 || globals.yes
+    ? null
+    : new UsageError(UNREVERTIBLE, { next: 'a script needs --yes for it' });
+}
+
+/** `loss` says why the history cannot hold the change. */
+async function confirmUnrevertible(
+  invocation: Invocation,
+  loss: readonly string[],
+  signal: AbortSignal,
+): Promise<void> {
+  if (loss.length === 0) return;
+  const next = `to make it anyway: ${repeatLine('import', invocation, { yes: true })}`;
+  await requireConsent((question) => askConsent(invocation, question, { next, signal }), {
+    level: 1,
+    text: UNREVERTIBLE,
+    details: loss,
+  });
 }
 
 function noticeIfSlow<T>(

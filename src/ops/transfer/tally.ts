@@ -40,8 +40,6 @@ export class Tally {
   /** Records so far, bad ones included. */
   read = 0;
   bad = 0;
-  /** With the prefix. */
-  firstKey: string | null = null;
   stoppedBy: BadRecord | null = null;
   /** Whether --skip-bad would get past `stoppedBy`. */
   canSkip = false;
@@ -59,7 +57,6 @@ export class Tally {
   add(item: Item, isDone = false): void {
     const { line } = item;
     if (item.type !== 'note') this.read += 1;
-    if (item.type === 'record') this.firstKey ??= item.key;
     if (item.type === 'record' && this.#keys.swap(item.key, 1) !== 0) {
       this.#remark({ kind: 'duplicate', names: [item.key] }, line);
     }

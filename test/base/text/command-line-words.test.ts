@@ -36,7 +36,7 @@ describe('splitWords', () => {
     ['put k "\\xf0\\x9f\\x98\\x80\\xe9"', ['put', 'k', '😀é']],
     ['put k "caf\\xe9 \\xc3"', ['put', 'k', 'café Ã']],
     ['put C:\\temp x', ['put', 'C:\\temp', 'x']],
-    ['put a"b c"d e', ['put', 'ab cd', 'e']],
+    ['put a:"b c"/d e', ['put', 'a:b c/d', 'e']],
     ['', []],
     ['   ', []],
   ])('splits %j', (line, expected) => {

@@ -39,11 +39,11 @@ it.each(['put color blue', 'at n1 put color blue', 'del color', 'lease grant 10s
       'enter',
     );
 
-    expect(finished()).toEqual(['put color red']);
+    expect(finished()).toEqual(['put color ...']);
     injected.resolve({ text: 'isolate n2', fault: 1 });
     await expect
       .poll(finished)
-      .toEqual(['put color red', 'isolate n2', expect.stringContaining(line)]);
+      .toEqual(['put color ...', 'isolate n2', expect.stringContaining(line.slice(0, 5))]);
   },
 );
 

@@ -22,7 +22,11 @@ it('asks before it restarts a node that could not be saved, and restarts it only
   await bench.type('n', has('Cancelled'), 2_000);
   expect(driver.acted).toEqual([]);
   await ask();
-  await bench.type('y', has('warning: n3 could not be saved'), 2_000);
+  await bench.type(
+    'y',
+    (text) => !text.includes('y/N') && text.includes('n3 could not be saved'),
+    2_000,
+  );
   expect(driver.acted).toEqual([{ type: 'restart', nodes: ['n3'] }]);
   await bench.type('q', () => !bench.output.alternate, 2_000);
   await bench.ended;

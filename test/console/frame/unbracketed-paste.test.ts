@@ -35,15 +35,15 @@ describe.each([
     expect(listRun(session)).toHaveLength(2);
     expect(await read(session, 'canary')).toBe('alive');
     expect(session.text).toContain('3 more lines did not run');
-    expect(session.text).toMatch(/follows the closing|unexpected argument/);
+    expect(session.text).toMatch(/follows the closing|inside a word/);
 
     await session.pressApart(600, toKeys([`${colon}put z 2`]));
     expect(await read(session, 'z')).toBe('2');
   });
 
   it('continues after a valid command whose quotes look open', async () => {
-    const session = await paste([`${colon}put a 'It's`, `${colon}put b 1`], null);
-    expect([await read(session, 'a'), await read(session, 'b')]).toEqual(['Its', '1']);
+    const session = await paste([`${colon}put a 'C:\\'`, `${colon}put b 1`], null);
+    expect([await read(session, 'a'), await read(session, 'b')]).toEqual(['C:\\', '1']);
   });
 
   it('keeps the tabs inside a value', async () => {

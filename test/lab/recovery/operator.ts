@@ -47,7 +47,7 @@ const readBackup: LiveRestore['readBackup'] = async (send) => {
 
   const { bytes, keysHash } = encoder.end();
   await send(bytes);
-  return keysHash;
+  return { keysHash, revision };
 };
 
 /** Resolves with `done`, `already done`, `interrupted` or the command's error. */

@@ -27,7 +27,7 @@ async function sync() {
 }
 
 it('adds, lists and removes tokens, which reach the nodes with sync', async () => {
-  const added = (await token('add', 'billing', '--write', 'a "b"\n/', '--read', '')).out.trim();
+  const added = (await token('add', 'billing', '--write', 'a "b"\n/', '--read-all')).out.trim();
   await token('add', 'full');
   const rules = [
     { right: 'write', prefix: 'a "b"\n/' },
@@ -53,11 +53,11 @@ it('adds, lists and removes tokens, which reach the nodes with sync', async () =
   expect(await sync()).toEqual([]);
 });
 
-it('says that an empty prefix means all keys, and how to sync before the first start', async () => {
-  const { err } = await token('add', 'billing', '--write', '');
-  expect(err).toContain('which may write all keys');
+it('says that a reader may read all keys, and how to sync before the first start', async () => {
+  const { err } = await token('add', 'billing', '--read-all');
+  expect(err).toContain('which may read all keys');
   expect(err).toContain('--offline');
-  expect((await token('ls')).out).toContain('write all keys');
+  expect((await token('ls')).out).toContain('read all keys');
 });
 
 it('writes a line that grants no other keys wherever it is cut', async () => {

@@ -87,7 +87,7 @@ describe('runLine', () => {
     const last = await runShellLine('range --limit 1500 --reverse', context);
     expect(last.lines).toHaveLength(1_500);
     expect(last.lines.at(-1)).toContain('"k01000"');
-    const first = await runShellLine('range', context);
+    const first = await runShellLine('range', { ...context, isInteractive: true });
     expect(first.json).toMatchObject({ count: 2_500, more: true });
   });
 

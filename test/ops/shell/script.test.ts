@@ -31,12 +31,16 @@ describe('a value of several lines', () => {
     ['a letter after its quote in the first line', "put k 'If it's full"],
     ['a quote before a space', "put k 'Note\nthe users' caches"],
     ['an invalid escape', 'put k "C:\\dir\nput inside 1\n"'],
+    ['the start of a here-document', 'put k <<EOF'],
+    ['a quoted marker of a here-document', "put k <<-'END' --ttl 5s"],
+    ['a marker after a space', 'put k << EOF'],
     ['no end', 'put k "Note'],
     ['too many bytes', `put k "${`${'x'.repeat(1_000_000)}\n`.repeat(7)}"`],
     ['a line that is too long', `put k "\n${'x'.repeat(7_000_000)}\n"`],
     ['a line that is not UTF-8', 'put k "\n\xfc\n"'],
   ])('ends the script if it has %s', async (_, command) => {
-    const run = await pipe(Buffer.from(`get none\nput a 1\n${command}\nput ran 1\n`, 'latin1'));
+    const script = Buffer.from(`get none\nput a 1\n${command}\nput ran 1\n`, 'latin1');
+    const run = await pipe(script, '--keep-going');
     expect([run.exit, run.store]).toEqual([2, { a: '1' }]);
     expect(run.err).toMatch(/^raftkv-tui: line 3: .*stopped at line 3, because the end/ms);
   });
@@ -79,32 +83,49 @@ describe('a value of several lines', () => {
   });
 
   it('does not continue from one -c to the next', async () => {
-    const run = await pipe('', '-c', 'put a "1', '-c', 'put b "2\n"x');
-    expect([run.exit, run.store]).toEqual([2, { b: '2\nx' }]);
+    const run = await pipe('', '-c', 'put a "1', '-c', 'put b "2\n"!', '--keep-going');
+    expect([run.exit, run.store]).toEqual([2, { b: '2\n!' }]);
   });
 });
 
 describe('a mistake', () => {
   const script = `# Ann's\nget none\nput a "1\n2"\nput name O'Brien\nput b 1\n`;
 
-  it('names its line, and the script continues', async () => {
-    const run = await pipe(script);
-    expect(run).toMatchObject({ exit: 3, out: 'OK\nOK\n', store: { a: '1\n2', b: '1' } });
+  it('names its line, and fails a script that keeps going', async () => {
+    const run = await pipe(script, '--keep-going');
+    expect(run).toMatchObject({ exit: 2, out: 'OK\nOK\n', store: { a: '1\n2', b: '1' } });
     expect(run.err).toContain('raftkv-tui: line 5: this quote is never closed (column 11)\n');
     expect(run.err).toContain(`write "O'Brien" in double quotes`);
   });
 
-  it.each(['-e', '--stop-on-error'])('stops the script with %s', async (flag) => {
-    const run = await pipe(script, flag);
-    expect([run.exit, run.store]).toEqual([2, { a: '1\n2' }]);
-    expect(run.err).toMatch(/stopped at line 5\n$/);
-    expect((await pipe('', flag, '-c', 'bogus', '-c', 'put a 1')).store).toEqual({});
-  });
+  it.each([[], ['-e'], ['--stop-on-error']])(
+    'stops the script, with the flags %j',
+    async (...flags) => {
+      const run = await pipe(script, ...flags);
+      expect([run.exit, run.store]).toEqual([2, { a: '1\n2' }]);
+      expect(run.err).toMatch(/stopped at line 5\n$/);
+      expect((await pipe('', ...flags, '-c', 'bogus', '-c', 'put a 1')).store).toEqual({});
+    },
+  );
 
-  it.each(['<<EOF', "<<'EOF'"])('such as %s is stored with a warning', async (word) => {
-    const run = await pipe(`put a "<<EOF"\nput rb ${word}\n`);
-    expect(run).toMatchObject({ exit: 0, out: 'OK\nOK\n', store: { rb: '<<EOF' } });
-    expect(run.err).toMatch(/^warning: line 2: there are no here-documents: quote a value.*\n$/);
+  it.each(["O'Brien,D'Arcy", '5"x7"', '他说"你好"'])(
+    'such as %s is refused with a word that works',
+    async (value) => {
+      const refused = await pipe(`put k ${value}\n`);
+      expect([refused.exit, refused.store]).toEqual([2, {}]);
+
+      const advised = /to keep the quotes, write (.*)/.exec(refused.err)?.[1];
+      expect((await pipe(`put k ${advised}\n`)).store).toEqual({ k: value });
+    },
+  );
+
+  it.each([
+    ['"<<EOF"', '<<EOF'],
+    ['<<name>>', '<<name>>'],
+    ['user:"Ann Lee"', 'user:Ann Lee'],
+    [`'it'"'"'s'`, "it's"],
+  ])('is not seen in %s', async (word, value) => {
+    expect((await pipe(`put k ${word}\n`)).store).toEqual({ k: value });
   });
 
   it('has the same JSON in a script as after -c', async () => {
@@ -112,14 +133,17 @@ describe('a mistake', () => {
     expect((await pipe('\nbogus\n', '--json')).out).toBe(out);
   });
 
-  it.each(['txn', 'txn -i', 'MULTI'])(
-    'such as %s warns that no transaction begins',
-    async (line) => {
-      expect((await pipe(`${line}\nput a 1\n`)).err).toMatch(/run one by one.* sh -e\n$/);
-      expect((await pipe(`${line}\nput a 1\n`, '-e')).err).not.toContain('one by one');
-    },
-  );
+  it.each(['txn', 'txn -i', 'MULTI'])('such as %s runs none of the later lines', async (line) => {
+    expect(await pipe(`${line}\nput a 1\n`)).toMatchObject({ exit: 2, out: '' });
+  });
 });
+
+it.each(['put note a\u2028del keep', '# a\u2029del keep'])(
+  'ends no command within %j',
+  async (line) => {
+    expect((await pipe(`put keep 1\n${line}\n`, '--keep-going')).store).toEqual({ keep: '1' });
+  },
+);
 
 /** Sends keys to an interactive shell, and returns the store after its last command. */
 async function enter(keys: string): Promise<Store> {
@@ -181,7 +205,7 @@ it('gives the same store whether a script is typed, pasted or piped', async () =
         Object.entries(expected).map(([key, value]) => [key, value.replaceAll('\n', lineEnd)]),
       );
 
-      expect((await pipe(script, '-e')).store).toEqual(expected);
+      expect((await pipe(script)).store).toEqual(expected);
       expect(await enter(script)).toEqual(expected);
       expect(await enter(`\x1b[200~${script}\x1b[201~\r`)).toEqual(withLineEnds);
     }),

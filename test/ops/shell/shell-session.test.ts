@@ -153,10 +153,10 @@ describe('the shell at a terminal', () => {
     expect(cluster.store.get('mk')?.value).toBe('all:\ta.c\n\tgcc a.c\nx\ty\n');
   });
 
-  it('warns that there are no here-documents', async () => {
+  it('refuses a here-document', async () => {
     await type('put rb <<EOF\r');
     await output.until((text) => text.includes('no here-documents'));
-    expect(cluster.store.get('rb')?.value).toBe('<<EOF');
+    expect(cluster.store.has('rb')).toBe(false);
   });
 
   it('answers Ctrl-D in an open value with a hint', async () => {

@@ -157,24 +157,22 @@ describe('the spellings of redis-cli and etcdctl', () => {
     expect(result.lines.join('\n')).toContain(next);
   });
 
-  it('keeps the meaning of scan 0, and names the line that redis-cli users want', async () => {
+  it('refuses scan 0, and names the line for each meaning', async () => {
     const context = await cities();
     await context.driver.kv.put('0', 'zero');
     await context.driver.kv.put(' ', 'before');
     const result = await runShellLine('scan 0', context);
-    expect(result.lines[0]).toBe('1) "0" "zero"');
-    expect(result.notice).toContain('scan 0 match *');
-    expect((await runShellLine('range 0', context)).notice).toBeUndefined();
+    expect([result.exit, result.lines[1]]).toEqual([
+      2,
+      expect.stringMatching(/write keys.*write range 0/),
+    ]);
+    expect((await runShellLine('range 0', context)).lines[0]).toBe('1) "0" "zero"');
   });
 
-  it('says beside a pipe that a list stops at its usual limit', async () => {
+  it('tells a person that a list stops at its usual limit', async () => {
     const context = contextOf(fakeCluster());
     for (let i = 0; i < 1_001; i += 1) await context.driver.kv.put(`k${i}`, 'v');
-    expect((await runShellLine('range', context)).notice).toBe(
-      'the first 1000 of 1001 keys; --limit 0 lists all',
-    );
-    expect((await runShellLine('keys', context)).notice).toBeDefined();
-    expect((await runShellLine('range --limit 10', context)).notice).toBeUndefined();
-    expect((await runShellLine('range --limit 0', context)).notice).toBeUndefined();
+    const { trailer } = await runShellLine('keys', { ...context, isInteractive: true });
+    expect(trailer).toContain('1000 of 1001  1 more: raise --limit');
   });
 });

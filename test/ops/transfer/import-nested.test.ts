@@ -237,23 +237,17 @@ it.each([
 });
 
 it.each([
-  [
-    'db: {host: a}',
-    '--flatten --prefix shop',
-    ['"shopdb/host"; for a folder, write --prefix "shop/"'],
-  ],
-  ['db: {host: a}', '--flatten --prefix shop --dry-run', ['"shop/"']],
-  ['port: 1', '--prefix config/shop', ['"config/shop/"']],
-  ['/port: 1', '--prefix config/shop', []],
-  ['42: a', '--prefix user', []],
-  ['port: 1', '--flatten --prefix SHOP_', []],
-  ['', '--flatten --prefix shop', []],
+  ['db: {host: a}', '--flatten --prefix shop', 2, /"shopdb\/host"\n.*--prefix=?.?shop\//],
+  ['db: {host: a}', '--flatten --prefix shop --dry-run', 2, /"shopdb\/host"/],
+  ['port: 1', '--prefix config/shop', 2, /"config\/shopport"/],
+  ['/port: 1', '--prefix config/shop', 0, /^$/],
+  ['42: a', '--prefix user', 0, /^$/],
+  ['port: 1', '--flatten --prefix SHOP_', 0, /^$/],
+  ['', '--flatten --prefix shop', 0, /^$/],
 ])(
-  'warns of a missing slash only where it is due: %j with %s',
-  async (content, flags, expected) => {
-    const { exit, out, err } = await importFile('a.yaml', content, '--json', ...flags.split(' '));
-    const { warnings = [] } = JSON.parse(out);
-    expect([exit, warnings]).toEqual([0, expected.map((text) => expect.stringContaining(text))]);
-    expect(err).toBe(warnings.map((text: string) => `warning: ${text}\n`).join(''));
+  'refuses a missing slash only where it is due: %j with %s',
+  async (content, flags, exit, cause) => {
+    const run = await importFile('a.yaml', content, '--quiet', ...flags.split(' '));
+    expect(run).toMatchObject({ exit, err: expect.stringMatching(cause) });
   },
 );

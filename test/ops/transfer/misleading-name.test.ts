@@ -18,23 +18,15 @@ async function exportTo(name: string, ...flags: string[]): Promise<Run> {
 }
 
 it.each(['app.env', '.env.local', 'app.YAML', 'keys.ndjson.gz'])(
-  'warns of %s, and keeps the old file',
+  'refuses %s, and leaves the file as it is',
   async (name) => {
     writeFileSync(join(dir, name), 'PORT=8080\n');
     const { exit, err } = await exportTo(name);
-    expect([exit, err]).toEqual([0, expect.stringMatching(/^warning: .*--format/)]);
-    expect(err).toContain('may hold secrets');
-    expect(readFileSync(/kept as (.*)/.exec(err)?.[1] ?? '', 'utf8')).toBe('PORT=8080\n');
-    expect(readFileSync(join(dir, name), 'utf8')).toBe('{"key":"PORT","value":"1"}\n');
+    expect([exit, err]).toEqual([2, expect.stringContaining('--format ndjson')]);
+    expect(readdirSync(dir)).toEqual([name]);
+    expect(readFileSync(join(dir, name), 'utf8')).toBe('PORT=8080\n');
   },
 );
-
-it('keeps the original and one earlier export, however often it is repeated', async () => {
-  writeFileSync(join(dir, 'app.env'), 'PORT=8080\n');
-  for (let count = 0; count < 4; count += 1) await exportTo('app.env');
-  expect(readdirSync(dir)).toEqual(['app.env', 'app.env.before-export', 'app.env.before-export-2']);
-  expect(readFileSync(join(dir, 'app.env.before-export'), 'utf8')).toBe('PORT=8080\n');
-});
 
 it.each([
   ['keys'],
@@ -63,7 +55,6 @@ it.each([
 );
 
 it.each([
-  ['keys.json.gz', []],
   ['keys.json.gz', ['--format', 'json']],
   ['keys.csv.ZST', ['--format', 'csv']],
 ])('says that the export %s %j is not compressed, and how to compress it', async (name, flags) => {
@@ -72,10 +63,4 @@ it.each([
     0,
     expect.stringMatching(/^warning: .*is not compressed.*pipe it into gzip/),
   ]);
-  expect(err.includes('NDJSON')).toBe(flags.length === 0);
-});
-
-it('keeps no copies when a scheduled export with --format has the name of a compressed file', async () => {
-  for (let count = 0; count < 2; count += 1) await exportTo('keys.csv.gz', '--format', 'csv');
-  expect(readdirSync(dir)).toEqual(['keys.csv.gz']);
 });

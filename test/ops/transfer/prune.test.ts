@@ -114,7 +114,7 @@ it.each([
 
 it('accepts a prefix that ends with another separator', async () => {
   const { run, contents } = await storeWith({ FLAG_A: '1', FLAGS: '2' });
-  expect((await run('import - --prune --prefix FLAG_', 'B=1\n')).exit).toBe(0);
+  expect((await run('import - --prune --prefix FLAG_ --max-deletes 1', 'B=1\n')).exit).toBe(0);
   expect(await contents()).toBe('FLAGS=2 FLAG_B=1');
 });
 
@@ -139,18 +139,18 @@ it('leaves keys with a lease, and fails if the file wants another value for one'
 
 it('needs --yes if the history cannot hold the change', async () => {
   const { prune, contents } = await storeWith(OLD, { history: 2 });
-  expect(await prune('D=4\n')).toMatchObject({
+  expect(await prune('D=4\n', '--max-deletes 3')).toMatchObject({
     exit: 2,
-    err: expect.stringContaining('--prune --yes'),
+    err: expect.stringMatching(/anyway: raftkv-tui import .* --yes/),
   });
 
-  expect(await prune('D=4\n', '--dry-run')).toMatchObject({
+  expect(await prune('D=4\n', '--dry-run --max-deletes 3')).toMatchObject({
     exit: 2,
     out: expect.stringContaining('cannot be undone'),
   });
 
   expect(await contents()).toBe(UNCHANGED);
-  expect(JSON.parse((await prune('D=4\n', '--yes --json')).out)).toMatchObject({
+  expect(JSON.parse((await prune('D=4\n', '--yes --json --max-deletes 3')).out)).toMatchObject({
     complete: true,
     deleted: 3,
     revert: null,
@@ -168,7 +168,7 @@ describe('a change of several transactions', () => {
     };
 
     const store: Store = await storeWith(OLD, { network });
-    const first = await store.prune(manyRecords(300), '--json');
+    const first = await store.prune(manyRecords(300), '--json --max-deletes 3');
     expect(first).toMatchObject({
       exit: 3,
       err: expect.stringContaining('"app/K1200" was changed meanwhile'),
@@ -195,7 +195,7 @@ it('says that it is waiting while the cluster does not answer', async () => {
   const network: Network = (serve, params) =>
     'success' in params ? vi.advanceTimersByTimeAsync(5_000).then(serve) : serve();
   const { prune } = await storeWith(OLD, { network });
-  expect(await prune('A=1\n')).toMatchObject({
+  expect(await prune('A=1\nB=2\n')).toMatchObject({
     exit: 0,
     err: expect.stringContaining('waiting for the cluster'),
   });
@@ -209,24 +209,29 @@ it('names the line that allows the deletions', async () => {
   expect(await contents()).toBe('app/A=9 apple=x');
 });
 
-it.each([
-  ['{"message":"not found"}', '', /^warning: the file has none of the keys under "app\/"/],
-  ['{"name":1,"db":{"host":1}}', '', /^warning: an object .* "app\/db\/" .*--flatten/],
-  ['{"app":{"mode":1},"db":{"host":2}}', '--flatten', /^$/],
-])('applies %s %s, and warns only if it does not fit the prefix', async (input, flags, warning) => {
-  const { prune } = await storeWith({ 'app/name': '1', 'app/db/host': '1' });
-  expect(await prune(input, flags)).toMatchObject({ exit: 0, err: expect.stringMatching(warning) });
+it('deletes more than half of the prefix only with --max-deletes', async () => {
+  const { run, prune, contents } = await storeWith({ ...OLD, 'app/D': '4' });
+  for (const flags of ['--yes', '--dry-run']) {
+    expect((await prune('A=1\nE=5\nF=6\n', flags)).exit).toBe(2);
+  }
+
+  const { exit, err } = await prune('A=1\n');
+  expect([exit, err]).toEqual([2, expect.stringContaining('more than half of the 4 under')]);
+
+  expect((await prune('A=1\nB=2\n', '--dry-run')).exit).toBe(0);
+  expect((await run(/raftkv-tui import .*/.exec(err)?.[0] ?? '', 'A=1\n')).exit).toBe(0);
+  expect(await contents()).toBe('app/A=1 apple=x');
 });
 
 it.each([
-  ['put app/A other', /^warning: another client changed "app\/A"/],
-  ['del app/A', /^warning: another client changed "app\/A"/],
-  ['put app/D new', /^warning: another client changed "app\/D"/],
-  ['put app/A 1', /^$/],
-  ['put apple y', /^$/],
+  ['put app/A other', 3, /another client changed "app\/A"/],
+  ['del app/A', 3, /another client changed "app\/A"/],
+  ['put app/D new', 3, /another client changed "app\/D"/],
+  ['put app/A 1', 0, /^$/],
+  ['put apple y', 0, /^$/],
 ])(
-  'warns only if a concurrent %s leaves the prefix different from the file',
-  async (line, warning) => {
+  'fails only if a concurrent %s leaves the prefix different from the file',
+  async (line, exit, cause) => {
     const [verb, key = '', value = ''] = line.split(' ');
     const unordered = { ordered: false } as object;
     const network: Network = async (serve, params) => {
@@ -240,8 +245,8 @@ it.each([
 
     const store: Store = await storeWith(OLD, { network });
     expect(await store.prune('A=1\nB=9\n')).toMatchObject({
-      exit: 0,
-      err: expect.stringMatching(warning),
+      exit,
+      err: expect.stringMatching(cause),
     });
   },
 );
@@ -296,33 +301,17 @@ describe('a run of zero bytes', () => {
     expect(await contents()).toContain('C=3');
   });
 
-  it('gets a warning within a table, where an export may have written it', async () => {
+  it('is a value within a table, where an export may have written it', async () => {
     const { prune } = await storeWith(OLD);
     const input = `A\t1\nB\t${ZEROS}\n`;
-    expect(await prune(input, '--format tsv')).toMatchObject({
-      exit: 0,
-      err: expect.stringContaining('zero bytes at "app/B"'),
-    });
     expect(await prune(input, '--format tsv')).toMatchObject({ exit: 0, err: '' });
   });
 });
 
-it('warns if it deletes keys that another YAML document has', async () => {
-  const { prune, contents } = await storeWith(OLD);
-  const input = 'x: *missing\n---\nA: 1\nB: 2\n---\nA: 9\n';
-  const { exit, out } = await prune(input, '--format yaml --document 3 --json');
-  expect([exit, JSON.parse(out).warnings]).toEqual([
-    0,
-    [expect.stringContaining('deletes "app/B", which another document')],
-  ]);
-  expect(await contents()).toBe('app/A=9 apple=x');
-  expect(await prune(input, '--format yaml --document 3')).toMatchObject({ exit: 0, err: '' });
-});
-
-it('warns of a prefix without its slash', async () => {
+it('refuses a prefix without its slash', async () => {
   const { run, contents } = await storeWith({});
   expect(
     (await run('import - --prune --flatten --prefix shop', '{"db":{"host":"a"}}')).err,
-  ).toContain('--prefix "shop/"');
-  expect(await contents()).toBe('shopdb/host=a');
+  ).toContain('does not end with a slash');
+  expect(await contents()).toBe('');
 });

@@ -7,6 +7,7 @@ import { readClusterConfig } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { findMemberProcesses } from '../files/find-cluster.ts';
 import { cliCommandForCluster } from '../files/home.ts';
+import { hasLostAllData } from '../launch/launch.ts';
 import { assertFoldersPresent } from '../launch/lost-files.ts';
 import { assertNoRunningClusterCopy } from '../launch/other-copy.ts';
 import { adviseStart, assertCanStartAgain, findProgramProblem } from '../launch/restart-check.ts';
@@ -55,7 +56,13 @@ export function localFaults(
       assertFoldersPresent(dir, restarted, repairCommand);
       const config = await readClusterConfig(dir);
       if (config !== null) {
-        await assertNoRunningClusterCopy(dir, config, await findMemberProcesses(dir, config));
+        const processes = await findMemberProcesses(dir, config);
+        await assertNoRunningClusterCopy(dir, config, processes);
+        if (processes.every(({ state }) => state === 'down') && hasLostAllData(dir, config)) {
+          throw new ClusterError(
+            `No node has any data. Put the data folders back, or restore a backup. To start with an empty store: ${cliCommandForCluster(dir, 'start --yes')}`,
+          );
+        }
       }
       await assertCanStartAgain(dir, restarted);
     },

@@ -53,6 +53,8 @@ export const clusterFilePaths = {
   faults: (dir: string) => join(dir, 'faults.json'),
   endedFaults: (dir: string) => join(dir, 'ended-faults.json'),
   plan: (dir: string) => join(dir, 'plan.json'),
+  /** Exists until the cluster has served for the first time, and so marks one without any data. */
+  neverServed: (dir: string) => join(dir, 'never-served'),
   savedMemory: (dir: string) => join(dir, 'saved-memory.json'),
   /**
    * The guard of an attached console keeps this file open, which must not keep `rm` from removing
@@ -93,6 +95,7 @@ export async function createClusterDir(home: string, config: ClusterConfig): Pro
         createPrivateFile(clusterFilePaths.token(draft, role), createAccessToken()),
       ),
       createPrivateFile(clusterFilePaths.cluster(draft), textOf(config)),
+      createPrivateFile(clusterFilePaths.neverServed(draft), ''),
       ...config.nodes.map(async ({ id }) => {
         await createPrivateDir(clusterFilePaths.node(draft, id));
         await createPrivateDir(clusterFilePaths.data(draft, id));

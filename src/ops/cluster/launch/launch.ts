@@ -77,6 +77,8 @@ export interface StartClusterOptions extends ClusterSelector, PortOptions {
    * it.
    */
   readonly beforeChange?: () => void;
+  /** Called before a cluster starts whose nodes have all lost their data. Rejects to forbid it. */
+  readonly beforeEmptyStart?: () => Promise<void>;
   /**
    * Aborts the start of the cluster: the nodes that it has launched are stopped, and the returned
    * promise rejects.
@@ -169,7 +171,8 @@ async function launchMissing(
     return { file: found, launched: [], problems: [], wasDown: false, wasEmptied: false };
   }
 
-  const wasEmptied = wasDown && hasLostAllData(dir, found, engine);
+  const wasEmptied = wasDown && hasLostAllData(dir, found);
+  if (wasEmptied) await options.beforeEmptyStart?.();
   if (!wasDown) options.beforeChange?.();
   if (created === null) await assertNoRunningClusterCopy(dir, found, processes);
   const { file: withPorts, blocked } =
@@ -219,15 +222,12 @@ async function launchMissing(
  * The nodes cannot know that they had data, but their configuration files show that they have been
  * launched before.
  */
-function hasLostAllData(
-  dir: string,
-  { nodes }: ClusterConfig,
-  engine: LocalClusterEngine,
-): boolean {
+export function hasLostAllData(dir: string, { engine, nodes }: ClusterConfig): boolean {
+  if (existsSync(clusterFilePaths.neverServed(dir))) return false;
   const holdsData = (id: string): boolean =>
-    engine === STORE_ENGINE
-      ? mayHoldData(clusterFilePaths.data(dir, id))
-      : existsSync(etcdWalPath(dir, id));
+    engine === 'etcd'
+      ? existsSync(etcdWalPath(dir, id))
+      : mayHoldData(clusterFilePaths.data(dir, id));
   return nodes.some(({ id }) => hasNodeConfig(dir, id)) && !nodes.some(({ id }) => holdsData(id));
 }
 

@@ -1,6 +1,7 @@
 /** Creates, starts, stops, lists and removes local clusters. */
 
 import { randomBytes } from 'node:crypto';
+import { rm } from 'node:fs/promises';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { defined } from '../../../base/defined.ts';
 import { CAN_MOVE_OPEN_FOLDERS } from '../../../base/file-system.ts';
@@ -9,6 +10,7 @@ import { clearLedger } from '../faults/ledger.ts';
 import { withClusterFolderLock } from '../files/control-lock.ts';
 import {
   assertConfigNotLost,
+  clusterFilePaths,
   createClusterDir,
   deleteClusterDir,
   fsyncClusterDir,
@@ -152,6 +154,7 @@ export async function startCluster(
       ),
     ]);
     const { leader, term, revision, problems, warning } = serving;
+    await rm(clusterFilePaths.neverServed(dir), { force: true });
     // If the list stays, the next stop ends it.
     await endMemoryList(dir).catch(() => {});
     onProgress({ type: 'leader', node: leader, term });

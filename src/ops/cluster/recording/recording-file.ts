@@ -22,8 +22,8 @@ export class InvalidRecordingError extends Error {
 }
 
 /**
- * Saves a recording in a new file that only its owner can read, since it may hold keys and values
- * from commands. Rejects if the file exists. If writing fails, the incomplete file is deleted.
+ * Saves a recording in a new file that only its owner can read, since it names the keys of
+ * commands. Rejects if the file exists. If writing fails, the incomplete file is deleted.
  */
 export async function saveClusterRecording(
   recording: ClusterRecording,

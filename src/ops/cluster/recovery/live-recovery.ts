@@ -29,11 +29,14 @@ import { hasIntactQuorum, idsOf, losesNothing, Obstacle, originOf } from './plan
 import { UploadWindow } from './upload-window.ts';
 import { waitForMembers } from './wait-for-members.ts';
 
+interface BackupIdentity {
+  readonly keysHash: string;
+  readonly revision: number;
+}
+
 export interface LiveRestore {
-  /**
-   * Passes the backup to `send` part by part, and returns the hash of its keys. It is called once.
-   */
-  readonly readBackup: (send: (bytes: Buffer) => Promise<unknown>) => Promise<string>;
+  /** Passes the backup to `send` part by part. It is called once. */
+  readonly readBackup: (send: (bytes: Buffer) => Promise<unknown>) => Promise<BackupIdentity>;
   /**
    * `restore` needs a store without keys, and `replace` does not. `empty` begins without a backup,
    * so every member must answer.
@@ -41,8 +44,13 @@ export interface LiveRestore {
   readonly mode: 'restore' | 'replace' | 'empty';
   /** Loads the backup even if the store has come from it. */
   readonly again?: boolean;
-  /** What the user can do if the store has keys: while it serves, and while it does not. */
-  readonly advice: { readonly whileServing: string; readonly whileHalted: string };
+  /** What the user can do if the store has keys. */
+  readonly advice: {
+    readonly whileServing: string;
+    readonly whileHalted: string;
+    /** The store has come from this backup, and has changed since. */
+    readonly afterChanges?: string;
+  };
 }
 
 export interface LiveOptions {
@@ -213,22 +221,46 @@ async function prepareRestore(
     receiver = refuse(error);
   };
 
-  const hash = await restore.readBackup(async (bytes) => {
+  const backup = await restore.readBackup(async (bytes) => {
     if (receiver !== null) await upload?.send(bytes).catch(giveUp);
   });
 
   if (receiver !== null) await upload?.finish().catch(giveUp);
-  if (restored?.successor?.backupHash === hash) {
-    if (isWorking(plan)) return { begun: restored };
-    const changes = formatCountWithNoun(countLaterChanges(restored), 'later change');
-    const recover = formatLine('argv', 'recover --live', [], options.clusterFlags);
-    throw new Obstacle(
-      `this backup is already restored, but the cluster has lost its majority since. To keep its ${changes}, start the other members, or run ${recover}`,
-    );
+  if (restored !== null && hasComeFrom(restored, backup)) {
+    return keepRestored(options, restore, plan, restored);
   }
   if (receiver === null) throw refusal;
 
   return { founder: receiver, hasUpload: true };
+}
+
+/** A backup from the origin on was taken after that restore, even if it has the same keys. */
+const hasComeFrom = (
+  { successor }: RecoveryState,
+  { keysHash, revision }: BackupIdentity,
+): boolean => successor?.backupHash === keysHash && revision < successor.origin;
+
+/** A repeated restore loads nothing. It succeeds only if the store is then what was asked for. */
+function keepRestored(
+  { clusterFlags }: LiveOptions,
+  { advice, mode }: LiveRestore,
+  plan: LivePlan,
+  restored: RecoveryState,
+): Start {
+  const changes = formatCountWithNoun(countLaterChanges(restored), 'later change');
+  if (!isWorking(plan)) {
+    const recover = formatLine('argv', 'recover --live', [], clusterFlags);
+    throw new Obstacle(
+      `this backup is already restored, but the cluster has lost its majority since. To keep its ${changes}, start the other members, or run ${recover}`,
+    );
+  }
+  if (mode === 'replace' && !isFresh(restored)) {
+    throw new Obstacle(
+      `this backup was restored before, and the store has ${changes}. ${advice.afterChanges ?? ''}`,
+    );
+  }
+
+  return { begun: restored };
 }
 
 function beginUpload({ attempt, calls, clock }: LiveOptions, receiver: NodeId): UploadWindow {

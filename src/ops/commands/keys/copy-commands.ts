@@ -11,11 +11,12 @@ import {
   defineCommand,
 } from '../command.ts';
 import { CALL_FLAGS, callOptions, getRequiredArgument } from '../common-args.ts';
+import { requireConsent } from '../consent.ts';
 import { flag } from '../flag.ts';
 import { adviseRevert, EXIT_CODES, warnOfLoss } from './change/advice.ts';
 import { inquiryOptions } from './change/batch.ts';
 import { countDone, execute, journalUpdateOf, type Run, startRun } from './change/executor.ts';
-import { countKeys, type Plan, planCopy } from './change/plan.ts';
+import { countKeys, type Plan, type PlannedChange, planCopy } from './change/plan.ts';
 import type { KeySelection } from './change/selection.ts';
 import { describeLeases, describeProgress, describeRemarks } from './change/wording.ts';
 import { describeFolder, findFolder } from './folder.ts';
@@ -60,24 +61,26 @@ const defineCopyCommand = (verb: Verb, summary: string): CommandSpec =>
       const plan = await readPlan(verb, context, args);
       const names = plan.changes.map(({ key }) => key);
       const existing = describeExisting(plan);
-      const warning = findNameWarning(plan, args);
-      const text = `${WORDS[verb].present} ${describeKeys(names.length, names)} to ${quoteConsoleShellWord(namesOf(args)[1])}${existing === null ? '' : `, and replaces ${existing}`}${warning === null ? '' : `; ${warning}`}`;
+      const text = `${WORDS[verb].present} ${describeKeys(names.length, names)} to ${quoteConsoleShellWord(namesOf(args)[1])}${existing === null ? '' : `, and replaces ${existing}`}`;
       const loss = await warnOfLoss(context, plan.changes, scopeOf(verb, args));
-      const neighbours = warnOfNeighbours(plan, args);
+      const neighbours = describeNeighbours(plan, args);
       return {
         text: names.length === 0 || findRefusal(startRun(plan), args) !== null ? null : text,
         details: [
-          ...neighbours,
+          ...(neighbours === null ? [] : [`${neighbours}.`]),
           ...describeLeases(plan, plan.changes),
           ...adviseOnLeases(plan),
           ...loss,
         ],
-        isRisky:
-          loss.length > 0 || neighbours.length > 0 || (warning !== null && !args.flags.prefix),
+        isRisky: loss.length > 0 || neighbours !== null,
         run: () => runCopy(verb, context, args, plan),
       };
     },
-    run: async (context, args) => runCopy(verb, context, args, await readPlan(verb, context, args)),
+    run: async (context, args) => {
+      const plan = await readPlan(verb, context, args);
+      await confirmNeighbours(verb, context, args, plan);
+      return runCopy(verb, context, args, plan);
+    },
   });
 
 export const COPY_COMMANDS: readonly CommandSpec[] = [
@@ -102,7 +105,7 @@ const scopeOf = (verb: Verb, args: Args): readonly KeySelection[] =>
     .slice(verb === 'copy' ? 1 : 0)
     .map((name) => ({ name, isPrefix: args.flags.prefix }));
 
-function readPlan(
+async function readPlan(
   verb: Verb,
   context: CommandContext,
   args: Args,
@@ -113,11 +116,15 @@ function readPlan(
   if (name === '') throw new UsageError('OLD is empty', { next: 'name a key or a prefix' });
   requireTransactionalStore(context);
   const { prefix: isPrefix, noLease: dropsLeases, resume: resumes } = args.flags;
-  return planCopy(
+  const plan = await planCopy(
     context.driver,
     { verb, selections: [{ name, isPrefix }], newName: () => newName, dropsLeases, resumes },
     options,
   );
+
+  // A change that has begun must be able to finish.
+  if (resumes === null) refuseMisjoinedNames(verb, context, args, plan);
+  return plan;
 }
 
 function describeExisting({ changes }: Plan): string | null {
@@ -134,35 +141,92 @@ const adviseOnLeases = ({ verb, dropsLeases, changes }: Plan): readonly string[]
  * NEW replaces OLD as plain text, so it is never a folder to move into, and a forgotten slash joins
  * two parts of a name.
  */
-function findNameWarning({ changes }: Plan, args: Args): string | null {
+function refuseMisjoinedNames(
+  verb: Verb,
+  context: CommandContext,
+  args: Args,
+  { changes }: Plan,
+): void {
   const [name, newName] = namesOf(args);
+  const [first] = changes;
+  if (first === undefined) return;
+
+  const advise = (names: readonly string[]): { readonly next: string } => ({
+    next: `write ${formatCopy(verb, context, args, names, args.flags.prefix)}`,
+  });
   if (!args.flags.prefix) {
     const ownName = name.split(/[/:]/).at(-1);
-    if (changes.length === 0 || ownName === '' || !/[/:]$/.test(newName)) return null;
-    return `NEW is the whole name of the key; to put it into that folder, name it ${quoteConsoleShellWord(newName + ownName)}`;
+    if (ownName === '' || !/[/:]$/.test(newName)) return;
+    throw new UsageError(
+      'NEW is the whole name of the key, and not a folder to put it into',
+      advise([name, newName + ownName]),
+    );
   }
-  if (newName === '' || name.endsWith('/') === newName.endsWith('/')) return null;
 
-  const example = name.endsWith('/')
-    ? changes[0]
-    : changes.find(({ key }) => key.startsWith(`${name}/`));
-  if (example === undefined) return null;
+  const misnamed = (which: string, { target = '' }: PlannedChange): string =>
+    `only ${which} ends with a slash, which would give names such as ${quoteConsoleShellWord(target)}`;
+  if (name.endsWith('/') && /[\p{L}\p{N}]$/u.test(newName)) {
+    throw new UsageError(misnamed('OLD', first), advise([name, `${newName}/`]));
+  }
 
-  return `only ${name.endsWith('/') ? 'OLD' : 'NEW'} ends with a slash, which gives names such as ${quoteConsoleShellWord(example.target ?? '')}`;
+  const inFolder = changes.find(({ key }) => key.startsWith(`${name}/`));
+  if (!name.endsWith('/') && newName.endsWith('/') && inFolder !== undefined) {
+    throw new UsageError(misnamed('NEW', inFolder), advise([`${name}/`, newName]));
+  }
+}
+
+/** The folder that OLD names without its separator; undefined if it has none of the keys. */
+function findMeantFolder({ changes }: Plan, args: Args): string | undefined {
+  const [name] = namesOf(args);
+  if (/[/:]$/.test(name)) return undefined;
+  return [`${name}/`, `${name}:`].find((prefix) =>
+    changes.some(({ key }) => key.startsWith(prefix)),
+  );
 }
 
 /** The prefix `prod` looks like the folder `prod/`, but it also matches `production`. */
-function warnOfNeighbours({ changes }: Plan, args: Args): readonly string[] {
+function describeNeighbours(plan: Plan, args: Args): string | null {
   const [name] = namesOf(args);
-  if (/[/:]$/.test(name)) return [];
-  const folder = [`${name}/`, `${name}:`].find((prefix) =>
-    changes.some(({ key }) => key.startsWith(prefix)),
-  );
-  if (folder === undefined) return [];
-  const other = changes.find(({ key }) => key !== name && !key.startsWith(folder));
-  if (other === undefined) return [];
+  const folder = findMeantFolder(plan, args);
+  if (folder === undefined) return null;
+  const other = plan.changes.find(({ key }) => key !== name && !key.startsWith(folder));
+  if (other === undefined) return null;
   const [inside, key, target] = [folder, other.key, other.target ?? ''].map(quoteConsoleShellWord);
-  return [`Warning: the prefix also matches keys outside ${inside}, so ${key} becomes ${target}.`];
+  return `The prefix also matches keys outside ${inside}, so ${key} becomes ${target}`;
+}
+
+async function confirmNeighbours(
+  verb: Verb,
+  context: CommandContext,
+  args: Args,
+  plan: Plan,
+): Promise<void> {
+  const text = describeNeighbours(plan, args);
+  if (text === null || args.flags.dryRun || args.flags.resume !== null) return;
+  const details = adviseOnFolder(
+    verb,
+    context,
+    args,
+    findMeantFolder(plan, args) ?? '',
+    'only that folder',
+  );
+  await requireConsent(context.consent, { level: 1, text, details });
+}
+
+function formatCopy(
+  verb: Verb,
+  context: CommandContext,
+  { flags: { overwrite, inBatches, noLease, dryRun } }: Args,
+  names: readonly string[],
+  isPrefix: boolean,
+): string {
+  return formatCommand(context, verb, names, {
+    prefix: isPrefix,
+    overwrite,
+    'in-batches': inBatches,
+    'no-lease': noLease,
+    'dry-run': dryRun,
+  });
 }
 
 /** The same command for the keys of a folder. NEW ends with a separator if the folder does. */
@@ -171,21 +235,13 @@ function adviseOnFolder(
   context: CommandContext,
   args: Args,
   prefix: string,
+  what = 'these keys',
 ): readonly string[] {
   const [, newName] = namesOf(args);
   const target = prefixFromGlobPattern(newName) ?? newName;
   const separator = /[/:]$/.test(target) ? '' : (/[/:]$/.exec(prefix)?.[0] ?? '');
-  const { overwrite, inBatches, noLease, dryRun } = args.flags;
-  const flags = {
-    prefix: true,
-    overwrite,
-    'in-batches': inBatches,
-    'no-lease': noLease,
-    'dry-run': dryRun,
-  };
-
   return [
-    `To ${verb} these keys, write: ${formatCommand(context, verb, [prefix, target + separator], flags)}`,
+    `To ${verb} ${what}, write: ${formatCopy(verb, context, args, [prefix, target + separator], true)}`,
   ];
 }
 
@@ -210,32 +266,24 @@ function findRefusal(
 /** In a script, the remarks go to standard error, since the script may read the other lines. */
 function resultOf(
   context: CommandContext,
-  args: Args,
   run: Run,
   lines: readonly string[],
   remarks: readonly string[] = [],
   more: object = {},
 ): CommandResult {
   const { plan, applied, pending, stop } = run;
-  const warning = findNameWarning(plan, args);
-  const warnings = warning === null ? [] : [`Warning: ${warning}.`];
-  const [main, aside] = args.flags.prefix
-    ? [[...lines, ...warnings], remarks]
-    : [lines, [...warnings, ...remarks]];
-
   const leases = plan.dropsLeases
     ? []
     : [...new Set(plan.changes.flatMap((change) => change.leases))];
 
   return {
-    lines: context.isInteractive ? [...main, ...aside] : main,
-    ...(aside.length > 0 && { notice: aside.join(' ') }),
+    lines: context.isInteractive ? [...lines, ...remarks] : lines,
+    ...(remarks.length > 0 && { notice: remarks.join(' ') }),
     json: {
       keys: plan.changes.length,
       done: countDone(run),
       transactions: applied.length + pending.length,
       revision: applied.at(-1)?.revision ?? null,
-      ...(warning !== null && { warning }),
       ...(leases.length > 0 && { leases }),
       ...(stop !== null && {
         problem: stop.problem,
@@ -268,26 +316,23 @@ async function listChanges(
   );
 
   const loss = await warnOfLoss(context, plan.changes, scopeOf(verb, args));
+  const neighbours = describeNeighbours(plan, args);
   const remarks = [
-    ...warnOfNeighbours(plan, args),
+    ...(neighbours === null ? [] : [`${neighbours}.`]),
     ...describeLeases(plan, plan.changes),
     ...adviseOnLeases(plan),
     ...loss,
   ];
 
   const more = { changes, revertible: loss.length === 0 };
-  if (refusal === null) return resultOf(context, args, run, lines, remarks, more);
+  if (refusal === null) return resultOf(context, run, lines, remarks, more);
 
   const { exit, problem } = refusal;
   return {
-    ...resultOf(
-      context,
-      args,
-      run,
-      [...lines, `The ${verb} would be refused: ${problem}.`],
-      remarks,
-      { ...more, problem },
-    ),
+    ...resultOf(context, run, [...lines, `The ${verb} would be refused: ${problem}.`], remarks, {
+      ...more,
+      problem,
+    }),
     exit,
   };
 }
@@ -302,11 +347,11 @@ async function runCopy(
   const options = callOptions(context, args);
   const refuse = (problem: string, advice: readonly string[] = []): CommandResult => {
     const refused: Run = { ...run, stop: { type: 'conflict', problem } };
-    return resultOf(context, args, refused, [describeProgress(refused)], advice);
+    return resultOf(context, refused, [describeProgress(refused)], advice);
   };
   if (plan.changes.length === 0) {
     if (args.flags.resume !== null) {
-      return resultOf(context, args, run, [`Nothing is left to ${verb}.`]);
+      return resultOf(context, run, [`Nothing is left to ${verb}.`]);
     }
     const [name] = namesOf(args);
     const pattern = prefixFromGlobPattern(name);
@@ -342,20 +387,12 @@ async function runCopy(
   ];
 
   const remarks = [
-    ...warnOfNeighbours(plan, args),
     ...describeRemarks(outcome),
     ...(stop === null ? adviseOnLeases(plan) : []),
     ...(await adviseRevert(context, outcome, scopeOf(verb, args), options)),
   ];
 
-  const result = resultOf(
-    context,
-    args,
-    outcome,
-    lines,
-    remarks,
-    newKeys.length > 0 ? { newKeys } : {},
-  );
+  const result = resultOf(context, outcome, lines, remarks, newKeys.length > 0 ? { newKeys } : {});
 
   return stop === null ? { ...result, trailer: `rev ${applied.at(-1)?.revision}` } : result;
 }

@@ -31,6 +31,7 @@ import {
 } from './change/executor.ts';
 import { countKeys, type Plan, planRangeDelete } from './change/plan.ts';
 import { describeProgress, describeRemarks } from './change/wording.ts';
+import { assertBoundsNotEmpty } from './empty-bound.ts';
 import { explainFolder, withAdvice } from './folder.ts';
 import { prefixFromGlobPattern } from './key-pattern.ts';
 import { previewKeyChange, previewRangeDelete, selectionAround } from './key-preview.ts';
@@ -133,14 +134,7 @@ function rangeFromFlags(args: Args): KeyRange | null {
     });
   }
 
-  // `del` refuses a range whose bounds are all empty texts: a script with an empty variable would
-  // delete everything.
-  if (!isAll && Object.values(bounds).every((bound) => bound === '')) {
-    throw new UsageError('an empty bound would match all keys', {
-      next: 'write del --all to delete them',
-    });
-  }
-
+  assertBoundsNotEmpty(Object.values(bounds));
   return isAll ? { prefix: '' } : bounds;
 }
 
@@ -181,6 +175,7 @@ async function deleteKey(context: CommandContext, args: Args, key: string): Prom
     json: { deleted, revision },
     ...(deleted && { written: writtenKey(key, revision, false) }),
     exit: deleted ? 0 : 3,
+    isAnswer: true,
     trailer: `${deleted ? '' : 'no such key  '}rev ${revision}  ${elapsedSince(started)}`,
   };
 
@@ -227,7 +222,15 @@ async function deleteUnchangedKey(
   }
 
   const why = changedAt === 0 ? 'there is no such key' : `the key was changed at rev ${changedAt}`;
-  return { lines: [`(unchanged) ${why}`], raw: '0\n', json, exit: 3, trailer, notice: why };
+  return {
+    lines: [`(unchanged) ${why}`],
+    raw: '0\n',
+    json,
+    exit: 3,
+    isAnswer: true,
+    trailer,
+    notice: why,
+  };
 }
 
 async function previewRange(
@@ -255,7 +258,12 @@ async function countRange(
   const { plan, text, details, isRevertible } = await previewRange(context, args, range);
   const keys = countKeys(plan.changes);
   const json = { keys, deleted: 0, revision: plan.revision, revertible: isRevertible };
-  return { lines: [`Without --dry-run, this ${text}.`, ...details], json, exit: keys > 0 ? 0 : 3 };
+  return {
+    lines: [`Without --dry-run, this ${text}.`, ...details],
+    json,
+    exit: keys > 0 ? 0 : 3,
+    isAnswer: true,
+  };
 }
 
 /**
@@ -311,6 +319,7 @@ async function deleteRange(
     raw: `${deleted}\n`,
     json: { deleted, revision },
     exit: deleted > 0 ? 0 : 3,
+    isAnswer: true,
     trailer: `rev ${revision}  ${elapsedSince(started)}`,
   };
 

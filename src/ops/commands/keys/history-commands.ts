@@ -32,8 +32,10 @@ import {
   CONSISTENCY_FLAG,
   callOptions,
   getRequiredArgument,
+  limitFlag,
   readOptions,
   revisionFlag,
+  rowLimit,
 } from '../common-args.ts';
 import { flag, parseIntegerInRange } from '../flag.ts';
 import { describeFolder, explainFolder, listPossibleFolders, withAdvice } from './folder.ts';
@@ -54,7 +56,7 @@ const DEFAULT_VERSIONS = 50;
 
 const HISTORY_FLAGS = {
   prefix: flag.prefix('the changes of all keys that begin with this; "" means all keys'),
-  limit: flag.integer(`at most this many (default ${DEFAULT_VERSIONS}; 0 means all)`, 0, 1e9),
+  limit: limitFlag(DEFAULT_VERSIONS),
   before: flag.integer('only versions older than this revision', 1),
   consistency: CONSISTENCY_FLAG,
   ...CALL_FLAGS,
@@ -80,13 +82,8 @@ const history = defineCommand({
     if (args.flags.prefix !== null) return listPrefixHistory(context, args, args.flags.prefix);
     const started = performance.now();
     const key = getRequiredArgument(args, 'key');
-    const max = args.flags.limit ?? DEFAULT_VERSIONS;
-    const { versions, ...last } = await versionsOf(
-      context,
-      args,
-      key,
-      max === 0 ? Number.POSITIVE_INFINITY : max,
-    );
+    const max = rowLimit(context, args.flags.limit, DEFAULT_VERSIONS);
+    const { versions, ...last } = await versionsOf(context, args, key, max);
 
     const names = await nameWriters(
       context,
@@ -108,6 +105,7 @@ const history = defineCommand({
         raw: '',
         json,
         exit: 3,
+        isAnswer: true,
         trailer,
         ...compacted,
       };
@@ -115,13 +113,8 @@ const history = defineCommand({
     }
 
     const raw = versions.map((version) => `${formatTsvRow(fieldsOf(version))}\n`).join('');
-    const isCut = last.more && args.flags.limit === null;
-    const notice = isCut
-      ? { notice: `the newest ${versions.length} versions: --limit 0 lists all` }
-      : compacted;
-
     const lines = versions.map((version) => versionLine(version, names));
-    return { lines, raw, json, exit: 0, trailer, table: tableOf(versions, names), ...notice };
+    return { lines, raw, json, exit: 0, trailer, table: tableOf(versions, names), ...compacted };
   },
 });
 
@@ -164,7 +157,7 @@ async function listPrefixHistory(
   const started = performance.now();
   const options = readOptions(context, args);
   const { before } = args.flags;
-  const limit = (args.flags.limit ?? DEFAULT_VERSIONS) || Number.POSITIVE_INFINITY;
+  const limit = rowLimit(context, args.flags.limit, DEFAULT_VERSIONS);
   const { changes, more, since, revision, isComplete } = await readRecentChanges(
     context.driver,
     { prefix, limit, before },
@@ -205,6 +198,7 @@ async function listPrefixHistory(
     },
     table: { columns: ['REV', 'KEY', 'VALUE', 'TIME', 'WRITER'], rows },
     exit: rows.length === 0 ? 3 : 0,
+    isAnswer: true,
     trailer: `rev ${revision}  ${extent}  ${formatPreciseTime(performance.now() - started)}`,
     ...(since > 1 && { notice: extent }),
     ...(!isComplete && { exit: 1, notice: extent }),

@@ -16,6 +16,7 @@ import {
   type CommandArgs,
   type CommandContext,
   type CommandParamSpec,
+  type CommandResult,
   type CommandSpec,
   defineCommand,
   writtenKey,
@@ -178,7 +179,15 @@ const get = defineCommand({
       const list = (prefix: string): string =>
         `to list its keys: ${formatCommand(context, 'range', [], { prefix, rev: args.flags.rev })}`;
       const advice = await explainFolder(context, key, readOptions(context, args), list);
-      return withAdvice(context, { lines: ['(nil)'], raw: '', json, exit: 3, trailer }, advice);
+      const missing: CommandResult = {
+        lines: ['(nil)'],
+        raw: '',
+        json,
+        exit: 3,
+        isAnswer: true,
+        trailer,
+      };
+      return withAdvice(context, missing, advice);
     }
 
     const elapsed = elapsedSince(started);
@@ -253,6 +262,7 @@ const cas = defineCommand({
         revision: answer.revision,
       },
       exit: answer.swapped ? 0 : 3,
+      isAnswer: true,
       trailer: `rev ${answer.revision}  ${elapsedSince(started)}`,
     };
   },

@@ -17,7 +17,13 @@ import {
   type CommandResult,
   defineCommand,
 } from '../command.ts';
-import { CALL_FLAGS, callOptions, getRequiredArgument } from '../common-args.ts';
+import {
+  CALL_FLAGS,
+  callOptions,
+  getRequiredArgument,
+  limitFlag,
+  rowLimit,
+} from '../common-args.ts';
 import { flag } from '../flag.ts';
 import { describeKeys } from './key-preview.ts';
 import { fetchClusterLeases } from './read-leases.ts';
@@ -46,7 +52,7 @@ const EFFECTS = {
 const FLAGS = {
   keys: flag.switch('with ttl: also list the keys of the lease'),
   once: flag.switch('with keep-alive: renew the lease once and exit'),
-  limit: flag.integer(`with ls: at most this many (default ${DEFAULT_ROWS}; 0 means all)`, 0, 1e9),
+  limit: limitFlag(DEFAULT_ROWS, 'with ls: '),
   ...CALL_FLAGS,
 };
 type Args = CommandArgs<typeof FLAGS>;
@@ -156,6 +162,7 @@ async function revokeLease(
       raw: '',
       json,
       exit: 3,
+      isAnswer: true,
       trailer: 'no such lease: it has expired, was revoked, or was never granted',
     };
   }
@@ -192,7 +199,7 @@ async function showLease(
       ? keys.map((key) => `${formatTsvRow([key])}\n`).join('')
       : `${Math.floor(lease.remainingMs)}\n`,
     json: leaseToJson(lease),
-    exit: 0,
+    exit: hidden > 0 && context.isInteractive !== true ? 1 : 0,
     ...(hidden > 0 && {
       notice: `the first ${keys.length} of ${lease.keyCount} keys; the rest do not fit into one response`,
     }),
@@ -200,8 +207,7 @@ async function showLease(
 }
 
 async function listLeases(context: CommandContext, args: Args): Promise<CommandResult> {
-  const wanted = args.flags.limit ?? DEFAULT_ROWS;
-  const max = wanted === 0 ? Number.POSITIVE_INFINITY : wanted;
+  const max = rowLimit(context, args.flags.limit, DEFAULT_ROWS);
   const { count, leases } = await fetchClusterLeases(
     requireTransactionalStore(context),
     max,
@@ -230,12 +236,7 @@ async function listLeases(context: CommandContext, args: Args): Promise<CommandR
     json: { leases: leases.map(({ id, ...rest }) => ({ lease: id, ...rest })), count },
     exit: 0,
     table: { columns, rows },
-    ...(hidden > 0
-      ? {
-          trailer: `${hidden} more: raise --limit`,
-          notice: `${hidden} more leases; --limit 0 lists all`,
-        }
-      : {}),
+    ...(hidden > 0 && { trailer: `${hidden} more: raise --limit` }),
   };
 }
 

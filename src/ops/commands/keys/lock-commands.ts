@@ -335,7 +335,14 @@ async function showOwner(context: CommandContext, name: string): Promise<Command
 
   const json = ownerToJson(name, owner);
   if (owner === null) {
-    return { lines: ['(nil)'], raw: '', json, exit: 3, trailer: `no program claims ${name}` };
+    return {
+      lines: ['(nil)'],
+      raw: '',
+      json,
+      exit: 3,
+      isAnswer: true,
+      trailer: `no program claims ${name}`,
+    };
   }
 
   return {
@@ -434,6 +441,7 @@ async function listClaimsOn(name: string, claims: readonly KeyValue[]): Promise<
     raw: claims.map(({ key, value }) => `${formatTsvRow([key, value])}\n`).join(''),
     json: { name, claims: claims.map(keyValueToJson) },
     exit: rows.length === 0 ? 3 : 0,
+    isAnswer: true,
     ...(rows.length === 0 ? { trailer: `${name} is free` } : { table: { columns, rows } }),
   };
 }

@@ -15,7 +15,14 @@ import {
   type CommandResultTable,
   defineCommand,
 } from '../command.ts';
-import { CALL_FLAGS, CONSISTENCY_FLAG, READ_FLAGS, readOptions } from '../common-args.ts';
+import {
+  CALL_FLAGS,
+  CONSISTENCY_FLAG,
+  limitFlag,
+  READ_FLAGS,
+  readOptions,
+  rowLimit,
+} from '../common-args.ts';
 import { flag } from '../flag.ts';
 import { adviseOnPattern, isKeyGlobPattern, prefixFromGlobPattern } from './key-pattern.ts';
 import { noteReadablePart } from './readable-part.ts';
@@ -44,7 +51,7 @@ export const RANGE_COMMAND = defineCommand({
   ],
   flags: {
     prefix: flag.prefix('only keys that begin with this'),
-    limit: flag.integer(`at most this many (default ${DEFAULT_ROWS}; 0 means all)`, 0, 1e9),
+    limit: limitFlag(DEFAULT_ROWS),
     reverse: flag.switch('from the last to the first'),
     keysOnly: flag.switch('without values'),
     valuesOnly: flag.switch('without keys'),
@@ -83,7 +90,7 @@ export const KEYS_COMMAND = defineCommand({
     { name: 'prefix', kind: 'key', summary: 'the beginning (default: all keys)', required: false },
   ],
   flags: {
-    limit: flag.integer(`at most this many (default ${DEFAULT_ROWS}; 0 means all)`, 0, 1e9),
+    limit: limitFlag(DEFAULT_ROWS),
     consistency: CONSISTENCY_FLAG,
     ...CALL_FLAGS,
   },
@@ -120,13 +127,15 @@ interface ListQuery extends Omit<Partial<RangeQuery>, 'limit'> {
 }
 
 async function listRange(
-  { driver }: CommandContext,
+  context: CommandContext,
   { limit, ...rest }: ListQuery,
   options: ReadOptions,
   columns: RangeColumns,
 ): Promise<CommandResult> {
   const started = performance.now();
-  const query = { ...rest, limit: limit ?? DEFAULT_ROWS };
+  const { driver } = context;
+  const maxRows = rowLimit(context, limit, DEFAULT_ROWS);
+  const query = { ...rest, limit: Number.isFinite(maxRows) ? maxRows : 0 };
   const { kvs, count, more, revision } = await retryReadWhenCompacted(() =>
     rowsOf(driver.kv, query, options),
   );
@@ -151,7 +160,6 @@ async function listRange(
 
   const raw = kvs.map((kv) => `${formatTsvRow(fieldsOf(kv, columns))}\n`).join('');
   const left = more ? `${count - kvs.length} more: raise --limit, or start at the last key` : '';
-  const isCut = more && limit === null;
   return noteReadablePart(driver, query.prefix ?? '', {
     lines: formatRangeLines(kvs, columns),
     raw,
@@ -159,7 +167,6 @@ async function listRange(
     exit: 0,
     table: buildKeyValueTable(kvs, columns),
     trailer: [`${kvs.length} of ${count}`, left, trailer].filter(Boolean).join('  '),
-    ...(isCut ? { notice: `the first ${kvs.length} of ${count} keys; --limit 0 lists all` } : {}),
   });
 }
 

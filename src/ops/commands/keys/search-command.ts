@@ -7,12 +7,18 @@ import { readRangePages } from '../../../client/range-pages.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
 import { formatCommand } from '../advised-command.ts';
 import { defineCommand } from '../command.ts';
-import { getRequiredArgument, READ_FLAGS, readOptions } from '../common-args.ts';
-import { flag } from '../flag.ts';
+import {
+  getRequiredArgument,
+  limitFlag,
+  READ_FLAGS,
+  readOptions,
+  rowLimit,
+} from '../common-args.ts';
 import { excerptAround, type KeyMatch, parseKeySearch, toValueSearch } from './key-search.ts';
 import { noteReadablePart } from './readable-part.ts';
 
 const CONTEXT_UNITS = 24;
+const DEFAULT_MATCHES = 1_000;
 
 interface Found {
   readonly key: string;
@@ -37,14 +43,14 @@ export const SEARCH_COMMAND = defineCommand({
     },
   ],
   flags: {
-    limit: flag.integer('stop after this many matches; 0 for all').default(1_000),
+    limit: limitFlag(DEFAULT_MATCHES),
     ...READ_FLAGS,
   },
   examples: ['search ann@example.org', "search 'users/*/mail'", "search 'config/* smtp !test'"],
   effect: 'reads',
   run: async (context, args) => {
     const { prefix, needsValues, match } = parseKeySearch(getRequiredArgument(args, 'text'));
-    const limit = args.flags.limit || Number.POSITIVE_INFINITY;
+    const limit = rowLimit(context, args.flags.limit, DEFAULT_MATCHES);
     const matches: Found[] = [];
     let searched = 0;
     let revision = 0;
@@ -72,7 +78,6 @@ export const SEARCH_COMMAND = defineCommand({
       ({ key, excerpt }) => `${quoteWordIfNeeded(key)}${excerpt === null ? '' : `  ${excerpt}`}`,
     );
 
-    const notice = `there are more than ${formatWithCommas(limit)} matches; --limit 0 lists all`;
     const words =
       matches.length === 0 && context.isInteractive
         ? toValueSearch(getRequiredArgument(args, 'text'))
@@ -94,10 +99,10 @@ export const SEARCH_COMMAND = defineCommand({
         rows: matches.map((each) => [each.key, each.in, each.excerpt ?? '']),
       },
       exit: matches.length === 0 ? 3 : 0,
+      isAnswer: true,
       trailer: more
-        ? notice
+        ? `there are more than ${formatWithCommas(limit)} matches; --limit 0 lists all`
         : `${formatWithCommas(matches.length)} of ${formatCountWithNoun(searched, 'key')}  rev ${revision}`,
-      ...(more && { notice }),
     });
   },
 });

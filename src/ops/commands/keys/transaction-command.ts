@@ -71,6 +71,7 @@ export const TRANSACTION_COMMAND = defineCommand({
       json: { succeeded, revision, results: results.map(stepResultToJson) },
       written: listWritten(steps, results, revision),
       exit: succeeded ? 0 : 3,
+      isAnswer: true,
       trailer: `${succeeded ? '' : 'a comparison did not hold  '}rev ${revision}  ${formatPreciseTime(performance.now() - started)}`,
     } satisfies CommandResult;
   },

@@ -15,6 +15,7 @@ import type { CommandArgs } from '../command.ts';
 import { getRequiredArgument } from '../common-args.ts';
 import { type Flags, flag } from '../flag.ts';
 import { type CommandSyntax, parseCommandArguments } from '../parse-arguments.ts';
+import { assertBoundsNotEmpty } from './empty-bound.ts';
 import { leaseFlag, parseLeaseId } from './transactional-store.ts';
 
 type Comparison = NonNullable<TransactionRequest['compare']>[number];
@@ -93,6 +94,7 @@ const OPERATIONS = [
     },
   ),
   operation({ name: 'del', params: [key], flags: DEL_FLAGS }, (start, { flags }) => {
+    if (flags.prefix || flags.fromKey) assertBoundsNotEmpty([start]);
     if (flags.prefix) return { delete: { prefix: start } };
     return { delete: flags.fromKey ? { start } : start };
   }),

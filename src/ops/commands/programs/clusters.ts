@@ -158,12 +158,10 @@ export const CLUSTER_PROGRAMS = [
     ],
     group: 'clusters',
     summary:
-      'List, add or remove tokens. A new token can access all keys, unless it gets --read or --write.',
+      'List, add or remove tokens. A new token can access all keys, unless it gets --read, --read-all or --write.',
     flags: {
-      read: flag.list(
-        "allow reading the keys with this prefix, or all keys with ''; may be repeated",
-        'prefix',
-      ),
+      read: flag.list('allow reading the keys with this prefix; may be repeated', 'prefix'),
+      readAll: flag.switch('allow reading all keys'),
       write: flag.list(
         'allow reading and writing the keys with this prefix; may be repeated',
         'prefix',
@@ -179,7 +177,7 @@ export const CLUSTER_PROGRAMS = [
     },
     examples: [
       'token add billing --write billing/ --read config/',
-      "token add dashboard --read '' --out dashboard.token",
+      'token add dashboard --read-all --out dashboard.token',
       'token ls',
       'token remove billing',
     ],

@@ -26,11 +26,12 @@ export const DATA_PROGRAMS = [
     flags: {
       command: { ...flag.list('run this line and exit; may be repeated', 'line'), short: 'c' },
       stopOnError: {
-        ...flag.switch('stop at the first command that fails; exit code 3 is not a failure'),
+        ...flag.switch('stop at the first command that fails, which is the default'),
         short: 'e',
       },
+      keepGoing: flag.switch('run the later commands even if one fails'),
     },
-    examples: ['sh', 'sh -c \'put greeting "hello, world"\'', 'sh -e < lines.txt'],
+    examples: ['sh', 'sh -c \'put greeting "hello, world"\'', 'sh < lines.txt'],
     effect: 'reads',
   }),
   program('import', {
@@ -64,7 +65,7 @@ export const DATA_PROGRAMS = [
         'make --prefix equal to the file: write only what differs, and delete the keys that the file lacks',
       ),
       maxDeletes: flag.integer(
-        'with --prune: write nothing if more than this many keys would be deleted',
+        'with --prune: write nothing if more than this many keys would be deleted (default: half of those under --prefix)',
       ),
       fullKeys: flag.switch(
         'with --prune: the keys in the file already begin with --prefix, as those of an export do',

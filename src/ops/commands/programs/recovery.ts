@@ -71,7 +71,7 @@ export const RECOVERY_PROGRAMS = [
         'load the backup over the network into running nodes; needs the admin token',
       ),
       replace: flag.switch(
-        'replace a stopped local cluster, or with --live a store that has keys and has not come from this backup; keeps the old data, while --yes alone deletes a local cluster',
+        'replace a stopped local cluster, or with --live a store that has keys; keeps the old data, while --yes alone deletes a local cluster',
       ),
       again: flag.switch(
         'with --live and --replace: load a backup that was restored before, and discard the later changes',

@@ -35,8 +35,6 @@ export interface Problem {
 export interface Note {
   readonly type: 'note';
   readonly remarks: readonly Remark[];
-  /** The keys of the YAML documents that were not chosen, without the prefix. */
-  readonly otherKeys?: readonly string[];
 }
 
 export interface Place {

@@ -19,11 +19,10 @@ const YOUNG_GENERATION_MB = 8;
 
 export async function* readYaml(
   source: AsyncIterable<string>,
-  { flatten, document, prunes }: YamlOptions,
+  { flatten, document }: YamlOptions,
 ): AsyncGenerator<readonly Item[]> {
-  const { leaves, otherKeys } = await parse(await readWhole(source), { flatten, document, prunes });
+  const { leaves } = await parse(await readWhole(source), { flatten, document });
   yield* batchLeaves(leaves);
-  if (otherKeys.length > 0) yield [{ type: 'note', remarks: [], otherKeys, line: 1, end: 0 }];
 }
 
 async function parse(text: string, options: YamlOptions): Promise<YamlContents> {

@@ -12,47 +12,19 @@ const NULL = /^(?:~|null|Null|NULL)$/;
 export interface YamlOptions {
   readonly flatten: boolean;
   readonly document: number | null;
-  readonly prunes: boolean;
 }
 
 export interface YamlContents {
   readonly leaves: readonly Leaf[];
-  /** The keys of the other documents. They are collected only for --prune. */
-  readonly otherKeys: readonly string[];
 }
 
-export function parseYaml(text: string, { flatten, document, prunes }: YamlOptions): YamlContents {
+export function parseYaml(text: string, { flatten, document }: YamlOptions): YamlContents {
   const documents = parseYamlDocuments(text);
   const chosen = chooseDocument(documents, document);
-  if (chosen === null) return { leaves: [], otherKeys: [] };
+  if (chosen === null) return { leaves: [] };
   if (chosen.tagError !== null) throw chosen.tagError;
 
-  const leaves = readLeaves(chosen, new YamlResolver(chosen.lineAt), flatten);
-  const others = prunes ? documents.filter((each) => each !== chosen) : [];
-  return { leaves, otherKeys: collectKeys(others, new YamlResolver(chosen.lineAt), flatten) };
-}
-
-/** The documents share the limits of one. A document that could not be imported has no keys. */
-function collectKeys(
-  documents: readonly YamlDocument[],
-  resolver: YamlResolver,
-  flatten: boolean,
-): readonly string[] {
-  const keys: string[] = [];
-  let characters = 0;
-  for (const document of documents) {
-    if (characters > NESTED_LIMITS.characters) break;
-    try {
-      for (const { key } of readLeaves(document, resolver, flatten)) {
-        keys.push(key);
-        characters += key.length;
-      }
-    } catch (error) {
-      if (!(error instanceof UnreadableError)) throw error;
-    }
-  }
-
-  return keys;
+  return { leaves: readLeaves(chosen, new YamlResolver(chosen.lineAt), flatten) };
 }
 
 function readLeaves(

@@ -8,7 +8,7 @@ import type { LineParser } from './lines.ts';
 import { type Remark, remarkIf } from './remarks.ts';
 
 /** A single zero cannot hide a record. */
-export const ZERO_RUN = '\0\0';
+const ZERO_RUN = '\0\0';
 
 /** Where a run of zeros proves that the file is damaged. */
 export type ZeroCheck = 'anywhere' | 'at-end';

@@ -70,7 +70,6 @@ it('tells members with long names apart, and records no value that is written', 
 
   const driver = new FakeDriver(JSON.parse(text));
   driver.isOwner = false;
-  driver.dialect = { hidesValues: true };
   const bench = new ConsoleBench(driver, 80, 24, { writable: true });
   for (const { id } of driver.status().nodes) driver.emit({ node: id, text: 'answers again' });
   const overview = await bench.output.until(has('answers again'));

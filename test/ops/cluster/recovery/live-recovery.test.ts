@@ -12,7 +12,7 @@ it('says what to do when a connection closes during the upload of a backup', asy
   const readBackup = async (send: (bytes: Buffer) => Promise<unknown>) => {
     calls[Symbol.dispose]();
     await send(Buffer.from('part'));
-    return '';
+    return { keysHash: '', revision: 0 };
   };
 
   const options = {

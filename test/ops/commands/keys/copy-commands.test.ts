@@ -18,12 +18,12 @@ it('copies and renames, and asks for a flag before it overwrites or takes severa
     ['copy a/101 one --dry-run', 3, 'would be refused: it would replace 1 key'],
     ['copy a/101 one --dry-run --overwrite', 0, '(exists)'],
     ['rename a/ b/ --prefix --dry-run', 2, '--in-batches'],
-    ['rename a/ b --prefix --in-batches --dry-run', 0, 'Warning: only OLD ends with a slash'],
-    ['copy a b/ --prefix --in-batches --dry-run', 0, 'Warning: only NEW ends with a slash'],
+    ['rename a/ b --prefix --in-batches --dry-run', 2, 'only OLD ends with a slash'],
+    ['copy a b/ --prefix --in-batches --dry-run', 2, 'only NEW ends with a slash'],
     ['rename a/101 one', 3, 'would replace 1 key'],
     ['rename a/101 one --overwrite', 0, 'Renamed'],
     ['rename a/101 two', 3, 'no such key'],
-    ['mv one folder/ --dry-run', 0, 'name it "folder/one"'],
+    ['mv one folder/ --dry-run', 2, 'write rename one folder/one --dry-run'],
     ['rename one one', 2, 'both an old and a new name'],
     ['rename a/ b/ --prefix', 2, '--in-batches'],
     ['rename a/ b/ --prefix --in-batches', 0, 'Renamed 69 keys.'],
@@ -93,7 +93,7 @@ async function openShell(...keys: readonly string[]) {
 }
 
 it.each(['/', ':'])(
-  'warns when a prefix without its "%s" also takes keys beside the folder',
+  'says in a dry run when a prefix without its "%s" also takes keys beside the folder',
   async (separator) => {
     const type = await openShell(`prod${separator}a`, 'production', 'test', `test${separator}a`);
     expect((await type('copy prod live --prefix --dry-run')).notice).toContain(
@@ -102,10 +102,6 @@ it.each(['/', ':'])(
     for (const names of [`prod${separator} live${separator}`, 'pro li', 'test live']) {
       expect((await type(`copy ${names} --prefix --dry-run`)).notice, names).toBeUndefined();
     }
-    expect(await type('rename prod live --prefix')).toMatchObject({
-      lines: ['Renamed 2 keys.'],
-      notice: expect.stringContaining('liveuction'),
-    });
   },
 );
 
