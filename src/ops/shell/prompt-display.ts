@@ -5,7 +5,6 @@
  */
 
 import stringWidth from 'string-width';
-import { splitGraphemes } from '../../base/text/cell-width.ts';
 import type { CommandLayout } from './command-rows.ts';
 
 const moveCursor = (count: number, direction: 'A' | 'C'): string =>
@@ -18,8 +17,8 @@ export class PromptDisplay {
   #isCursorAtEnd = false;
 
   /** `suggestion` follows the last row, and must fit there. */
-  draw(layout: CommandLayout, suggestion: string, columns: number): string {
-    const erase = this.erase(columns);
+  draw(layout: CommandLayout, suggestion: string): string {
+    const erase = this.erase();
     const drawn = this.#remember(layout);
     const column = stringWidth(this.#beforeCursor.split('\n').at(-1) ?? '');
     const up = moveCursor(layout.rows.length - 1 - layout.cursorRow, 'A');
@@ -36,12 +35,12 @@ export class PromptDisplay {
   }
 
   /**
-   * Leaves the cursor where the prompt began. A terminal that has become narrower has wrapped the
-   * drawn rows again, so they are counted for its present `columns`.
+   * Leaves the cursor where the prompt began. Only some terminals wrap the drawn rows again when
+   * they become narrower, so the rows are counted as they were drawn. That may leave the beginning
+   * of the old prompt behind, but never erases the output above it.
    */
-  erase(columns: number): string {
-    const rows = this.#beforeCursor.split('\n');
-    const up = rows.reduce((sum, row) => sum + countRows(row, columns), 0) - 1;
+  erase(): string {
+    const up = this.#beforeCursor.split('\n').length - 1;
     this.forget();
     // tmux would copy the screen to its scrollback if it were erased from its first cell.
     return `\r${moveCursor(up, 'A')}\x1b[C\x1b[J\r\x1b[K`;
@@ -71,21 +70,4 @@ function joinRows({ rows, cursorRow, beforeCursor }: CommandLayout): {
     drawn: texts.join('\n'),
     beforeCursor: [...texts.slice(0, cursorRow), lastPart].join('\n'),
   };
-}
-
-/** A wide character that does not fit moves to the next row as a whole. */
-function countRows(text: string, columns: number): number {
-  if (stringWidth(text) <= columns) return 1;
-
-  let rows = 1;
-  let used = 0;
-  for (const grapheme of splitGraphemes(text)) {
-    const cells = stringWidth(grapheme);
-    if (used + cells > columns) {
-      rows += 1;
-      used = 0;
-    }
-    used += cells;
-  }
-  return rows;
 }

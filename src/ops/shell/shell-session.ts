@@ -197,7 +197,7 @@ export class ShellSession {
 
   /** Prints a line where the prompt began. */
   #replacePrompt(line: string): void {
-    this.#write(`${this.#display.erase(this.#columns())}${line}\n`);
+    this.#write(`${this.#display.erase()}${line}\n`);
   }
 
   #setRawMode(on: boolean): void {
@@ -538,7 +538,7 @@ export class ShellSession {
         )
       : '';
 
-    this.#write(this.#display.draw(layout, styleDimText(suggestion, this.#color), this.#columns()));
+    this.#write(this.#display.draw(layout, styleDimText(suggestion, this.#color)));
   }
 
   /**

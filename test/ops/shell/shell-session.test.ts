@@ -206,10 +206,25 @@ describe('the shell at a terminal', () => {
     const [greeting] = screen();
     output.resize(80, 20);
     await output.until(() => output.cursor.x === 35);
-    expect(screen()).toEqual([greeting, line.slice(0, 80), line.slice(80)]);
+    // The terminal has wrapped the first row itself, and the beginning of that row stays.
+    const remnant = line.slice(0, 80);
+    expect(screen()).toEqual([greeting, remnant, line.slice(0, 80), line.slice(80)]);
     output.resize(120, 20);
     await output.until(() => output.cursor.x === 115);
-    expect(screen()).toEqual([greeting, line]);
+    expect(screen().at(-1)).toBe(line);
+  });
+
+  it('erases nothing above the prompt if the terminal does not wrap its row again', async () => {
+    await type('get none\r');
+    await output.until((text) => text.includes('(nil)'));
+    const line = `test n1*> put k ${'x'.repeat(70)}`;
+    await type(line.slice(10));
+    await output.until(() => output.cursor.x === line.length);
+    const above = screen().slice(-4, -1);
+    output.resize(40, 20);
+    await output.until(() => output.cursor.x === 6);
+    expect(above).toContain('(nil)');
+    expect(screen().slice(-6, -1)).toEqual([...above, line.slice(0, 40), line.slice(40, 80)]);
   });
 
   it('colours a failure red and a missing key yellow', async () => {
