@@ -63,9 +63,8 @@ export class HistoryParser {
     return this.operations;
   }
 
-  #take(text: string): void {
+  #take(line: string): void {
     this.#line += 1;
-    const line = this.#line === 1 ? text.replace(/^\ufeff/, '') : text;
     if (line.trim() === '') return;
     if (line.length > MAX_LINE_LENGTH) {
       throw new HistoryParseError(this.#line, `longer than ${MAX_LINE_LENGTH} characters`);

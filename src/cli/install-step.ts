@@ -7,6 +7,7 @@ import { readFileSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { isDeepStrictEqual } from 'node:util';
 import { isExecutable } from '../base/package-files.ts';
+import { editedFileText } from '../base/text/edited-text.ts';
 import { parseChoice } from '../ops/commands/flag.ts';
 import { type CliCommandInvocation, writeWithBackpressure } from '../ops/terminal/io.ts';
 
@@ -22,7 +23,7 @@ interface StatusJson {
 }
 
 const readConfig = (path: string): { readonly id: string; readonly clusterId: string } =>
-  JSON.parse(readFileSync(path, 'utf8').replace(/^\ufeff/, ''));
+  JSON.parse(editedFileText(readFileSync(path), path));
 
 export async function runInstallStepCommand({ io, args }: CliCommandInvocation): Promise<number> {
   const [step = '', argument = ''] = args;

@@ -39,10 +39,10 @@ describe('the format', () => {
     );
   });
 
-  it('accepts numeric processes, unknown fields, empty lines and a byte order mark', () => {
+  it('accepts numeric processes, unknown fields and empty lines', () => {
     const line =
       '{"process":3,"call":1.5,"return":2,"op":"delete","key":"x","outcome":"ok","node":"n1"}';
-    const [operation] = parseOperationHistory(`\ufeff${line}\r\n\n`);
+    const [operation] = parseOperationHistory(`${line}\r\n\n`);
     expect(operation).toMatchObject({
       process: '3',
       call: 1.5,

@@ -63,6 +63,46 @@ describe.each<[string, (text: string) => string | Buffer]>([
   });
 });
 
+describe('in Windows-1252', () => {
+  it('a scenario is refused, and --update leaves it as it is', async () => {
+    const file = join(dir, 'names.txt');
+    const bytes = Buffer.from('cluster 3\nput Müller 1\nget Müller\n----\n', 'latin1');
+    writeFileSync(file, bytes);
+    const { exit, err } = await cli(['scenario', file, '--update']);
+    expect([exit, err]).toEqual([2, expect.stringContaining('names.txt: line 2 is not UTF-8')]);
+    expect(readFileSync(file)).toEqual(bytes);
+  });
+
+  it('a node takes comments in its credentials, but refuses its configuration', async () => {
+    const machines = parseMachineAddresses(['n1=127.0.0.1:7000']);
+    await createMachineFolders({ out: join(dir, 'prod'), machines });
+    const path = (name: string): string => join(dir, 'prod', 'n1', name);
+    const { tokens } = await loadNodeConfig(path('node.json'));
+    for (const name of ['ca.crt', 'node.crt', 'node.key', 'client.token']) {
+      writeFileSync(path(name), `# Zürich\n${readFileSync(path(name), 'utf8')}`, 'latin1');
+    }
+    expect(await loadNodeConfig(path('node.json'))).toMatchObject({ tokens });
+
+    writeFileSync(path('node.json'), '{\n"dataDir": "Zürich"}', 'latin1');
+    await expect(loadNodeConfig(path('node.json'))).rejects.toThrow(
+      'node.json: line 2 is not UTF-8',
+    );
+  });
+});
+
+it('runs a script in UTF-16, but stores a value with its byte-order mark', async () => {
+  const cluster = fakeCluster();
+  await cli(['sh'], { cluster, input: Buffer.from('\ufeffput a ü\r\n', 'utf16le') });
+  await cli(['put', 'b', '-'], { cluster, input: '\ufeffü\r\n' });
+  expect([...cluster.store.values()].map(({ value }) => value)).toEqual(['ü', '\ufeffü\r\n']);
+});
+
+it('runs scripts that were joined, each with its byte-order mark', async () => {
+  const cluster = fakeCluster();
+  const { exit } = await cli(['sh'], { cluster, input: '\ufeffput a 1\n\ufeffput b 2\n' });
+  expect([exit, cluster.store.size]).toEqual([0, 2]);
+});
+
 it.each([
   ['txn', 'a line of standard input has more than', () => 'x'.repeat(7_000_000)],
   ['sh', 'a line of standard input has more than', () => `put a ${'x'.repeat(7_000_000)}\n`],

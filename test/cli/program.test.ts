@@ -128,7 +128,12 @@ describe('start-up', () => {
 
     visit(resolve(import.meta.dirname, '../../src/cli/program.ts'));
     const packages = [...seen].filter((each) => !each.startsWith('/') && !each.startsWith('node:'));
-    expect(packages.sort()).toEqual(['commander', 'damerau-levenshtein']);
+    // The build keeps only the function for byte-order marks from the first of these.
+    expect(packages.sort()).toEqual([
+      '@exodus/bytes/encoding-lite.js',
+      'commander',
+      'damerau-levenshtein',
+    ]);
 
     // Commands use these small modules, which open no socket and start no process.
     const allowed =

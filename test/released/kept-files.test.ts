@@ -37,6 +37,8 @@ const WITHOUT_FLAGS: ReadOptions = {
   columns: { key: null, value: null },
   headerRows: null,
   skipBad: false,
+  trim: false,
+  isFormatNamed: false,
 };
 
 /** Reads a file as `import` does. */

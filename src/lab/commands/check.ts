@@ -7,6 +7,7 @@ import { type FileHandle, open } from 'node:fs/promises';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { isUtf8Locale } from '../../base/platform.ts';
+import { decodeStream } from '../../base/text/decoding.ts';
 import { formatPreciseTime } from '../../base/text/measured-time.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
@@ -89,15 +90,13 @@ async function read(
   progress: ProgressBar,
 ): Promise<readonly RecordedOperation[]> {
   const reader = new HistoryParser();
-  const decoder = new TextDecoder('utf-8', { fatal: true });
-  const bytes: AsyncIterable<unknown> =
+  const bytes: AsyncIterable<Uint8Array> =
     path === '-' ? io.input : createReadStream(path, { highWaterMark: 262_144 });
   let done = 0;
   try {
-    for await (const chunk of bytes) {
-      const piece = chunk instanceof Uint8Array ? chunk : Buffer.from(String(chunk));
-      done += piece.length;
-      reader.push(decoder.decode(piece, { stream: true }));
+    for await (const text of decodeStream(bytes)) {
+      done += text.length;
+      reader.push(text);
       progress.update({
         done,
         total: null,
@@ -105,7 +104,6 @@ async function read(
         noun: 'operations read',
       });
     }
-    reader.push(decoder.decode());
     if (reader.end().length === 0) throw new Error('it contains no operations');
   } catch (error) {
     throw new Error(`cannot read ${path} as a history: ${errorMessageOf(error)}`);

@@ -12,7 +12,7 @@ import { ClusterError, NoAnswerError } from '../../base/cluster-error.ts';
 import { defined } from '../../base/defined.ts';
 import { sameUrl } from '../../base/same-url.ts';
 import { formatLine } from '../../base/text/advised-line.ts';
-import { editedText } from '../../base/text/edited-text.ts';
+import { credentialText } from '../../base/text/edited-text.ts';
 import type { Call } from '../../client/call.ts';
 import { ClusterClient } from '../../client/cluster-client.ts';
 import { describeClusterMix } from '../../client/connection/cluster-pin.ts';
@@ -209,7 +209,7 @@ export async function readUrlAccess(
   options: ConnectByUrlsOptions,
 ): Promise<ClusterAccess> {
   const token = readTokenFile(tokenFile);
-  const ca = options.caFile === undefined ? null : editedText(await readFile(options.caFile));
+  const ca = options.caFile === undefined ? null : credentialText(await readFile(options.caFile));
   const adminToken =
     options.adminTokenFile === undefined ? token : readTokenFile(options.adminTokenFile);
   const deployment =

@@ -3,7 +3,7 @@
  * that fails.
  */
 import { readFile } from 'node:fs/promises';
-import { editedText } from '../../base/text/edited-text.ts';
+import { credentialText } from '../../base/text/edited-text.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { type ConnectionCheckResult, diagnoseConnection } from '../cluster/connection-steps.ts';
 import { readTokenFile } from '../cluster/files/token-file.ts';
@@ -28,7 +28,7 @@ export async function runConnectionDiagnosis(
   }
 
   const token = readTokenFile(tokenFile);
-  const ca = caFile === null ? null : editedText(await readFile(caFile));
+  const ca = caFile === null ? null : credentialText(await readFile(caFile));
   return report({ globals, io }, urls, (url) =>
     diagnoseConnection({ url, token, ca, timeoutMs: STEP_TIMEOUT_MS }),
   );

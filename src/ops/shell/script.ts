@@ -3,7 +3,7 @@
 import { UsageError } from '../../base/usage-error.ts';
 import type { CommandResult } from '../commands/command.ts';
 import { ERROR_MARK, isFailedCommandResult } from '../commands/failure.ts';
-import { readLinesWithEnds, withoutByteOrderMark } from '../terminal/standard-input.ts';
+import { readLinesWithEnds } from '../terminal/standard-input.ts';
 import { CommandReader, type ReadCommand } from './command-reader.ts';
 
 export interface ScriptCommand extends ReadCommand {
@@ -31,7 +31,7 @@ export async function* readScript(
       count += 1;
       // CR and CRLF are the line ends of the script's system, so a value gets LF for them.
       const lineEnd = end.startsWith('\r') ? '\n' : end;
-      const command = reader.read(reader.isOpen ? text : withoutByteOrderMark(text), lineEnd);
+      const command = reader.read(text, lineEnd);
       if (command === null) continue;
       yield { ...command, line };
       line = count + 1;

@@ -4,7 +4,8 @@
  */
 import { readFile } from 'node:fs/promises';
 import { errorMessageOf } from '../../base/cluster-error.ts';
-import { editedText } from '../../base/text/edited-text.ts';
+import { InvalidTextError } from '../../base/text/decoding.ts';
+import { credentialText, editedText } from '../../base/text/edited-text.ts';
 import { splitTypedList } from '../../base/text/typed-list.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { EtcdCredentials } from '../etcd/transport/transport.ts';
@@ -132,7 +133,7 @@ function splitUser(text: string | null): readonly [string | null, string | null]
 
 async function readPem(path: string | null, option: string): Promise<string | null> {
   if (path === null || path === '') return null;
-  const text = await readText(path, option);
+  const text = await readText(path, option, credentialText);
   if (text.includes('-----BEGIN ')) return text;
   throw new UsageError(`${path} is not a PEM file`, {
     next: `${option} takes a file with -----BEGIN …-----`,
@@ -140,13 +141,24 @@ async function readPem(path: string | null, option: string): Promise<string | nu
 }
 
 async function readPassword(path: string | null): Promise<string | null> {
-  return path === null ? null : (await readText(path, '--password-file')).replace(/\n$/, '');
+  if (path === null) return null;
+  const text = await readText(path, '--password-file', (bytes) =>
+    editedText(bytes, { keepSpaces: true }),
+  );
+  return text.replace(/\n$/, '');
 }
 
-async function readText(path: string, option: string): Promise<string> {
+async function readText(
+  path: string,
+  option: string,
+  decode: (bytes: Uint8Array) => string,
+): Promise<string> {
   try {
-    return editedText(await readFile(path), { keepSpaces: true });
+    return decode(await readFile(path));
   } catch (error) {
-    throw new UsageError(`${option}: ${errorMessageOf(error)}`, { next: `${option} FILE` });
+    throw new UsageError(
+      `${option}: ${error instanceof InvalidTextError ? `${path}: ` : ''}${errorMessageOf(error)}`,
+      { next: `${option} FILE` },
+    );
   }
 }

@@ -11,6 +11,7 @@ import { join } from 'node:path';
 import { withCallerValues } from '../../base/caller-environment.ts';
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { POSIX_SHELL } from '../../base/platform.ts';
+import { decodeUtf8 } from '../../base/text/decoding.ts';
 import { createTemporaryFolder } from '../cluster/files/temporary.ts';
 import type { EditorOutcome } from '../commands/keys/value-edit.ts';
 import { lendKeyboard } from './interrupt.ts';
@@ -61,9 +62,8 @@ export async function editInExternalEditor(
     if (code !== 0) {
       return { problem: `The editor "${editor}" ended with ${killedBy ?? `exit code ${code}`}.` };
     }
-    const edited = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(
-      await readFile(file),
-    );
+    const edited = decodeUtf8(await readFile(file));
+    if (edited === null) throw new Error('the editor did not save it as UTF-8');
     if (edited === text && performance.now() - startedAt < AT_ONCE_MS) {
       return {
         problem: 'The editor returned at once. If it opens a window, add --wait to VISUAL.',

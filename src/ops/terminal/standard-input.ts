@@ -2,6 +2,7 @@
 import { on } from 'node:events';
 import { bytesToText } from '../../base/byte-text.ts';
 import { LIMITS } from '../../base/limits.ts';
+import { decodeStream, InvalidTextError } from '../../base/text/decoding.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { CliIo } from './io.ts';
 
@@ -35,8 +36,6 @@ export interface InputLine {
 
 const LINE_END = /(\r\n|[\n\r])/;
 
-export const withoutByteOrderMark = (line: string): string => line.replace(/^\ufeff/, '');
-
 /**
  * The lines of a script, each as soon as it is complete. Throws a UsageError at a line that is
  * endless or not UTF-8.
@@ -49,16 +48,13 @@ export async function* readLinesWithEnds(
   let pending = '';
   let pendingBytes = 0;
   let isAfterReturn = false;
-  let hasFault = false;
-  for await (const { text, isValid } of readText(input, signal)) {
+  for await (const text of readText(input, signal)) {
     // A chunk may end between CR and LF.
     const parts: string[] = (isAfterReturn ? text.replace(/^\n/, '') : text).split(LINE_END);
     isAfterReturn = text.endsWith('\r');
-    hasFault ||= !isValid;
 
     for (let i = 0; i < parts.length; i += 2) {
       const [part = '', end] = parts.slice(i, i + 2);
-      if (hasFault && part.includes('\ufffd')) throw notUtf8(number);
       pending += part;
       pendingBytes += Buffer.byteLength(part);
       if (pendingBytes > MAX_COMMAND_BYTES) throw lineTooLong(number);
@@ -74,30 +70,21 @@ export async function* readLinesWithEnds(
   if (pending !== '' && signal?.aborted !== true) yield { text: pending, end: '' };
 }
 
-/** Bytes that are not UTF-8 become U+FFFD. The text ends early if the signal is aborted. */
+/** The text ends early if the signal is aborted. */
 async function* readText(
   input: NodeJS.ReadableStream,
   signal: AbortSignal | undefined,
-): AsyncGenerator<{ readonly text: string; readonly isValid: boolean }> {
-  const strict = new TextDecoder('utf-8', { fatal: true });
-  const lenient = new TextDecoder('utf-8', { ignoreBOM: true });
-  const decode = (bytes?: Uint8Array): { text: string; isValid: boolean } => {
-    const options = { stream: bytes !== undefined };
-    const text = lenient.decode(bytes, options);
-    try {
-      strict.decode(bytes, options);
-      return { text, isValid: true };
-    } catch {
-      return { text, isValid: false };
-    }
-  };
-
-  try {
+): AsyncGenerator<string> {
+  async function* readChunks(): AsyncGenerator<Uint8Array> {
     const chunks = on(input, 'data', { signal, close: ['end'], highWaterMark: 1 });
     input.resume();
-    for await (const [chunk] of chunks) yield decode(Buffer.from(chunk));
-    yield decode();
+    for await (const [chunk] of chunks) yield Buffer.from(chunk);
+  }
+
+  try {
+    yield* decodeStream(readChunks());
   } catch (error) {
+    if (error instanceof InvalidTextError) throw invalidLine(error);
     if (signal?.aborted !== true) throw error;
   } finally {
     input.pause();
@@ -110,8 +97,8 @@ const lineTooLong = (line: number): UsageError =>
     next: 'split it, or load the keys with import',
   });
 
-const notUtf8 = (line: number): UsageError =>
-  new UsageError(`line ${line} of standard input is not UTF-8`, {
+const invalidLine = ({ line, fault }: InvalidTextError): UsageError =>
+  new UsageError(`line ${line} of standard input ${fault}`, {
     next: 'convert it with iconv, or write bytes as "\\xfc"',
   });
 
@@ -142,8 +129,7 @@ export async function readStdinTransaction({
 
   prompt();
   let length = 0;
-  for await (const { text } of readLinesWithEnds(input)) {
-    const line = withoutByteOrderMark(text);
+  for await (const { text: line } of readLinesWithEnds(input)) {
     length += line.length;
     if (length > MAX_COMMAND_BYTES) {
       throw tooLarge(`the transaction has more than ${MAX_COMMAND_BYTES} bytes`);

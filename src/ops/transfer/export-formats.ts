@@ -20,9 +20,14 @@ import {
 
 export type ExportFormat = (typeof EXPORT_FORMATS)[number];
 
+/** `ttlMs` is the time to live of the key's lease, if the format has a place for it. */
+export type ExportedKey = KeyValue & { readonly ttlMs?: number };
+
+export const keepsLeases = (format: ExportFormat): boolean => format === 'ndjson';
+
 export interface ExportFileSyntax {
   readonly head: string;
-  readonly row: (kv: KeyValue) => string;
+  readonly row: (kv: ExportedKey) => string;
   /** The first row, if it differs from the others. */
   readonly firstRow?: (kv: KeyValue) => string;
   readonly between: string;
@@ -67,9 +72,14 @@ const JSON_ARRAY: ExportFileSyntax = {
  * `key` has lone surrogates for bytes that are not UTF-8. Tools such as jq replace those, so
  * `keyBase64` has the bytes too.
  */
-function jsonRecordOf({ key, value }: KeyValue): string {
+function jsonRecordOf({ key, value, lease, ttlMs }: ExportedKey): string {
   const bytes = isNonUtf8ByteText(key) && { keyBase64: textToBytes(key).toString('base64') };
-  return JSON.stringify({ key, ...bytes, ...encodeWireValue(value) });
+  return JSON.stringify({
+    key,
+    ...bytes,
+    ...encodeWireValue(value),
+    ...(ttlMs !== undefined && { lease, ttlMs }),
+  });
 }
 
 /**

@@ -6,6 +6,7 @@ import { asRevision } from '../../base/brand.ts';
 import { systemErrorCodeOf } from '../../base/cluster-error.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
+import { beginsLikeUtf16 } from '../../base/text/decoding.ts';
 import { formatPreciseTime } from '../../base/text/measured-time.ts';
 import { quoteForUserShell } from '../../base/text/quote.ts';
 import { storedByteLength } from '../../base/text/stored-value.ts';
@@ -30,6 +31,7 @@ import { ProgressBar } from '../terminal/progress-bar.ts';
 import { warnIfStopped } from '../terminal/stopped-cluster.ts';
 import {
   type ExportFormat,
+  keepsLeases,
   needsAllKeysBeforeExport,
   needsEscaping,
   selectExportLayout,
@@ -40,8 +42,8 @@ import {
   openExportFile,
   openExportTarget,
 } from './export-target.ts';
-import { byteOrderMarkIfNeeded } from './formats/decode.ts';
 import { FAILED_EXPORT_LINE } from './formats/failed-export.ts';
+import { LeaseLookup } from './lease-lookup.ts';
 import { describeMissingCompression, refuseMisleadingName } from './misleading-name.ts';
 
 export async function runExportCommand(
@@ -80,7 +82,7 @@ export async function runExportCommand(
     const summary = `exported ${formatCountWithNoun(keys, 'key')}${moment} in ${formatPreciseTime(elapsedMs)} (${formatWithCommas(rate)}/s)`;
     const limited = describeReadablePart(driver.status().limitedToken, flags.prefix ?? '');
     const notes = [
-      ...notesOf(leased, firstLeased, skipped, oversized),
+      ...notesOf(keepsLeases(format) ? 0 : leased, firstLeased, skipped, oversized),
       ...(limited === null ? [] : [limited]),
     ];
     const json = {
@@ -112,13 +114,14 @@ export async function runExportCommand(
  * absolute path.
  */
 export async function exportToNewFile(
+  kv: KvClient,
   name: string,
   kvs: readonly KeyValue[],
   signal: AbortSignal,
 ): Promise<string> {
   const path = resolve(expandHome(name));
   try {
-    await writeNewFile(path, kvs, signal);
+    await writeNewFile(kv, path, kvs, signal);
     return path;
   } catch (error) {
     if (systemErrorCodeOf(error) === null || signal.aborted) throw error;
@@ -127,6 +130,7 @@ export async function exportToNewFile(
 }
 
 async function writeNewFile(
+  kv: KvClient,
   path: string,
   kvs: readonly KeyValue[],
   signal: AbortSignal,
@@ -149,7 +153,7 @@ async function writeNewFile(
 
   const target = await openExportFile(path);
   try {
-    await writePages({ format, target, skipsLeased: false }, pages, true, null);
+    await writePages({ kv, format, target, signal, skipsLeased: false }, pages, true, null);
     signal.throwIfAborted();
     await target.finish();
   } catch (error) {
@@ -164,7 +168,7 @@ function notesOf(
   skipped: number,
   oversized: number,
 ): readonly string[] {
-  const leases = `${formatCountWithNoun(leased, 'key')} will expire with a lease; an export has no leases, so these keys will not expire after an import (the first is ${escapeForTerminal(firstLeased ?? '')}); --skip-leased leaves them out`;
+  const leases = `${formatCountWithNoun(leased, 'key')} will expire with a lease; only NDJSON keeps leases, so these keys will not expire after an import (the first is ${escapeForTerminal(firstLeased ?? '')}); --skip-leased leaves them out`;
   const skips = `left out ${formatCountWithNoun(skipped, 'key')} with a lease`;
   const sizes = `import will refuse ${formatCountWithNoun(oversized, 'value')} of over 1 MiB; backup keeps such values`;
   return [
@@ -256,7 +260,7 @@ async function markAsFailed({ format, target }: ExportJob): Promise<void> {
 }
 
 async function writePages(
-  { format, target, skipsLeased }: Pick<ExportJob, 'format' | 'target' | 'skipsLeased'>,
+  { kv, format, target, signal, skipsLeased }: ExportJob,
   pages: Pages,
   isPinned: boolean,
   progress: ProgressBar | null,
@@ -265,6 +269,7 @@ async function writePages(
   const hasSpecial =
     needsAllKeysBeforeExport(format) && (await hasSpecialKey(format, pages, isWanted));
   const shape = selectExportLayout(format, hasSpecial || (format === 'csv' && !isPinned));
+  const leases = new LeaseLookup(kv, { deadlineMs: PAGE_DEADLINE_MS, signal });
   let keys = 0;
   let leased = 0;
   let firstLeased: string | null = null;
@@ -278,13 +283,14 @@ async function writePages(
     const kvs = page.kvs.filter(isWanted);
     skipped += page.kvs.length - kvs.length;
     if (kvs.length === 0) continue;
-    const rows = kvs
+    const records = keepsLeases(format) ? await leases.addTimesToLive(kvs) : kvs;
+    const rows = records
       .map((each, i) =>
         keys + i === 0 ? (shape.firstRow ?? shape.row)(each) : shape.between + shape.row(each),
       )
       .join('');
     const text = keys === 0 ? shape.head + rows : rows;
-    await target.write(keys === 0 && shape.head === '' ? byteOrderMarkIfNeeded(text) + text : text);
+    await target.write(keys === 0 && shape.head === '' ? markIfMisleading(text) : text);
     keys += kvs.length;
     for (const { lease } of kvs) if (lease !== undefined) leased += 1;
     firstLeased ??= kvs.find(({ lease }) => lease !== undefined)?.key ?? null;
@@ -297,6 +303,12 @@ async function writePages(
 
   await target.write(keys === 0 ? shape.head + shape.tail : shape.tail);
   return { keys, leased, firstLeased, skipped, oversized, revision: isPinned ? revision : null };
+}
+
+/** An import would drop a first character U+FEFF, and refuse a beginning that looks like UTF-16. */
+function markIfMisleading(text: string): string {
+  const misleads = text.startsWith('\ufeff') || beginsLikeUtf16(Buffer.from(text.slice(0, 2)));
+  return misleads ? `\ufeff${text}` : text;
 }
 
 async function hasSpecialKey(

@@ -24,6 +24,8 @@ export interface ImportByteSource {
    */
   readonly head: Buffer;
   readonly isComplete: boolean;
+  /** Opens the source once more, from its beginning. Null unless it is a file. */
+  readonly reopen: (() => Promise<ImportByteSource>) | null;
   close(): void;
 }
 
@@ -90,6 +92,7 @@ export async function openImportSource(
     bytes,
     head,
     isComplete: pending === null,
+    reopen: file === null ? null : () => openImportSource(path, stats, input, signal),
     close: stop,
   };
 }

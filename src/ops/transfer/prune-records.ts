@@ -10,8 +10,7 @@ import type { Dialect } from '../cluster/driver.ts';
 import { MAX_PLAN_BYTES } from '../commands/keys/change/plan.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { repeatLine } from '../terminal/repeat-line.ts';
-import { excerpt, type ImportRecord, type Item, type Place } from './formats/items.ts';
-import { REMARKS } from './formats/remarks.ts';
+import { excerpt, type ImportRecord, type Place } from './formats/items.ts';
 import type { ImportReader } from './import-reader.ts';
 import { describeBad, Tally } from './tally.ts';
 
@@ -41,7 +40,7 @@ export async function readPruneRecords(
       tally.add(item);
       // An interruption cuts the last record short.
       if (signal.aborted) break;
-      refuseIfIncomplete(item, tally);
+      refuseIfIncomplete(tally);
       if (item.type !== 'record') continue;
       first ??= item;
       checkRecord(invocation, item);
@@ -73,12 +72,9 @@ export async function readPruneRecords(
   return { records, tally };
 }
 
-function refuseIfIncomplete(item: Item, { stoppedBy }: Tally): void {
+function refuseIfIncomplete({ stoppedBy }: Tally): void {
   const result = '--prune needs every record, so nothing was written';
   if (stoppedBy !== null) throw new Error(`${describeBad(stoppedBy)}; ${result}`);
-  if (item.type === 'note' && item.remarks.some(({ kind }) => kind === 'partial')) {
-    throw new Error(`${REMARKS.partial}; ${result}`);
-  }
 }
 
 /** The reader has added the prefix, unless --full-keys is given. */
@@ -113,7 +109,7 @@ function checkRecord(invocation: Invocation, record: ImportRecord & Place): void
       invocation,
       record,
       'has a lease, and --prune writes no such keys',
-      'import the file without --prune',
+      'export with --skip-leased, or import the file without --prune',
     );
   }
 }

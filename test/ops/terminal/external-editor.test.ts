@@ -16,6 +16,10 @@ describe('the external editor', () => {
     expect(await edit('a\n', 'echo b >> "$1"')).toEqual({ text: 'a\nb\n' });
   });
 
+  it('keeps a byte-order mark and the line ends of a value', async () => {
+    expect(await edit('\ufeffa\r\n', 'echo b >> "$1"')).toEqual({ text: '\ufeffa\r\nb\n' });
+  });
+
   it('suggests --wait for an editor that returns at once without a change', async () => {
     expect(await edit('a', 'true')).toEqual({ problem: expect.stringContaining('--wait') });
   });

@@ -44,10 +44,15 @@ it.each([
     expect(parseRecord(JSON.stringify({ key: 'k', value, [name]: mark }))).toMatchObject(expected);
     const table = new Table(
       { format: 'csv', rows: [] },
-      { columns: { key: null, value: null }, headerRows: null, skipBad: false },
+      {
+        columns: { key: null, value: null },
+        headerRows: null,
+        skipBad: false,
+        isFormatNamed: false,
+      },
     );
-    table.read(['key', 'value', name]);
-    expect(table.read(['k', value, String(mark)])).toMatchObject(expected);
+    table.read(['key', 'value', name], 'plain');
+    expect(table.read(['k', value, String(mark)], 'plain')).toMatchObject(expected);
   },
 );
 
@@ -68,10 +73,15 @@ it.each([
 ])('reads the column size beside a column %s that says %s', (name, mark, expected) => {
   const table = new Table(
     { format: 'csv', rows: [] },
-    { columns: { key: 'name', value: 'size' }, headerRows: null, skipBad: false },
+    {
+      columns: { key: 'name', value: 'size' },
+      headerRows: null,
+      skipBad: false,
+      isFormatNamed: false,
+    },
   );
-  table.read(['name', 'size', name]);
-  expect(table.read(['logo.png', '2048', mark])).toMatchObject(expected);
+  table.read(['name', 'size', name], 'plain');
+  expect(table.read(['logo.png', '2048', mark], 'plain')).toMatchObject(expected);
 });
 
 it('does not decode a number', () => {

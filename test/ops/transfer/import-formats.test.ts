@@ -87,7 +87,6 @@ it.each<[string, string, object]>([
   ['exported.csv', 'key,value\nid,value\nz,1\n', { id: 'value', z: '1' }],
   ['en.csv', 'key,value\nrequired,Required\nok,OK\n', { required: 'Required', ok: 'OK' }],
   ['types.csv', 'b,bool\na,array\ntext,string\n', { b: 'bool', a: 'array', text: 'string' }],
-  ['profile.csv', 'name,default\na,1\n', { name: 'default', a: '1' }],
   ['names.csv', 'Name,Value\na,1\n', { a: '1' }],
   ['names.csv', 'name;value;note\na;1;\n', { a: '1' }],
   ['both.csv', 'name,value,key\nAnn,1,a\n', { a: '1' }],
@@ -147,6 +146,8 @@ it.each<[string, string | Buffer, string, object]>([
 
 it.each<[string, string, string | Buffer]>([
   ['config', '--format yaml --dry-run', '# a, b\nserver:\n  hosts: a,b\n'],
+  ['a.properties', 'line 3: a line "#---"', 'a=1\r\n!--- \r\nb=2'],
+  ['a.json', 'it is partial', '{"count":3,"header":{"cluster_id":1}}'],
   ['a.ini', 'TOML or INI', '[db]\na=1,2\n'],
   ['snapshot.db', 'a snapshot of etcd', bytes(`${'\0'.repeat(16)}\xed\xda\x0c\xed\x02\0`)],
   ['a.png', 'it is binary', bytes('\x89PNG\r\n\0\0')],
@@ -187,27 +188,22 @@ it.each([
   // The first value in GBK is valid UTF-8 too.
   ['gbk', 'a,\xd0\xa1\nb,\xb1\xb1\xbe\xa9\n', { a: '小', b: '北京' }],
   ['windows-1252', 'b,5 \x80\n', { b: '5 €' }],
-])('shows how %s reads a line, and reads it so', async (encoding, text, expected) => {
-  expect((await run('a.csv', bytes(text))).err).toContain(`${encoding} reads "b,${expected.b}"`);
+])('refuses a file in %s until its encoding is named', async (encoding, text, expected) => {
+  expect((await run('a.csv', bytes(text))).err).toContain('is not UTF-8');
   expect(stored()).toEqual({});
   await run('a.csv', null, '--encoding', encoding);
   expect(stored()).toEqual(expected);
 });
 
 it.each<[string, string, string, object]>([
-  ['--format consul decodes', 'a.json', '[{"key":"a","value":"aGVsbG8="}]', { a: 'aGVsbG8=' }],
   ['line 2: a duplicate key: its last value is kept ("A")', '.env', 'A=1\nA=2\n', { A: '2' }],
   ['quotes are part', 'a.properties', 'a="1"', { a: '"1"' }],
-  ['line 2: Spring separates', 'a.properties', 'a=1\n#---\nb=2\n', { a: '1', b: '2' }],
-  ['line 2: Spring separates', 'a.properties', 'a=1\r\n!--- \r\nb=2', { a: '1', b: '2' }],
   ['is a comment', '.env', 'A=1 #2\n', { A: '1' }],
   ['are ignored ("ttl")', 'a.ndjson', '{"key":"a","value":"1","ttl":5}', { a: '1' }],
   ['are ignored ("note")', 'a.csv', 'key,note,value\na,x,1\n', { a: '1' }],
   ['are ignored ("flags")', 'a.json', '[{"key":"a","flags":4,"value":"MQ=="}]', { a: '1' }],
-  ['partial', 'a.json', `{"kvs":[${ETCD}],"more":true}`, { a: 'hello' }],
-  ['partial', 'a.json', '{"count":3,"header":{"cluster_id":1}}', {}],
   ['holds no records', 'a.csv', 'key,value\n', {}],
-  ['if it is a header', 'a.csv', 'city,people\nBern,1\n', { city: 'people', Bern: '1' }],
+  ['if it is a header', 'a.csv', 'city,river\nBern,Aare\n', { city: 'river', Bern: 'Aare' }],
   [
     'if it is a header',
     'a.tsv',
@@ -240,10 +236,6 @@ it('says that --raw keeps quotes', async () => {
   expect((await run('.env', 'A="1"\nB=2\n', '--raw')).out).toContain(
     'quotes as part of the value ("A")',
   );
-});
-
-it('suggests UTF-8 where another encoding was given', async () => {
-  expect((await run('a.csv', 'a,中\n', '--encoding', 'gbk')).err).toContain('utf-8 reads "a,中"');
 });
 
 it('names the key and place of a bad record in a file of one line', async () => {
@@ -352,12 +344,6 @@ it.each(['key', 'Name'])(
     expect(stored()).toEqual(records);
   },
 );
-
-it('shows the key whole, and only the encodings that give readable text', async () => {
-  const { err } = await run('a.csv', Buffer.from('key,value\nkey2,Gr\xfc\xdfe\n', 'latin1'));
-  expect(err).toMatch(/\(windows-1252 reads "?key2,Grüße"?\)/);
-  expect(err).not.toContain('records were written');
-});
 
 describe('gzip', () => {
   it('is recognised if its first bytes arrive one by one', async () => {

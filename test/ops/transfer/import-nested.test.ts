@@ -54,7 +54,7 @@ it.each<[string, string | Buffer]>([
   ['NO-LAST-LINE-END.YAML', SETTINGS.trimEnd()],
   ['mark.yaml', `\ufeff${SETTINGS}`],
   ['utf-16le.yaml', Buffer.from(`\ufeff${SETTINGS}`, 'utf16le')],
-  ['utf-16be.yaml', Buffer.from(SETTINGS, 'utf16le').swap16()],
+  ['utf-16be.yaml', Buffer.from(`\ufeff${SETTINGS}`, 'utf16le').swap16()],
   ['wide.yaml', SETTINGS.replaceAll('  ', '    ')],
   ['indented.yaml', SETTINGS.replace(/^(?=.)/gm, '  ')],
   ['tabs.yaml', SETTINGS.replaceAll(': ', ':\t')],

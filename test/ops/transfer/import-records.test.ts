@@ -24,7 +24,12 @@ async function* pieces<T extends Uint8Array | string>(
   }
 }
 
-const options = { columns: { key: null, value: null }, headerRows: null, skipBad: false };
+const options = {
+  columns: { key: null, value: null },
+  headerRows: null,
+  skipBad: false,
+  isFormatNamed: false,
+};
 const lines = (
   text: string | Uint8Array,
   format: 'ndjson' | 'tsv' = 'ndjson',

@@ -62,8 +62,6 @@ const FORMS: Readonly<Record<string, (text: string) => string | Buffer>> = {
   'UTF-8 with a byte-order mark': (text) => `\ufeff${text}`,
   'UTF-16LE with a byte-order mark': (text) => utf16(`\ufeff${text}`, false),
   'UTF-16BE with a byte-order mark': (text) => utf16(`\ufeff${text}`, true),
-  'UTF-16LE without one': (text) => utf16(text, false),
-  'UTF-16BE without one': (text) => utf16(text, true),
   'CRLF line ends': (text) => text.replaceAll('\n', '\r\n'),
   'CR line ends': (text) => text.replaceAll('\n', '\r'),
   'UTF-16LE and CRLF': (text) => utf16(`\ufeff${text.replaceAll('\n', '\r\n')}`, false),
@@ -81,6 +79,8 @@ describe.each(Object.keys(SAMPLES))('%s', (name) => {
 
   it.each([
     ['Latin-1', (text: string) => Buffer.from(text, 'latin1'), 'with --encoding'],
+    ['UTF-16LE without a mark', (text: string) => utf16(text, false), '--encoding utf-16le'],
+    ['UTF-16BE without a mark', (text: string) => utf16(text, true), '--encoding utf-16be'],
     ['gzip that is cut off', (text: string) => gzipSync(text).subarray(0, -4), 'cut off'],
     ['zstd', () => Buffer.from([0x28, 0xb5, 0x2f, 0xfd]), 'zstdcat'],
     ['xlsx', () => Buffer.from('PK\x03\x04'), 'save it as CSV'],
@@ -168,7 +168,7 @@ describe('CSV', () => {
   });
 
   it('takes a first row that names no columns for data', async () => {
-    expect((await imported('d.csv', 'key,name\na,1\n')).store).toEqual({ key: 'name', a: '1' });
+    expect((await imported('d.csv', 'key,F5\na,1\n')).store).toEqual({ key: 'F5', a: '1' });
   });
 });
 
@@ -204,7 +204,7 @@ describe('TSV', () => {
   it('says that quotes are text', async () => {
     const run = await imported('d.tsv', '"a"\t"1"\n');
     expect(run.store).toEqual({ '"a"': '"1"' });
-    expect(run.out).toContain('line 1: quotes around a cell are read as text');
+    expect(run.out).toContain('line 1: quotes are part of a cell');
   });
 });
 

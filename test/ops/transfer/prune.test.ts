@@ -291,6 +291,13 @@ describe('a run of zero bytes', () => {
     ['env', `A=1\nB=ol${ZEROS}d\nC=3\n`],
     ['env', `A=1\n# com${ZEROS}\nC=3\n`],
     ['properties', `A=1\nB${ZEROS}=2\nC=3\n`],
+  ])('stops a plain import of %s', async (format, input) => {
+    const { run } = await storeWith({});
+    const { exit, err } = await run(`import - --format ${format}`, input);
+    expect([exit, err]).toEqual([1, expect.stringContaining('line 2: the file is damaged')]);
+  });
+
+  it.each([
     ['tsv', `A\t1\nB\tol${ZEROS}d\nC\t3\n`],
     ['csv', `key,value\nB,ol${ZEROS}d\nC,3\n`],
   ])('gets a remark from a plain import of %s, which saves the rest', async (format, input) => {

@@ -7,8 +7,9 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { bytesToText } from '../../../src/base/byte-text.ts';
+import { RpcError } from '../../../src/base/errors.ts';
 import { EXPORT_FORMATS } from '../../../src/ops/commands/programs/data.ts';
 import { cli } from '../../cli/fake-io.ts';
 import { searchSize } from '../../support/search-size.ts';
@@ -43,6 +44,8 @@ const examples: [Record<string, string>][] = [
   [{ a: '1', key: 'value', z: '2' }],
   [{ Name: 'Value' }],
   [{ '# a': 'b', c: 'd' }],
+  [{ '"key"': '"value"', z: '"1"' }],
+  [{ 'a\0': ' 1', b: '\0\0' }],
 ];
 
 let dir = '';
@@ -156,15 +159,42 @@ describe('values that are not UTF-8', () => {
   });
 });
 
-it('leaves leases out of an export, and says so', async () => {
-  const cluster = await clusterOf({ a: '1' });
-  const lease = await cluster.kv.grantLease(60_000);
-  await cluster.kv.put('b', '2', { lease });
-  const run = await cli(['export', '-'], { cluster });
-  expect(run.out).toBe('{"key":"a","value":"1"}\n{"key":"b","value":"2"}\n');
-  expect(run.err).toMatch(/1 key will expire with a lease.*the first is \S+\)/);
-  const json = await cli(['export', join(dir, 'leased.ndjson'), '--json'], { cluster });
-  expect(JSON.parse(json.out)).toMatchObject({ exported: 2, leased: 1 });
+describe('keys with a lease', () => {
+  async function withLease(): Promise<{ cluster: FakeCluster; lease: number }> {
+    const cluster = await clusterOf({ a: '1' });
+    const lease = await cluster.kv.grantLease(60_000);
+    await cluster.kv.put('b', '2', { lease });
+    await cluster.kv.put('c', Buffer.of(0xff), { lease });
+    return { cluster, lease: lease.id };
+  }
+
+  it('share one new lease with the same time to live after an import of NDJSON', async () => {
+    const { cluster, lease } = await withLease();
+    const { out, err } = await cli(['export', '-'], { cluster });
+    expect(out).toContain(`"1"}\n{"key":"b","value":"2","lease":${lease},"ttlMs":60000}\n`);
+    expect(err).not.toContain('will not expire');
+
+    const target = await clusterOf({});
+    await cli(['import', '-'], { cluster: target, input: out });
+    const { leases } = await target.kv.listLeases();
+    expect(leases).toMatchObject([{ ttlMs: 60_000, keyCount: 2 }]);
+    expect(target.store.get('a')?.lease).toBeUndefined();
+  });
+
+  it('get the shortest time to live if the lease expires during the export', async () => {
+    const { cluster } = await withLease();
+    vi.spyOn(cluster.kv, 'leaseTimeToLive').mockRejectedValue(new RpcError('LEASE_NOT_FOUND'));
+    expect((await cli(['export', '-'], { cluster })).out).toContain('"ttlMs":1000}');
+  });
+
+  it('lose it in the other formats, and the export says so', async () => {
+    const { cluster } = await withLease();
+    const run = await cli(['export', '-', '--format', 'json'], { cluster });
+    expect(run.out).not.toContain('lease');
+    expect(run.err).toMatch(/2 keys will expire with a lease.*the first is \S+\)/);
+    const json = await cli(['export', join(dir, 'leased.json'), '--json'], { cluster });
+    expect(JSON.parse(json.out)).toMatchObject({ exported: 3, leased: 2 });
+  });
 });
 
 describe('CSV for spreadsheets', () => {

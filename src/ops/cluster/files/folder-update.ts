@@ -3,11 +3,13 @@
  * each node's folder follows them. An update is planned first, so that a missing file stops a
  * command before it changes the cluster. Writing it twice is harmless.
  */
+
 import { constants, existsSync } from 'node:fs';
 import { access as checkAccess, mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { fsyncDir } from '../../../base/file-system.ts';
+import { editedFileText } from '../../../base/text/edited-text.ts';
 import { LIMITED_TOKEN_FILE } from '../../../store/node/config/access-tokens.ts';
 import { NodeConfig } from '../../../store/node/config/config.ts';
 import { belongTogether } from '../../../store/node/config/load-config.ts';
@@ -304,7 +306,7 @@ async function readConfig({ dir, access, ca }: Source, id: string): Promise<Node
   if (!existsSync(folder)) return null;
 
   await assertWritable(folder);
-  const text = await read(path);
+  const text = await readPrivateFile(path, MAX_FILE_BYTES, editedFileText);
   if (text === null) return null;
 
   const config = parseJsonFileOrThrow(

@@ -11,7 +11,7 @@ import { dirname, join, resolve } from 'node:path';
 import { readBoundedFile } from '../../../base/bounded-read.ts';
 import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import { accessBitsOf, fsyncDir, openSharedFile, rename } from '../../../base/file-system.ts';
-import { editedText } from '../../../base/text/edited-text.ts';
+import { credentialText } from '../../../base/text/edited-text.ts';
 import { quoteForPosixShell } from '../../../base/text/quote.ts';
 import { hiddenStemOf, reserveTemporaryPath } from './temporary.ts';
 
@@ -77,7 +77,11 @@ export async function assertPrivateDir(path: string): Promise<void> {
  * tokens. These small files are polled, so it reads them without the thread pool, whose round trips
  * cost more than the reading.
  */
-export async function readPrivateFile(path: string, maxBytes: number): Promise<string | null> {
+export async function readPrivateFile(
+  path: string,
+  maxBytes: number,
+  decode: (bytes: Uint8Array, path: string) => string = credentialText,
+): Promise<string | null> {
   let file: number;
   try {
     // Without O_NONBLOCK, opening a named pipe would wait for a writer.
@@ -101,7 +105,7 @@ export async function readPrivateFile(path: string, maxBytes: number): Promise<s
     if (bytes === null) {
       throw new ClusterError(`${path} has ${found.size} bytes, over the limit of ${maxBytes}.`);
     }
-    return editedText(bytes);
+    return decode(bytes, path);
   } finally {
     closeSync(file);
   }

@@ -2,8 +2,10 @@
  * Reads and edits the token files of a local cluster or of the operator's folder. Comments and
  * other lines stay as they are.
  */
+
 import { join } from 'node:path';
 import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
+import { editedFileText } from '../../../base/text/edited-text.ts';
 import type { AccessToken } from '../../../store/net/handshake-authenticator.ts';
 import {
   MAX_TOKEN_FILE_BYTES,
@@ -25,7 +27,7 @@ export interface TokenFile {
 /** Only the file of limited tokens may be missing. Throws for a file that a node would refuse. */
 export async function loadTokenFile(dir: string, kind: TokenKind): Promise<TokenFile> {
   const path = join(dir, `${kind}.token`);
-  const text = await readPrivateFile(path, 2 * MAX_TOKEN_FILE_BYTES);
+  const text = await readPrivateFile(path, 2 * MAX_TOKEN_FILE_BYTES, editedFileText);
   if (text === null && kind !== 'limited') {
     throw new ClusterError(`${path} is missing. Name the folder that raftkv-tui init created.`);
   }

@@ -70,7 +70,10 @@ export const DATA_PROGRAMS = [
       fullKeys: flag.switch(
         'with --prune: the keys in the file already begin with --prefix, as those of an export do',
       ),
-      encoding: flag.text('such as gbk or windows-1252 (default: UTF-8 or UTF-16)', 'name'),
+      encoding: flag.text(
+        'such as gbk or windows-1252 (default: that of the byte-order mark, or UTF-8)',
+        'name',
+      ),
       headerRows: flag.integer(
         'rows of titles and headers above the data in CSV or TSV, empty ones not counted',
       ),
@@ -83,6 +86,7 @@ export const DATA_PROGRAMS = [
         'the separator of CSV cells, or tab (default: detected in the first rows)',
         'character',
       ),
+      trim: flag.switch('remove the spaces around the cells of CSV, as in: key, value'),
       raw: flag.switch('keep backslashes in TSV, and quotes and comments in values of .env'),
       inFlight: flag.integer('concurrent writes', 1, 256).default(256),
       transactions: flag.switch(

@@ -8,8 +8,7 @@ import {
   type SnapshotRecordVisitor,
 } from '../../../store/kv/snapshot-records.ts';
 import { BackupVerifier } from '../../../store/storage/snapshots/backup-format.ts';
-import { fatal, type Item, record } from './items.ts';
-import { remarkIf } from './remarks.ts';
+import { fatal, type Item, record, withLease } from './items.ts';
 
 const ignore = (): void => {};
 const IGNORE: SnapshotRecordVisitor = {
@@ -50,12 +49,7 @@ export async function* readBackup(
       key: (key, { lease: id, valueAt, valueBytes }) => {
         const ttlMs = ttlsMs.get(id);
         const value = chunk.subarray(valueAt, valueAt + valueBytes);
-        const parsed = record(
-          key,
-          value,
-          remarkIf(ttlMs !== undefined, 'new-lease', key),
-          ttlMs === undefined ? undefined : { id, ttlMs },
-        );
+        const parsed = withLease(record(key, value), ttlMs === undefined ? null : { id, ttlMs });
         line += 1;
         items.push({ ...parsed, line, end: 0 });
       },

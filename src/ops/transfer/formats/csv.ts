@@ -1,22 +1,35 @@
 /** Reads CSV files for an import with csv-parse, after detecting their separator and header. */
-import { type CsvError, type Options, parse } from 'csv-parse';
+import { type CsvError, type Info, type Options, parse } from 'csv-parse';
 import { parse as parseWhole } from 'csv-parse/sync';
 import { propertiesOf } from '../../../base/properties.ts';
-import { countLineEnds } from './decode.ts';
+import { countLineEnds } from '../../../base/text/decoding.ts';
 import {
   type Cells,
   isComment,
   isHeader,
   parseHeader,
   type Row,
+  type RowStyle,
+  styleOfHeader,
   type TableOptions,
   type TableSample,
 } from './header.ts';
 import { fatal, type Item, MAX_RECORD_LENGTH, type Sample } from './items.ts';
 import { isEmptyRow, MAX_CELLS, Table } from './table.ts';
 
-export interface CsvSample extends TableSample {
+interface CsvSyntax {
   readonly separator: string;
+  /** Whether the spaces around cells are removed. Those within quotes always stay. */
+  readonly trims: boolean;
+}
+
+export interface CsvOptions extends TableOptions {
+  /** Null means that it is detected. */
+  readonly separator: string | null;
+  readonly trim: boolean;
+}
+
+export interface CsvSample extends TableSample, CsvSyntax {
   /** The first line declares the separator, as in `sep=;`. */
   readonly hasDeclaration: boolean;
   /** The comment lines at the top, if their quotes are not valid CSV; otherwise empty. */
@@ -30,6 +43,7 @@ const SEPARATORS = [',', ';', '\t', '|'] as const;
  */
 const SEPARATORS_OF_DATA: readonly string[] = [',', ';', '\t'];
 const SAMPLE_UNITS = 65_536;
+const HEADER_UNITS = 8_192;
 const LEADING_COMMENTS = /^(?:(?:(?:[#!;%]|\/\/|--|sep=)[^\r\n]*)?[\r\n])*/i;
 
 const OPTIONS: Options = {
@@ -42,6 +56,28 @@ const OPTIONS: Options = {
   ignore_last_delimiters: MAX_CELLS + 1,
 };
 
+function parserOptions(
+  { separator, trims }: CsvSyntax,
+  onRow: (row: Cells, style: RowStyle, info: Info) => void,
+): Options {
+  // With `raw`, the parser wraps each record, which its types do not know.
+  const on_record = (wrapped: unknown, info: Info): null => {
+    const { record, raw } = wrapped as { readonly record: Cells; readonly raw: string };
+    onRow(record, isSpaced(raw, separator) ? 'spaced' : 'plain', info);
+    return null;
+  };
+  return { ...OPTIONS, delimiter: separator, trim: trims, raw: true, on_record };
+}
+
+/** Whether a space follows every separator outside of quotes, apart from empty cells. */
+function isSpaced(source: string, separator: string): boolean {
+  if (!source.includes(`${separator} `)) return false;
+  const [, ...cells] = source.replace(/"[^"]*"/g, '"').split(separator);
+  const filled = cells.filter((cell) => cell.trim() !== '');
+  return filled.length > 0 && filled.every((cell) => cell.startsWith(' '));
+}
+
+const SPACE_BEFORE_QUOTE = 'a space precedes a quoted cell: add --trim to remove such spaces';
 const MESSAGES: Readonly<Record<string, string>> = {
   INVALID_OPENING_QUOTE:
     'a cell contains a quote: put the whole cell in quotes, and double the quotes inside it',
@@ -78,16 +114,23 @@ export async function* readCsv(
  * Splits the first rows by the given separator or by the one that fits. Returns a message if
  * several fit.
  */
-export function sampleCsv(
+export function sampleCsv(sample: Sample, options: CsvOptions): CsvSample | string {
+  // Only a parser that trims can read a header such as `"key", "value"`.
+  const top = { text: sample.text.slice(0, HEADER_UNITS), isComplete: true };
+  const trimmed = findSeparator(top, { ...options, trim: true });
+  const isTyped = typeof trimmed !== 'string' && styleOfHeader(trimmed, options) === 'spaced';
+  return findSeparator(sample, { ...options, trim: options.trim || isTyped });
+}
+
+function findSeparator(
   sample: Sample,
-  separator: string | null,
-  { columns, headerRows }: TableOptions,
+  { separator, trim: trims, columns, headerRows }: CsvOptions,
 ): CsvSample | string {
   const names = (row?: Row): boolean =>
     row !== undefined && isHeader(parseHeader(row.cells, columns));
   const declared = /^sep=(.)[\r\n]/i.exec(sample.text)?.[1];
   if (declared !== undefined && (separator ?? declared) === declared) {
-    const found = split(sample, declared);
+    const found = split(sample, { separator: declared, trims });
     const rows = found.rows.slice(1);
     if (headerRows !== null || rows.some(names)) return { ...found, rows, hasDeclaration: true };
     if (separator === null) {
@@ -95,8 +138,8 @@ export function sampleCsv(
     }
   }
 
-  if (separator !== null) return split(sample, separator);
-  const samples = SEPARATORS.map((each) => split(sample, each));
+  if (separator !== null) return split(sample, { separator, trims });
+  const samples = SEPARATORS.map((each) => split(sample, { separator: each, trims }));
   const withHeader =
     samples.find(({ rows }) => names(rows[0])) ?? samples.find(({ rows }) => rows.some(names));
   return (
@@ -128,15 +171,15 @@ const nameOf = ({ separator }: CsvSample): string => (separator === '\t' ? 'tabs
  * A quote in a comment above the table counts as text, but only if the comment cannot be read as
  * CSV.
  */
-function split({ text, isComplete }: Sample, separator: string): CsvSample {
+function split({ text, isComplete }: Sample, syntax: CsvSyntax): CsvSample {
   const beginning = text.slice(0, SAMPLE_UNITS);
   const isCut = !isComplete || text.length > SAMPLE_UNITS;
-  const { rows, isInvalid } = parseRows(beginning, separator, isCut);
-  const found = { format: 'csv', rows, separator, hasDeclaration: false, comments: '' } as const;
+  const { rows, isInvalid } = parseRows(beginning, syntax, isCut);
+  const found = { format: 'csv', rows, ...syntax, hasDeclaration: false, comments: '' } as const;
   const comments = isInvalid ? (LEADING_COMMENTS.exec(beginning)?.[0] ?? '') : '';
   if ((rows.at(-1)?.line ?? 0) >= countLineEnds(comments)) return found;
   const quoted = quoteComments(comments) + beginning.slice(comments.length);
-  return { ...found, rows: parseRows(quoted, separator, isCut).rows, comments };
+  return { ...found, rows: parseRows(quoted, syntax, isCut).rows, comments };
 }
 
 /** Turns each comment that has a quote into one cell. */
@@ -147,17 +190,16 @@ const quoteComments = (lines: string): string =>
 
 function parseRows(
   text: string,
-  separator: string,
+  syntax: CsvSyntax,
   isCut: boolean,
 ): { readonly rows: readonly Row[]; readonly isInvalid: boolean } {
   const rows: Row[] = [];
-  const on_record = (cells: string[], { lines }: { readonly lines: number }): null => {
-    if (!isEmptyRow(cells)) rows.push({ cells, line: lines });
-    return null;
-  };
+  const options = parserOptions(syntax, (cells, style, { lines }) => {
+    if (!isEmptyRow(cells)) rows.push({ cells, style, line: lines });
+  });
 
   try {
-    parseWhole(text, { ...OPTIONS, delimiter: separator, on_record });
+    parseWhole(text, options);
     if (isCut && rows.length > 1 && !text.endsWith('\n')) rows.pop();
     return { rows, isInvalid: false };
   } catch (error) {
@@ -176,17 +218,12 @@ class RowReader {
   #items: Item[] = [];
   #failed = false;
 
-  constructor({ separator, hasDeclaration }: CsvSample, table: Table) {
+  constructor(sample: CsvSample, table: Table) {
     this.#table = table;
-    this.#skipsRow = hasDeclaration;
-    const on_record = (
-      row: string[],
-      { empty_lines: emptyLines }: { readonly empty_lines: number },
-    ): null => {
-      this.#take(row, emptyLines);
-      return null;
-    };
-    this.#parser = parse({ ...OPTIONS, delimiter: separator, on_record });
+    this.#skipsRow = sample.hasDeclaration;
+    this.#parser = parse(
+      parserOptions(sample, (row, style, info) => this.#take(row, style, info.empty_lines)),
+    );
     this.#parser.on('error', (error: CsvError) => this.#fail(error)).resume();
   }
 
@@ -210,19 +247,21 @@ class RowReader {
     return items;
   }
 
-  #take(row: Cells, emptyLines: number): void {
+  #take(row: Cells, style: RowStyle, emptyLines: number): void {
     const line = this.#lines + emptyLines + 1;
     this.#lines += row.reduce((sum, cell) => sum + countLineEnds(cell), 1);
-    const parsed = this.#skipsRow || this.#failed ? null : this.#table.read(row);
+    const parsed = this.#skipsRow || this.#failed ? null : this.#table.read(row, style);
     this.#skipsRow = false;
     if (parsed !== null) this.#items.push({ ...parsed, line, end: 0 });
     this.#failed ||= parsed?.type === 'problem' && parsed.isFatal === true;
   }
 
-  #fail({ code }: CsvError): void {
+  #fail({ code, field }: CsvError): void {
     if (this.#failed) return;
     this.#failed = true;
     const line = this.#lines + this.#parser.info.empty_lines + 1;
-    this.#items.push({ ...fatal(MESSAGES[code] ?? `not CSV (${code})`), line, end: 0 });
+    const isAfterSpaces = code === 'INVALID_OPENING_QUOTE' && String(field).trim() === '';
+    const message = isAfterSpaces ? SPACE_BEFORE_QUOTE : MESSAGES[code];
+    this.#items.push({ ...fatal(message ?? `not CSV (${code})`), line, end: 0 });
   }
 }

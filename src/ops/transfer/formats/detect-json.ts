@@ -3,10 +3,11 @@
  * whitespace.
  */
 import { isUtf8 } from 'node:buffer';
-import { fromBase64, type ImportFormat, type Sample } from './items.ts';
+import { fromBase64, type ImportFormat, type ImportWarning, type Sample } from './items.ts';
 import { ETCD_MEMBERS, type JsonObject, parseObject, parseRecord } from './json.ts';
 import {
   guessKey,
+  JSON_COMMENT,
   JsonSplitter,
   type Part,
   type SplitOptions,
@@ -116,6 +117,41 @@ function byMembers(sample: Sample): Detection | null {
  */
 export function isSequence(sample: Sample): boolean {
   return /^\s*\{/.test(sample.text) && 'key' in objectOf(elements(sample, true)[0]);
+}
+
+/** A reason to write nothing of a JSON document. `isNamed`: an option has said how to read it. */
+export function findJsonWarning(sample: Sample, isNamed: boolean): ImportWarning | null {
+  const parts = firstParts(sample);
+  const last = parts.at(-1);
+  if (last?.text === JSON_COMMENT) return { line: last.line, message: JSON_COMMENT };
+
+  const message = isNamed ? null : findOtherReading(sample, parts);
+  return message === null ? null : { line: 1, message };
+}
+
+function findOtherReading({ text }: Sample, parts: readonly Part[]): string | null {
+  if (parts[0]?.type === 'element') {
+    return mayBeEncoded(parts.map((part) => objectOf(part.text)))
+      ? 'all values look like base64: add --format consul to decode them, or --format json to store them as written'
+      : null;
+  }
+
+  const names = parts.map((part) => splitMember(part.text)?.name);
+  // `export` writes the members of a map without indentation.
+  return names.includes('key') && names.includes('value') && !/^\{\r?\n"/.test(text)
+    ? 'the object may be one record: put it in [ ] if it is, or add --format json to store "key" and "value" as two keys'
+    : null;
+}
+
+/** Records with further members are those of an export, or say themselves how they are encoded. */
+function mayBeEncoded(records: readonly JsonObject[]): boolean {
+  const isLikely = ({ value }: JsonObject): boolean =>
+    /=$/.test(`${value}`) ||
+    (value !== '' && !WORD_OR_NUMBER.test(`${value}`) && isUtf8(Buffer.from(`${value}`, 'base64')));
+  return (
+    records.every((each) => Object.keys(each).length === 2 && fromBase64(each['value']) !== null) &&
+    records.some(isLikely)
+  );
 }
 
 export function mayBeJson(sample: Sample, firstLine: string): boolean {

@@ -16,7 +16,7 @@ type Detection = ImportFormat | ForeignFormat | readonly ImportFormat[];
 
 const BY_NAME: readonly (readonly [RegExp, ImportFormat | ForeignFormat])[] = [
   [/\.(?:ndjson|jsonl)$/i, 'ndjson'],
-  [/\.json$/i, 'json'],
+  [/\.jsonc?$/i, 'json'],
   [/\.(?:tsv|tab)$/i, 'tsv'],
   [/\.csv$/i, 'csv'],
   [/\.properties$/i, 'properties'],
@@ -38,7 +38,6 @@ export interface FileNames {
   readonly baseName: string;
 }
 
-const SAMPLE_LINES = 10_000;
 const COMMENT = /^\s*[#!]|^; /;
 const ASSIGNMENT = /^\s*(?:export +)?[^\s=,;"?]+\s*=/;
 /** A tab that does not just align an assignment. */
@@ -91,7 +90,7 @@ function candidates(named: ImportFormat | ForeignFormat | undefined, sample: Sam
     return detectJson(sample, named === 'ndjson');
   }
 
-  const lines = firstLines(sample, SAMPLE_LINES).filter((line) => /[^ ]/.test(line));
+  const lines = firstLines(sample).filter((line) => /[^ ]/.test(line));
   const [first = ''] = lines;
   // The content outranks the other names: `export` writes any format under any of them.
   if (hasBracket && !SECTION.test(first)) return byBracket(sample, first, named === 'yaml');
@@ -123,6 +122,8 @@ function asExported(lines: readonly string[], named: Detection): Detection | nul
 }
 
 function byLines(lines: readonly string[]): Detection {
+  if (/^\s*\/[/*]/.test(lines[0] ?? '') && lines.includes('{')) return 'json';
+
   const data = lines.filter((line) => !COMMENT.test(line));
   const [first = ''] = data;
   if (lines.every((line) => line.includes('\t'))) {

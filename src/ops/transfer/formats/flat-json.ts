@@ -2,8 +2,9 @@
  * Reads a JSON object with --flatten. Like json.ts, it keeps every value but a string exactly as it
  * is written.
  */
+
+import { countLineEnds } from '../../../base/text/decoding.ts';
 import { findJsonComplexityProblem } from '../../../store/wire/scan.ts';
-import { countLineEnds } from './decode.ts';
 import { excerpt, type Item, UnreadableError } from './items.ts';
 import { JsonSplitter, splitMember } from './json-splitter.ts';
 import {

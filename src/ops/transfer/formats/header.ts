@@ -1,14 +1,19 @@
 /** Finds the header of a CSV or TSV table, and rows at its top that may not be data. */
+
+import { countLineEnds } from '../../../base/text/decoding.ts';
 import { compareKeys } from '../../../store/kv/key-order.ts';
-import { countLineEnds } from './decode.ts';
 import { excerpt, type ImportWarning } from './items.ts';
 import { MARK_COLUMN } from './spreadsheet.ts';
 
 export type Cells = readonly string[];
 
+/** `quoted`: a row of TSV with a spreadsheet's quotes. `spaced`: CSV typed as `key, value`. */
+export type RowStyle = 'plain' | 'quoted' | 'spaced';
+
 export interface Row {
   readonly cells: Cells;
   readonly line: number;
+  readonly style: RowStyle;
 }
 
 /** From --key-column and --value-column; null means `key` and `value`. */
@@ -30,6 +35,8 @@ export interface TableOptions {
   /** The number of rows above the data, empty ones not counted; null if it is detected. */
   readonly headerRows: number | null;
   readonly skipBad: boolean;
+  /** Whether an option has said what quotes and spaces mean. */
+  readonly isFormatNamed: boolean;
 }
 
 /** The first rows of a table, without empty ones. */
@@ -48,8 +55,12 @@ const QUALIFIER =
 const CAPITALISED = /^\p{Lu}[\p{L} _]+$/u;
 const TYPE_OR_UNIT =
   /^(?:string|str|text|varchar|int|integer|number|float|required|optional|[-=]{2,}|\(\D{1,20}\))$/i;
+const TITLE = /^\p{Lu}\p{Ll}\P{N}*$/u;
+const WORD = /^\p{L}[\p{L}\p{M}\p{Sc} _()%/.-]*$/u;
+/** Also a price or a date. */
+const NUMBER = /^[^\p{L}\d]*\d\P{L}*$/u;
 /** How far down a header is looked for. */
-export const TOP_ROWS = 30;
+const TOP_ROWS = 30;
 const MAX_LISTED = 20;
 
 export const hasNames = ({ key, value }: ColumnNames): boolean => key !== null || value !== null;
@@ -60,7 +71,7 @@ export const isComment = (cell: string): boolean => /^(?:(?:#+|!|\/\/)\s|#\p{L}+
  * A block of comments also has lines such as `#` and `#-----`. Alone, such a line with two cells
  * may be a record: `#fff,white`.
  */
-export function countComments(rows: readonly Row[]): number {
+function countComments(rows: readonly Row[]): number {
   const isMarked = ({ cells: [first = ''] }: Row): boolean => /^(?:[#!;%]|\/\/|--)/.test(first);
   const isCertain = (row: Row): boolean =>
     isComment(row.cells[0] ?? '') || (isMarked(row) && row.cells.slice(1).join('') === '');
@@ -76,17 +87,48 @@ const isLabel = (label: RegExp, cell = ''): boolean =>
   label.test(cell.trim().replace(QUALIFIER, ''));
 
 /** `Parameter,Default` is a header, but `name,default` is a record. */
-const hasLabels = ([key = '', value]: Cells): boolean =>
+export const hasLabels = ([key = '', value]: Cells): boolean =>
   isLabel(KEY_LABEL, key) &&
   (isLabel(VALUE_LABEL, value) || (value === 'Default' && CAPITALISED.test(key)));
 
-/** Weaker than `looksLikeHeader`: enough for a remark, not for a refusal. */
-export const hintsAtHeader = (key: string, value: string): boolean =>
-  isLabel(KEY_LABEL, key) ||
-  isLabel(VALUE_LABEL, value) ||
-  (CAPITALISED.test(key) && CAPITALISED.test(value));
+/** Whether the first of these rows may name the columns of the others. */
+export function showsHeader(rows: readonly Row[]): boolean {
+  const [first, ...below] = rows.slice(0, TOP_ROWS);
+  const [key = '', value = ''] = first?.cells.map(nameIn) ?? [];
+  if (looksLikeHeader(key, value)) return true;
+  // A path is a key, and `name,Name` is a row of a translation table.
+  if (/[/:]|\.\S/.test(key) || key === value.toLowerCase()) return false;
 
-export function looksLikeHeader(key = '', value = ''): boolean {
+  const columns = [0, 1].map((i) => below.flatMap(({ cells }) => cells[i]?.trim() || []));
+  const isAboveNumbers = (name: string, i: number): boolean =>
+    WORD.test(name) && columns[i]?.[0] !== undefined && columns[i].every((c) => NUMBER.test(c));
+  if ([key, value].some(isAboveNumbers)) return true;
+
+  const hasTitles = (cells: Cells = []): boolean => cells.some((cell) => TITLE.test(cell));
+  if (value === '') return TITLE.test(key) && below.length > 0 && !hasTitles(columns[0]);
+  if (!WORD.test(key) || !WORD.test(value)) return false;
+
+  const isTitled = TITLE.test(key) && TITLE.test(value) && !columns.every(hasTitles);
+  return (isTitled && below.length > 0) || isLabel(KEY_LABEL, key) || isLabel(VALUE_LABEL, value);
+}
+
+/** The cells of TSV still have a spreadsheet's quotes. */
+const nameIn = (cell: string): string => cell.trim().replace(/^"(.*)"$/s, '$1');
+
+/** The style of the header row, which holds for the whole table. */
+export function styleOfHeader(sample: TableSample, options: TableOptions): RowStyle {
+  const { headerRows, columns } = options;
+  const [row, next] = headerRows === 0 ? [] : sample.rows.slice((headerRows ?? 1) - 1);
+  if (row === undefined) return 'plain';
+  if (headerRows !== null) return row.style;
+
+  // `export` writes a first record twice if it looks like a header.
+  if (sample.format === 'tsv' && row.cells.join() === next?.cells.join()) return 'plain';
+  const isNamed = hasNames(columns) || mayHaveHeader(sample);
+  return isNamed && isHeader(parseHeader(row.cells, columns)) ? row.style : 'plain';
+}
+
+function looksLikeHeader(key = '', value = ''): boolean {
   const left = key.trim();
   const right = value.trim();
   // `required,Required` is a row of a translation table.
@@ -98,7 +140,7 @@ export function looksLikeHeader(key = '', value = ''): boolean {
  * `key` or `name`, then `value`: a first row like this is a header without any option, also in TSV.
  */
 export const isPlainHeader = ([key = '', value = '']: Cells = []): boolean =>
-  /^(?:key|name)$/i.test(key.trim()) && /^value$/i.test(value.trim());
+  /^(?:key|name)$/i.test(nameIn(key)) && /^value$/i.test(nameIn(value));
 
 /** Whether the first row is taken for a header when no option says so. */
 export function mayHaveHeader({ format, rows }: TableSample): boolean {
@@ -112,7 +154,7 @@ const namesColumns = (row: Cells): boolean =>
 
 /** Null if the row is not a header; a message if the wanted columns are missing or ambiguous. */
 export function parseHeader(row: Cells, wanted: ColumnNames): Header | string | null {
-  const names = row.map((name) => name.trim().toLowerCase());
+  const names = row.map((name) => nameIn(name).toLowerCase());
   const find = (name: string): readonly number[] => {
     const exact = row.flatMap((cell, i) => (cell.trim() === name ? [i] : []));
     return exact.length > 0
@@ -144,9 +186,6 @@ const list = (row: Cells): string =>
 export const repeats = (row: Cells, { names }: Header): boolean =>
   names.every((name, i) => row[i] === name || row[i] === `\ufeff${name}`);
 
-export const REPEATED_HEADER =
-  'the header occurs again: --skip-bad leaves it out, --header-rows 1 stores it';
-
 /**
  * Whether `export` may have written the table. Then `key,value` below the header is a record like
  * any other.
@@ -171,7 +210,7 @@ export function findWarning(sample: TableSample, options: TableOptions): ImportW
     return mayBeExport(sample) && !namesColumns(top[0].cells) ? null : checkTop(top, options);
   }
   const header = parseHeader(top[0].cells, options.columns);
-  return isHeader(header) ? checkBelow(header, sample, options) : checkTop(top, options);
+  return isHeader(header) ? checkBelow(header, sample, options.skipBad) : checkTop(top, options);
 }
 
 /** One filled cell and an empty row, above rows without gaps. */
@@ -195,36 +234,25 @@ function checkTop(rows: readonly Row[], { columns, skipBad }: TableOptions): Imp
     cells.length === 2 && (i < comments + 2 ? looksLikeHeader(...cells) : hasLabels(cells));
   const header = named >= 0 ? named : rows.findIndex(isLabelled);
   if (header >= 0) return warn(rows, header, 'a header', Math.min(comments, header));
+
+  const data = rows.slice(comments);
+  const width = data[0]?.cells.length ?? 0;
+  if (width === 2 && showsHeader(data)) return warn(rows, comments, 'a header', comments);
   if (skipBad && rows.slice(0, comments).every(({ cells }) => cells.length !== 2)) return null;
 
-  const below = comments === 0 ? [] : (rows[comments]?.cells ?? []);
   // A table with more than two columns cannot be read without its header.
-  if (below.length > 2) {
+  if (comments > 0 && width > 2) {
     return warn(rows, comments, 'a header', null, ' with --key-column and --value-column');
-  }
-  if (hintsAtHeader(below[0] ?? '', below[1] ?? '')) {
-    return warn(rows, comments, 'a header', comments);
   }
 
   return warn(rows, comments - 1, 'a comment', 0);
 }
 
-function checkBelow(
-  header: Header,
-  sample: TableSample,
-  { skipBad }: TableOptions,
-): ImportWarning | null {
+function checkBelow(header: Header, sample: TableSample, skipBad: boolean): ImportWarning | null {
   const { rows } = sample;
   const second = rows[1]?.cells;
-  if (second === undefined) return null;
-
-  const again = rows.find(({ cells }, i) => i > 0 && repeats(cells, header));
-  if (again !== undefined && !skipBad && !mayBeExport(sample)) {
-    return again === rows[1]
-      ? warn(rows, 1, 'a second header', 1)
-      : { message: REPEATED_HEADER, line: again.line };
-  }
-  if (again === rows[1] || header.marks >= 0 || mayBeExport(sample)) return null;
+  if (second === undefined || header.marks >= 0 || mayBeExport(sample)) return null;
+  if (repeats(second, header)) return skipBad ? null : warn(rows, 1, 'a second header', 1);
   if (second[header.key] === '' && !skipBad) return warn(rows, 1, 'a second header', null);
 
   return looksLikeHeader(second[header.key], second[header.value])

@@ -12,13 +12,18 @@ import type { Remark } from './remarks.ts';
 
 export type ImportFormat = (typeof IMPORT_FORMATS)[number];
 
+/** A key's lease in the source. Keys that share one get one new lease. */
+export interface SourceLease {
+  readonly id: number;
+  readonly ttlMs: number;
+}
+
 export interface ImportRecord {
   readonly type: 'record';
   readonly key: string;
   readonly value: string;
   readonly remarks?: readonly Remark[];
-  /** The key's lease in the source. Keys that share one get one new lease. */
-  readonly lease?: { readonly id: number; readonly ttlMs: number };
+  readonly lease?: SourceLease;
 }
 
 export interface Problem {
@@ -86,6 +91,9 @@ export const shorten = (text: string): string =>
 /** Text of the file as a message quotes it. */
 export const excerpt = (text: string): string => quoteConsoleShellWord(shorten(text));
 
+export const describeInvalidLine = (fault: string): string =>
+  `the line ${fault}: name the file's encoding with --encoding, such as windows-1252, gbk or utf-16le`;
+
 export function problem(message: string, key?: unknown): Problem {
   return {
     type: 'problem',
@@ -103,17 +111,9 @@ export function record(
   key: string,
   value: string | Buffer,
   remarks: readonly Remark[] = [],
-  lease?: ImportRecord['lease'],
 ): Parsed {
   const text = typeof value === 'string' ? value : bytesToText(value);
-  const parsed: ImportRecord = {
-    type: 'record',
-    key,
-    value: text,
-    remarks,
-    ...(lease !== undefined && { lease }),
-  };
-
+  const parsed: ImportRecord = { type: 'record', key, value: text, remarks };
   const isBytes = typeof value !== 'string' && !isUtf8(value);
   const tooLarge =
     isBytes && value.length > LIMITS.valueBytes
@@ -126,6 +126,18 @@ export function record(
 
   const fitsEtcd = key !== '' && isByteText(key) && (isBytes || text.isWellFormed());
   return { ...problem(refusal, key), ...(fitsEtcd && { forEtcd: parsed }) };
+}
+
+export function withLease(parsed: Parsed, lease: SourceLease | null): Parsed {
+  if (lease === null) return parsed;
+  const leased = (found: ImportRecord): ImportRecord => ({
+    ...found,
+    lease,
+    remarks: [...(found.remarks ?? []), { kind: 'new-lease', names: [found.key] }],
+  });
+
+  if (parsed.type === 'record') return leased(parsed);
+  return parsed.forEtcd === undefined ? parsed : { ...parsed, forEtcd: leased(parsed.forEtcd) };
 }
 
 /** Null for anything but base64. */

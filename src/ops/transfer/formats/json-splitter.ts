@@ -46,6 +46,10 @@ export interface SplitOptions {
 export const guessKey = (text: string): string | undefined =>
   /"key"\s*:\s*"([^"]*)"/.exec(text.slice(0, MAX_NAME_LENGTH))?.[1];
 
+export const JSON_COMMENT =
+  'a comment begins here, and JSON has none: remove the comments from the file';
+
+const SLASH = 0x2f;
 const LINE_FEED = 0x0a;
 const CARRIAGE_RETURN = 0x0d;
 const QUOTE = 0x22;
@@ -141,6 +145,10 @@ export class JsonSplitter {
     from: number,
     at: number,
   ): boolean {
+    if (this.#beginsComment(character)) {
+      this.#fail(JSON_COMMENT, members);
+      return true;
+    }
     if (this.#containers.length === 0 || this.#closed) return this.#stepAround(character, members);
     if (this.#startedAt === null && character > ' ') this.#startedAt = this.#line;
     if (character === '"') this.#inString = true;
@@ -152,6 +160,12 @@ export class JsonSplitter {
     if (opens) this.#depth += 1;
     if (closes) this.#depth -= 1;
     return (closes || character === ',') && this.#stepEnd(character, members, text.slice(from, at));
+  }
+
+  /** Within a document, a single slash spoils only its own part. */
+  #beginsComment(character: string): boolean {
+    if (this.#containers.length === 0) return character === '/';
+    return this.#previous === SLASH && (character === '/' || character === '*');
   }
 
   /** Finishes the current part if this comma or closing bracket ends it. */

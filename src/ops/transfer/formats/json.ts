@@ -3,9 +3,9 @@
  * etcdctl and consul. A value that is not a string is kept as its JSON text.
  */
 
-import { isUtf8 } from 'node:buffer';
 import { bytesToText } from '../../../base/byte-text.ts';
 import { LIMITS } from '../../../base/limits.ts';
+import { clamp } from '../../../base/numbers.ts';
 import { findJsonComplexityProblem } from '../../../store/wire/scan.ts';
 import { recordWithFields } from './encoded-value.ts';
 import { FAILED_EXPORT, marksFailedExport } from './failed-export.ts';
@@ -18,6 +18,8 @@ import {
   type Problem,
   problem,
   record,
+  type SourceLease,
+  withLease,
 } from './items.ts';
 import { guessKey, JsonSplitter, type Part, splitMember } from './json-splitter.ts';
 import { dropped, type Remark, remarkIf } from './remarks.ts';
@@ -32,8 +34,8 @@ const BOUNDS = { depth: LIMITS.valueBytes / 2 + 1, tokens: LIMITS.valueBytes + 1
 
 interface Dialect {
   parse(part: Part): Parsed | Note | null;
-  /** Remarks on the whole file. */
-  end(): readonly Remark[];
+  /** What is wrong with the file as a whole. */
+  end?(): Problem | null;
 }
 
 export async function* readJson(
@@ -42,41 +44,26 @@ export async function* readJson(
   isSequence = false,
 ): AsyncGenerator<readonly Item[]> {
   const splitter = new JsonSplitter({ inner: format === 'etcd' ? 'kvs' : null, isSequence });
-  const dialect = { json: plainDialect, etcd: etcdDialect, consul: consulDialect }[format]();
+  const dialect = { json: PLAIN, etcd: etcdDialect(), consul: CONSUL }[format];
+  let line = 1;
   const itemOf = (part: Part): Item[] => {
+    line = part.line;
     const parsed = part.type === 'problem' ? fatal(part.text, part.key) : dialect.parse(part);
-    return parsed === null ? [] : [{ ...parsed, line: part.line, end: 0 }];
+    return parsed === null ? [] : [{ ...parsed, line, end: 0 }];
   };
   for await (const text of source) yield splitter.push(text).flatMap(itemOf);
   yield splitter.end().flatMap(itemOf);
-  const remarks = dialect.end();
-  if (remarks.length > 0) yield [{ type: 'note', remarks, line: 1, end: 0 }];
+  const refusal = dialect.end?.() ?? null;
+  if (refusal !== null) yield [{ ...refusal, line, end: 0 }];
 }
 
-function plainDialect(): Dialect {
-  const recordNames = new Set<string>();
-  let areAllBase64 = true;
-  let isLikelyBase64 = false;
-  return {
-    parse: ({ type, text }) => {
-      const parsed = type === 'element' ? parseRecord(text) : parseMember(text);
-      if (parsed?.type !== 'record') return parsed;
-      if (type === 'member' && (parsed.key === 'key' || parsed.key === 'value')) {
-        recordNames.add(parsed.key);
-      }
-      const bytes = areAllBase64 && type === 'element' ? fromBase64(parsed.value) : null;
-      areAllBase64 = bytes !== null;
-      // `true` and `8080` are valid base64 too, but neither padded nor the encoding of text.
-      isLikelyBase64 ||=
-        bytes !== null && bytes.length > 0 && (parsed.value.endsWith('=') || isUtf8(bytes));
-      return parsed;
-    },
-    end: () => [
-      ...remarkIf(areAllBase64 && isLikelyBase64, 'base64'),
-      ...remarkIf(recordNames.size === 2, 'one-record'),
-    ],
-  };
-}
+const PLAIN: Dialect = {
+  parse: ({ type, text }) => (type === 'element' ? parseRecord(text) : parseMember(text)),
+};
+
+const PARTIAL_DUMP = fatal(
+  'the dump says that it is partial: run etcdctl get without --limit and --count-only, or pass it through jq .kvs to import just this part',
+);
 
 function etcdDialect(): Dialect {
   let missing = 0;
@@ -94,19 +81,16 @@ function etcdDialect(): Dialect {
         ? null
         : { type: 'note', remarks: dropped([member.name]) };
     },
-    end: () => remarkIf(hasMore || missing > 0, 'partial'),
+    end: () => (hasMore || missing > 0 ? PARTIAL_DUMP : null),
   };
 }
 
-function consulDialect(): Dialect {
-  return {
-    parse: ({ type, text }) =>
-      type === 'element'
-        ? parseConsulRecord(text)
-        : problem('not an array of records, as consul writes it'),
-    end: () => [],
-  };
-}
+const CONSUL: Dialect = {
+  parse: ({ type, text }) =>
+    type === 'element'
+      ? parseConsulRecord(text)
+      : problem('not an array of records, as consul writes it'),
+};
 
 /** Parses `{"key": .., "value": ..}` or `{"key": .., "base64": ..}`; null for an empty line. */
 export function parseRecord(text: string): Parsed | null {
@@ -129,18 +113,28 @@ export function parseRecord(text: string): Parsed | null {
   const key = typeof keyBase64 === 'string' ? readBinaryKey(shown, keyBase64) : shown;
   if (typeof key !== 'string') return key;
 
+  const lease = readLease(parsed);
   const known = ['key', 'value', ...(typeof keyBase64 === 'string' ? ['keyBase64'] : [])];
+  if (lease !== null) known.push('lease', 'ttlMs');
   if (!hasBytes) {
     const fields = Object.entries(parsed).filter(([name]) => !known.includes(name));
-    return typeof value === 'string'
-      ? recordWithFields(key, value, 'value', fields)
-      : recordWithFields(key, sourceOf(text, 'value'), null, fields);
+    const found =
+      typeof value === 'string'
+        ? recordWithFields(key, value, 'value', fields)
+        : recordWithFields(key, sourceOf(text, 'value'), null, fields);
+    return withLease(found, lease);
   }
 
   const bytes = fromBase64(base64);
   return bytes === null
     ? problem('"base64" is not base64', key)
-    : record(key, bytes, unknownFields(parsed, [...known, 'base64']));
+    : withLease(record(key, bytes, unknownFields(parsed, [...known, 'base64'])), lease);
+}
+
+/** The lease as `export` writes it. Those of etcd may last longer than this store allows. */
+function readLease({ lease, ttlMs }: JsonObject): SourceLease | null {
+  if (typeof lease !== 'number' || typeof ttlMs !== 'number') return null;
+  return { id: lease, ttlMs: clamp(Math.ceil(ttlMs), LIMITS.minLeaseTtlMs, LIMITS.maxLeaseTtlMs) };
 }
 
 /**

@@ -4,12 +4,12 @@
  */
 
 import { LIMITS } from '../../../base/limits.ts';
-import { describeInvalid } from './decode.ts';
+import { decodeUtf8 } from '../../../base/text/decoding.ts';
 import {
+  describeInvalidLine,
   fatal,
   type Item,
   MAX_RECORD_LENGTH,
-  type Note,
   type Parsed,
   problem,
   type Sample,
@@ -19,12 +19,14 @@ export interface LineParser {
   /** Whether the record continues on the next line. `isFirst`: it begins on this one. */
   readonly continues?: (line: string, isFirst: boolean) => boolean;
   /** Gets the lines of one record, joined by LF. Null for a comment, a header or an empty line. */
-  readonly parse: (text: string) => Parsed | Note | null;
+  readonly parse: (text: string) => Parsed | null;
 }
 
+const SAMPLE_LINES = 10_000;
+
 /** The complete lines of a sample, or its only one. */
-export function firstLines({ text, isComplete }: Sample, limit: number): readonly string[] {
-  const lines = text.split(/\r\n?|\n/, limit);
+export function firstLines({ text, isComplete }: Sample): readonly string[] {
+  const lines = text.split(/\r\n?|\n/, SAMPLE_LINES);
   return isComplete || lines.length === 1 ? lines : lines.slice(0, -1);
 }
 
@@ -103,8 +105,6 @@ class LineSplitter {
   }
 }
 
-const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
-
 class LineJoiner {
   readonly #parser: LineParser;
   #lines: string[] = [];
@@ -124,12 +124,8 @@ class LineJoiner {
       return [{ ...fatal('the record is too long'), line: this.#firstLine, end }];
     }
 
-    let text: string;
-    try {
-      text = decoder.decode(bytes.at(-1) === 0x0d ? bytes.subarray(0, -1) : bytes);
-    } catch {
-      return [{ ...refuse(describeInvalid(bytes, 'utf-8')), line, end }];
-    }
+    const text = decodeUtf8(bytes.at(-1) === 0x0d ? bytes.subarray(0, -1) : bytes);
+    if (text === null) return [{ ...refuse(describeInvalidLine('is not UTF-8')), line, end }];
 
     this.#lines.push(text);
     this.#length += text.length;

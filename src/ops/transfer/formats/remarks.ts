@@ -6,7 +6,7 @@ export const REMARKS = {
   escape:
     'backslash escapes were read as tabs, line ends and backslashes; --raw reads them literally',
   backslash: 'backslashes were read as escapes, as Java reads them; write \\\\ for a backslash',
-  quotes: 'quotes around a cell are read as text; --format csv removes them',
+  quotes: 'quotes are part of a cell in TSV; --format csv removes them',
   'quoted-value': 'quotes are part of the value, as in Java; --format env removes them',
   'raw-quotes': '--raw stores quotes as part of the value',
   apostrophe:
@@ -21,19 +21,15 @@ export const REMARKS = {
   'new-lease':
     'the key gets a new lease with the same time to live: it expires unless its owner writes it again',
   duplicate: 'a duplicate key: its last value is kept',
-  documents:
-    'Spring separates profiles with such a line, but the import merges them; give each profile its own file',
   dropped: 'extra fields or columns are ignored',
-  partial: 'the dump says that it is partial; run etcdctl get without --limit and --count-only',
-  base64: 'all values look like base64 and are stored as written; --format consul decodes them',
   decoded: 'the value was decoded, as a field or column beside it says',
   'not-decoded':
     'the value is stored as written, since an encoding may belong to other data; to decode a column NAME, call its marker NAME_encoding',
   nested:
     'an object or array is stored as one value, in JSON; with --flatten, each member of an object becomes a key',
   list: 'a list is stored as one value, in JSON',
-  'one-record': '"key" and "value" are stored as two keys; if they are one record, put it in [ ]',
-  'first-row': 'the first row is read as a record; if it is a header, add --header-rows 1',
+  'first-row':
+    'the table has no header, so its first row is a record; if it is a header, add --header-rows 1',
   header: 'the row above is read as a header; if it is a record, add --header-rows 0',
   'odd-row': 'a row that looks like a header, a comment or a total is read as a record',
   zeros: 'the text has a run of zero bytes; if the file is damaged, records are missing there',

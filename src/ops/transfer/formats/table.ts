@@ -5,24 +5,25 @@ import { recordWithFields } from './encoded-value.ts';
 import { FAILED_EXPORT, marksFailedExport } from './failed-export.ts';
 import {
   type Cells,
+  findWarning,
   type Header,
+  hasLabels,
   hasNames,
-  hintsAtHeader,
   isComment,
   isHeader,
-  looksLikeHeader,
   mayBeExport,
   mayHaveHeader,
   parseHeader,
-  REPEATED_HEADER,
+  type RowStyle,
   repeats,
+  showsHeader,
   type TableOptions,
   type TableSample,
 } from './header.ts';
-import { fatal, type Parsed, type Problem, problem } from './items.ts';
+import { fatal, type ImportWarning, type Parsed, type Problem, problem } from './items.ts';
 import { type Remark, remarkIf } from './remarks.ts';
 import { looksProtected, MARK_COLUMN, unprotect } from './spreadsheet.ts';
-import { remarkOnZeros } from './zeros.ts';
+import { ZERO_DAMAGE, ZERO_RUN } from './zeros.ts';
 
 /**
  * Readers stop splitting a row after this many cells, since even empty ones take memory.
@@ -33,6 +34,31 @@ export const MAX_CELLS = 100_000;
 const NO_HEADER: Header = { key: 0, value: 1, marks: -1, names: ['key', 'value'] };
 const TOTAL = /^(?:Total|TOTAL|Grand [Tt]otal|Sum|Summe|合计|总计)$/;
 
+const OTHER_READINGS = {
+  quoted: 'a cell is in quotes: --format csv removes them, --format tsv keeps them',
+  spaced: 'a space follows the separator: --trim removes it, --format csv keeps it',
+} as const;
+
+const ODD_ROW =
+  'the row looks like a header, a comment or a total: --skip-bad leaves it out, --header-rows';
+
+/** Null if the first rows have only one reading. Later rows are checked as they are read. */
+export function checkFirstRows(sample: TableSample, options: TableOptions): ImportWarning | null {
+  const aboutHeader = findWarning(sample, options);
+  if (aboutHeader !== null) return aboutHeader;
+
+  const table = new Table(sample, options);
+  for (const { cells, style, line } of sample.rows) {
+    const parsed = table.read(cells, style);
+    if (parsed?.type !== 'problem') continue;
+    if (parsed.isFatal === true || (!options.skipBad && parsed.message.startsWith(ODD_ROW))) {
+      return { line, message: parsed.message };
+    }
+  }
+
+  return null;
+}
+
 /** Spreadsheets write an empty row as separators only. */
 export const isEmptyRow = (row: Cells): boolean =>
   row.every((cell) => cell === '') || (row.length === 1 && row[0]?.trim() === '');
@@ -42,6 +68,7 @@ export class Table {
   readonly #options: TableOptions;
   /** The number of rows above the data. */
   readonly #top: number;
+  readonly #showsHeader: boolean;
   #mayBeExport: boolean;
   #header: Header | null = null;
   #rows = 0;
@@ -51,11 +78,12 @@ export class Table {
     this.#format = sample.format;
     this.#options = options;
     this.#top = options.headerRows ?? (mayHaveHeader(sample) || hasNames(options.columns) ? 1 : 0);
-    this.#mayBeExport = mayBeExport(sample);
+    this.#showsHeader = showsHeader(sample.rows);
+    this.#mayBeExport = mayBeExport(sample) && (this.#top === 0 || mayHaveHeader(sample));
   }
 
   /** Null for a row that holds no record. */
-  read(row: Cells, remarks: readonly Remark[] = []): Parsed | null {
+  read(row: Cells, style: RowStyle, remarks: readonly Remark[] = []): Parsed | null {
     if (row.length > MAX_CELLS) {
       return problem(`the row has more than ${MAX_CELLS} cells`, row[this.#header?.key ?? 0]);
     }
@@ -64,17 +92,51 @@ export class Table {
 
     this.#rows += 1;
     const { columns, headerRows } = this.#options;
-    if (this.#rows > this.#top) return this.#findMismatch(row) ?? this.#record(row, remarks);
+    if (this.#rows > this.#top) return this.#readData(row, style, remarks);
 
     const found = this.#header ?? parseHeader(row, columns);
     if (isHeader(found)) this.#header = found;
     if (typeof found === 'string' && this.#rows === this.#top) return fatal(found);
     if (found !== null || headerRows !== null) return null;
-    if (row.length === 2) return this.#record(row, remarks);
+    if (row.length === 2) return this.#readData(row, style, remarks);
 
     return fatal(
       `the first row has ${cells(row)} and does not name the columns key and value: see --key-column, --value-column and --header-rows`,
     );
+  }
+
+  #readData(row: Cells, style: RowStyle, remarks: readonly Remark[]): Parsed {
+    const key = row[this.#header?.key ?? 0] ?? '';
+    const mismatch = this.#findMismatch(row);
+    if (mismatch === null) {
+      this.#mayBeExport &&= compareKeys(this.#lastKey, key) < 0;
+      this.#lastKey = key;
+    }
+
+    return this.#findDoubt(row, style, key) ?? mismatch ?? this.#record(row, remarks);
+  }
+
+  /** An export may have any text in its cells. In other tables, these rows need an option. */
+  #findDoubt(row: Cells, style: RowStyle, key: string): Problem | null {
+    const header = this.#header ?? NO_HEADER;
+    if (this.#mayBeExport || (header.marks >= 0 && !repeats(row, header))) return null;
+
+    const { isFormatNamed, headerRows } = this.#options;
+    if (!isFormatNamed && style !== 'plain') return fatal(OTHER_READINGS[style], key);
+    if (!isFormatNamed && row.some((cell) => cell.includes(ZERO_RUN))) {
+      return fatal(`${ZERO_DAMAGE}; if they are text, add --format ${this.#format}`);
+    }
+    if (headerRows !== null || !this.#isOdd(row)) return null;
+
+    return problem(`${ODD_ROW} ${this.#header === null ? 0 : 1} stores it`, key);
+  }
+
+  #isOdd(row: Cells): boolean {
+    const header = this.#header ?? NO_HEADER;
+    const key = row[header.key] ?? '';
+    const value = row[header.value] ?? '';
+    const isTotal = TOTAL.test(key) && /\d/.test(value);
+    return isTotal || isComment(key) || hasLabels([key, value]) || repeats(row, header);
   }
 
   #findMismatch(row: Cells): Problem | null {
@@ -100,15 +162,7 @@ export class Table {
       return problem(`the row has ${cells(row)}, for ${expected}; ${advice}`, row[key]);
     }
 
-    this.#mayBeExport &&= compareKeys(this.#lastKey, row[key] ?? '') < 0;
-    this.#lastKey = row[key] ?? '';
-    const isRepeated =
-      header !== null &&
-      this.#options.headerRows === null &&
-      !this.#mayBeExport &&
-      repeats(row, header);
-
-    return isRepeated ? problem(REPEATED_HEADER) : null;
+    return null;
   }
 
   /**
@@ -137,13 +191,7 @@ export class Table {
     }
 
     const used = [header.key, header.value, header.marks];
-    const isOdd =
-      looksLikeHeader(key, value) || isComment(key) || TOTAL.test(key) || repeats(row, header);
-    const mayBeHeader =
-      this.#rows === 1 &&
-      this.#options.headerRows === null &&
-      (isOdd || value === '' || !this.#mayBeExport || hintsAtHeader(key, value));
-
+    const isFirstRow = this.#rows === 1 && this.#options.headerRows === null;
     const fields = header.names.flatMap((name, i) =>
       (row[i] ?? '') === '' || used.includes(i) ? [] : [[name, row[i]] as const],
     );
@@ -156,9 +204,10 @@ export class Table {
         'apostrophe',
         key,
       ),
-      ...remarkOnZeros(key, value),
+      ...remarkIf(key.includes(ZERO_RUN) || value.includes(ZERO_RUN), 'zeros'),
       ...remarkIf(this.#mayFollowRecord(key), 'header'),
-      ...remarkIf(mayBeHeader || isOdd, mayBeHeader ? 'first-row' : 'odd-row', key),
+      ...remarkIf(isFirstRow && (!this.#mayBeExport || this.#showsHeader), 'first-row', key),
+      ...remarkIf(this.#isOdd(row), 'odd-row', key),
     ]);
   }
 }

@@ -12,7 +12,7 @@ import {
   Parser,
   type YAMLError,
 } from 'yaml';
-import { countLineEnds } from './decode.ts';
+import { countLineEnds } from '../../../base/text/decoding.ts';
 import { excerpt, MAX_RECORD_LENGTH, shorten, UnreadableError } from './items.ts';
 import { describeExcess, NESTED_LIMITS, TOO_DEEP } from './nested.ts';
 

@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { errorMessageOf } from '../../../base/cluster-error.ts';
 import { findJsonSyntaxProblem } from '../../../base/json-problem.ts';
-import { editedText } from '../../../base/text/edited-text.ts';
+import { credentialText, editedText } from '../../../base/text/edited-text.ts';
 import { quoteForPosixShell } from '../../../base/text/quote.ts';
 import type { AccessToken } from '../../net/handshake-authenticator.ts';
 import { LIMITED_TOKEN_FILE, parseAccessTokens, parseLimitedTokens } from './access-tokens.ts';
@@ -166,7 +166,7 @@ class ConfigFileReader {
   text(path: string): string | null {
     this.versions.set(path, versionOfFile(path));
     try {
-      return editedText(readFileSync(path));
+      return credentialText(readFileSync(path));
     } catch (error) {
       this.add(`cannot read ${path}: ${errorMessageOf(error)}`);
       return null;

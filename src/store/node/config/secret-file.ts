@@ -7,7 +7,7 @@ import { readBoundedFile } from '../../../base/bounded-read.ts';
 import { errorMessageOf } from '../../../base/cluster-error.ts';
 import { accessBitsOf } from '../../../base/file-system.ts';
 import { isOnReadOnlyMount } from '../../../base/platform.ts';
-import { editedText } from '../../../base/text/edited-text.ts';
+import { credentialText } from '../../../base/text/edited-text.ts';
 import { MAX_TOKEN_FILE_BYTES } from './access-tokens.ts';
 
 export interface CheckedSecretFile {
@@ -60,7 +60,7 @@ export function readSecretFile(
     const bytes = readBoundedFile(descriptor, MAX_BYTES);
     if (bytes === null) return refused(`${path} is too large for a token file or a private key`);
 
-    const whole = editedText(bytes);
+    const whole = credentialText(bytes);
     const contents = {
       text: whole.trimEnd(),
       endsWithinLine: whole.slice(whole.lastIndexOf('\n') + 1).trim() !== '',
