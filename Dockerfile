@@ -1,12 +1,12 @@
 # Run this in a clone or in the installed package: docker build --tag raftkv-tui:VERSION .
-FROM node:24-slim AS build
+FROM node:26-slim AS build
 WORKDIR /source
 COPY . .
 # The package has no sources, and is already built.
 RUN if [ -d src ]; then npm ci --no-audit --no-fund && node build/package.mjs /tmp; \
   else npm pkg delete scripts && npm pack --pack-destination /tmp; fi
 
-FROM node:24-slim
+FROM node:26-slim
 COPY --from=build /tmp/raftkv-tui-*.tgz /tmp/
 # The group may write, so that a container can run as the owner of its mounted secrets.
 RUN npm install --global /tmp/raftkv-tui-*.tgz && rm -r /tmp/raftkv-tui-*.tgz /root/.npm \

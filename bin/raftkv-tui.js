@@ -1,11 +1,7 @@
 #!/usr/bin/env node
 // Runs the program on a Node that is new enough: this one, or the one npm installed beside it.
-// On Windows, Node marks pasted text only since 22.17 and 24.2. Without those marks, the console
-// would take it for keys.
+const OLDEST_NODE = 26;
 const IS_WINDOWS = process.platform === 'win32';
-const REQUIRED = IS_WINDOWS
-  ? 'Node 24.2 or newer on Windows, or Node 22 from 22.17 on'
-  : 'Node 22.12 or newer';
 
 if (isNewEnough(process.versions.node)) {
   await import((await findEntry()).href);
@@ -37,7 +33,7 @@ async function runOnLocalNode() {
     import('node:url'),
   ]);
   const file = fileURLToPath(import.meta.url);
-  const tooOld = `raftkv-tui needs ${REQUIRED}; this is ${process.versions.node}.`;
+  const tooOld = `raftkv-tui needs Node ${OLDEST_NODE} or newer; this is ${process.versions.node}.`;
   const node = newerNode(createRequire(import.meta.url));
   if (node === null) fail(`${tooOld} Upgrade Node, or ${await adviseLocalNode(file)}`);
 
@@ -71,7 +67,7 @@ async function adviseLocalNode(file) {
 
   // The package `node` needs an install script, which some settings of npm break. These have none.
   const platform = `${IS_WINDOWS ? 'win' : process.platform}-${process.arch}`;
-  const binary = `node-${platform === 'darwin-arm64' ? 'bin-' : ''}${platform}@24`;
+  const binary = `node-${platform === 'darwin-arm64' ? 'bin-' : ''}${platform}@${OLDEST_NODE}`;
   if (!dirname(root).endsWith('node_modules')) {
     return `install one with: npm --prefix '${root}' install --no-save node@npm:${binary}`;
   }
@@ -86,11 +82,7 @@ async function adviseLocalNode(file) {
 }
 
 function isNewEnough(version) {
-  const [major = 0, minor = 0] = version.split('.').map(Number);
-  if (IS_WINDOWS) {
-    return major > 24 || (major === 24 && minor >= 2) || (major === 22 && minor >= 17);
-  }
-  return major > 22 || (major === 22 && minor >= 12);
+  return Number.parseInt(version, 10) >= OLDEST_NODE;
 }
 
 /**

@@ -80,19 +80,6 @@ describe('on Windows', () => {
       stdout: expect.stringMatching(/need WSL.*\nnpm run build -- --noCheck\ntour\n$/),
     });
   });
-
-  it('the program refuses a Node that does not mark pasted text', () => {
-    const isRefused = (version: string): boolean => {
-      const preload = `${AS_WINDOWS}; Object.defineProperty(process.versions, 'node', { value: '${version}' })`;
-      return spawnSync(process.execPath, ['--import', preload, 'bin/raftkv-tui.js'], {
-        cwd: clone,
-        env: {},
-      }).stderr.includes('needs Node');
-    };
-    expect(
-      ['22.16.0', '22.17.0', '23.11.0', '24.1.0', '24.2.0', '25.0.0'].filter(isRefused),
-    ).toEqual(['22.16.0', '23.11.0', '24.1.0']);
-  });
 });
 
 it('npm test lints, builds, and passes its arguments and the exit code on', () => {

@@ -37,7 +37,7 @@ jobs:
           sha256sum --check --strict "$pins"
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
       - run: npm ci
       - name: Build both executables
         run: |

@@ -117,7 +117,7 @@ type Runtime = readonly [name: string, path: () => string, version: string];
 const OLDEST_NODE: Runtime = [
   'the oldest supported Node',
   () => join(project, 'node_modules/node/bin/node'),
-  'v22.12.0',
+  'v26.0.0',
 ];
 const OWN_NODE: Runtime = ['the Node of the checkout', () => process.execPath, process.version];
 

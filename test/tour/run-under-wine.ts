@@ -11,8 +11,9 @@ import { delimiter, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 
 const ROOT = resolve(import.meta.dirname, '../..');
-/** Node 24 crashes in Wine 8. */
-const NODE_PACKAGE = 'nodejs=22.22';
+/** Node 26 crashes in Wine 8. */
+const OLDEST_WINE = 9;
+const NODE_PACKAGE = 'nodejs=26';
 const NODE_CACHE = join(ROOT, 'node_modules/.cache/windows-node');
 const TOUR_TIMEOUT_MS = 900_000;
 const SHUTDOWN_TIMEOUT_MS = 60_000;
@@ -32,9 +33,11 @@ const givenNode = process.env['WINDOWS_NODE'];
 const node = resolve(givenNode ?? join(NODE_CACHE, 'node.exe'));
 const canGetNode =
   existsSync(node) || (givenNode === undefined && findProgram('micromamba') !== undefined);
-if (wine === undefined || server === undefined || !canGetNode) {
+const versionOf = (program: string): number =>
+  Number(/\d+/.exec(execFileSync(program, ['--version'], { encoding: 'utf8' }))?.[0]);
+if (wine === undefined || server === undefined || versionOf(wine) < OLDEST_WINE || !canGetNode) {
   console.error(
-    'This needs Wine (apt-get install wine64), and either micromamba or the node.exe of Node 22.22 in WINDOWS_NODE.',
+    `This needs Wine ${OLDEST_WINE} or newer, and either micromamba or the node.exe of Node 26 in WINDOWS_NODE.`,
   );
   process.exit(1);
 }

@@ -3,7 +3,7 @@
  * socket with a name in it. The kernel finds the socket by its file, whatever the network and
  * process namespaces are. The alternatives are worse: with a lock based on file times, a paused
  * process loses its lock; SQLite's lock is lost when its process closes any other descriptor of the
- * file, and needs a flag before Node 22.13.
+ * file.
  *
  * A socket's name outlives its process, so the names are numbered: `.node.lock.7` replaces
  * `.node.lock.6`. Processes that start at the same moment need not wait for each other:
