@@ -2,6 +2,7 @@
  * The console on a real terminal and a real cluster: what a person would try in the first five
  * minutes.
  */
+import { execFileSync } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
@@ -255,6 +256,33 @@ describe('the console on a running cluster', () => {
     expect(await screen.exited).toBe(143);
     expect(screen.alternate).toBe(false);
   });
+
+  it.each([
+    ['attach', '3/3 up', 'SIGINT', 130],
+    ['sh', '>', 'SIGHUP', 129],
+  ] as const)(
+    'lets %s take its terminal back when it continues after a stop',
+    async (command, shown, signal, code) => {
+      const screen = open([command]);
+      await screen.until(has(shown));
+      const name = String(execFileSync('ps', ['-o', 'tty=', '-p', String(screen.pid)])).trim();
+      const runOnTerminal = (line: string): string =>
+        String(execFileSync('sh', ['-c', line], { env: { ...process.env, TTY: `/dev/${name}` } }));
+
+      process.kill(screen.pid, 'SIGSTOP');
+      // A shell does this when it takes the terminal.
+      runOnTerminal(String.raw`stty sane <$TTY; printf '\033[2J' >$TTY`);
+      await screen.until((text) => !text.includes(shown));
+
+      process.kill(screen.pid, 'SIGCONT');
+      await screen.until(has(shown));
+      expect(runOnTerminal('stty -a <$TTY')).toContain('-icanon');
+
+      process.kill(screen.pid, signal);
+      expect(await screen.exited).toBe(code);
+      expect([screen.alternate, screen.bracketedPaste]).toEqual([false, false]);
+    },
+  );
 
   it('follows resizes, cuts and heals a link, completes a key, and restores the terminal on two Ctrl-C', async () => {
     await (await cluster.client()).put('vegetable:carrot', 'orange');

@@ -16,13 +16,16 @@ import { type Journal, labelOfLine, updateJournal } from '../commands/keys/chang
 import { createOutputFormatSetting } from '../commands/output.ts';
 import type { LastFailure } from '../explain/explanation-context.ts';
 import { askConsent } from '../terminal/ask.ts';
-import { installInterruptHandler } from '../terminal/interrupt.ts';
+import { type InterruptHandler, installInterruptHandler } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printCommandResult, printPartialResult } from '../terminal/print.ts';
 import { ProgressBar } from '../terminal/progress-bar.ts';
 import { shellHistoryPath } from '../terminal/settings-file.ts';
+import { isComment } from './command-reader.ts';
 import { errorResult, runShellLine } from './run-line.ts';
 import { readScript, type ScriptCommand, toGivenCommand, withLineNumber } from './script.ts';
+
+const END_OF_INPUT_MS = 1_000;
 
 export async function runClusterShellCommand(
   invocation: CliCommandInvocation<'sh'>,
@@ -81,7 +84,8 @@ async function runScript(
   driver: ClusterDriver,
   given: readonly string[],
 ): Promise<number> {
-  const interrupt = installInterruptHandler();
+  const interrupt = installInterruptHandler({ finishing: 'finishing the current command' });
+  const stopsReading = whenToStopReading(interrupt);
   const output = createOutputFormatSetting(globals);
   const consent: Consent = (question) =>
     askConsent({ io, globals }, question, {
@@ -89,14 +93,17 @@ async function runScript(
       next: 'to confirm, run the script with sh --yes',
     });
   const commands =
-    given.length === 0 ? readScript(io.input, interrupt.signal) : given.map(toGivenCommand);
+    given.length === 0 ? readScript(io.input, stopsReading) : given.map(toGivenCommand);
   let lastFailure: LastFailure | null = null;
   let journal: Journal = [];
   let exit = 0;
   try {
     for await (const command of commands) {
       const { text, line, refusal } = command;
-      if (interrupt.signal.aborted || ['quit', 'exit'].includes(text.trim())) break;
+      if (['quit', 'exit'].includes(text.trim())) break;
+      if (refusal === null && (text.trim() === '' || isComment(text))) continue;
+      if (interrupt.signal.aborted) return failUnfinished(exit);
+
       const context: CommandContext = {
         driver,
         marked: [],
@@ -126,11 +133,26 @@ async function runScript(
       if (given.length !== 1) io.err.write(`raftkv-tui: ${stop}\n`);
       return exit;
     }
-    return interrupt.signal.aborted && [0, 3].includes(exit) ? 1 : exit;
+    return stopsReading.aborted ? failUnfinished(exit) : exit;
   } finally {
     interrupt.done();
   }
 }
+
+/**
+ * A script that has lost its reader is complete if no command follows, so its input gets a moment
+ * to end. A signal stops the reading at once.
+ */
+function whenToStopReading({ interrupted }: InterruptHandler): AbortSignal {
+  const reading = new AbortController();
+  void interrupted.then((signal) => {
+    if (signal === 'SIGPIPE') setTimeout(() => reading.abort(), END_OF_INPUT_MS).unref();
+    else reading.abort();
+  });
+  return reading.signal;
+}
+
+const failUnfinished = (soFar: number): number => (soFar === 0 || soFar === 3 ? 1 : soFar);
 
 /** A caller takes 3 for an answer, so a script with a failure never exits with it. */
 function combineExitCodes(soFar: number, result: CommandResult): number {

@@ -24,6 +24,11 @@ import { formatForTerminal } from '../commands/render-result.ts';
 import type { ActionConsequence } from '../explain/consequence.ts';
 import type { LastFailure } from '../explain/explanation-context.ts';
 import { editInExternalEditor } from '../terminal/external-editor.ts';
+import {
+  describeClosing,
+  exitCodeOfSignal,
+  installInterruptHandler,
+} from '../terminal/interrupt.ts';
 import type { CliIo, GlobalCliOptions } from '../terminal/io.ts';
 import { styleDimText } from '../terminal/print.ts';
 import { isComment, readCommands, splitCommands } from './command-reader.ts';
@@ -142,12 +147,14 @@ export class ShellSession {
     const { input, out } = this.#io;
     const onResize = (): void => this.#redraw();
     const onEnd = (): void => this.#ended.resolve(0);
-    const onSignal = (): void => this.#ended.resolve(143);
+    const onContinue = (): void => this.#retakeTerminal();
+    using interrupt = installInterruptHandler({ finishing: describeClosing(this.#driver) });
+    void interrupt.interrupted.then((signal) => this.#ended.resolve(exitCodeOfSignal(signal)));
     const stopWatching = this.#driver.onStatus?.(() => this.#onStatus());
     const stopListening = listenForTerminalKeys(input, (key) => this.#press(key));
     input.once('end', onEnd);
     out.on?.('resize', onResize);
-    process.once('SIGTERM', onSignal).once('SIGHUP', onSignal);
+    process.on('SIGCONT', onContinue);
     this.#setRawMode(true);
     const ends = this.#driver.ownsNodes?.()
       ? 'stops the nodes'
@@ -170,7 +177,7 @@ export class ShellSession {
       stopListening();
       input.off('end', onEnd);
       out.off?.('resize', onResize);
-      process.off('SIGTERM', onSignal).off('SIGHUP', onSignal);
+      process.off('SIGCONT', onContinue);
       this.#setRawMode(false);
       input.pause();
     }
@@ -198,6 +205,18 @@ export class ShellSession {
   /** Prints a line where the prompt began. */
   #replacePrompt(line: string): void {
     this.#write(`${this.#display.erase()}${line}\n`);
+  }
+
+  /** While the process was stopped from outside, its parent shell has used the terminal. */
+  #retakeTerminal(): void {
+    // After Ctrl-Z and after an editor, the code that released the terminal takes it back.
+    if (!this.#io.input.isRaw) return;
+
+    // Node skips a change to the mode that it has set last.
+    this.#setRawMode(false);
+    this.#setRawMode(true);
+    this.#display.forget();
+    this.#redraw();
   }
 
   #setRawMode(on: boolean): void {

@@ -1,5 +1,7 @@
 /** Reads a command's value, or the statements of a transaction, from standard input. */
+
 import { on } from 'node:events';
+import { readBoundedStream } from '../../base/bounded-read.ts';
 import { bytesToText } from '../../base/byte-text.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { decodeStream, InvalidTextError } from '../../base/text/decoding.ts';
@@ -7,21 +9,14 @@ import { UsageError } from '../../base/usage-error.ts';
 import type { CliIo } from './io.ts';
 
 /** Reads all of standard input as the value of one key. The value may have any bytes. */
-export async function readStdinValue(input: AsyncIterable<unknown>): Promise<string> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of input) {
-    const piece = Buffer.from(chunk instanceof Uint8Array ? chunk : String(chunk));
-    bytes += piece.length;
-    if (bytes > LIMITS.valueBytes) {
-      throw new UsageError(`standard input holds more than ${LIMITS.valueBytes} bytes`, {
-        next: 'split the value',
-      });
-    }
-    chunks.push(piece);
+export async function readStdinValue(input: AsyncIterable<Uint8Array | string>): Promise<string> {
+  const bytes = await readBoundedStream(input, LIMITS.valueBytes);
+  if (bytes === null) {
+    throw new UsageError(`standard input holds more than ${LIMITS.valueBytes} bytes`, {
+      next: 'split the value',
+    });
   }
-
-  return bytesToText(Buffer.concat(chunks));
+  return bytesToText(bytes);
 }
 
 /** The largest command, with each byte written as an escape of four characters. */
