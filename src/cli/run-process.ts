@@ -7,7 +7,7 @@ import {
   exitCodeOfSignal,
   onHandledSignal,
 } from '../ops/terminal/interrupt.ts';
-import { type CliIo, createProcessIo } from '../ops/terminal/io.ts';
+import { type CliIo, createProcessIo, type ProcessIo } from '../ops/terminal/io.ts';
 import { printCommandError } from '../ops/terminal/print.ts';
 import { runCli } from './program.ts';
 
@@ -17,15 +17,7 @@ const UNWIND_MS = 1_500;
 /** Resolves with the exit code, once all output is written or lost. */
 export async function runProcess(argv: readonly string[]): Promise<number> {
   const io = createProcessIo();
-  const signalled: { first?: NodeJS.Signals; finishing?: string | undefined } = {};
-  onHandledSignal((signal, finishing) => {
-    signalled.finishing ??= finishing;
-    if (signalled.first !== undefined) return;
-    signalled.first = signal;
-    io.out.limitWaiting();
-    setTimeout(() => endLateCommand(io, signal, signalled.finishing), UNWIND_MS).unref();
-  });
-
+  const interruption = limitUnwinding(io);
   // The first process of a container already exits at these signals (main.ts).
   if (process.pid !== 1) onTemporaryPath(lazyValue(cleanUpAtSignals));
 
@@ -38,7 +30,27 @@ export async function runProcess(argv: readonly string[]): Promise<number> {
 
   io.err.write(`raftkv-tui: ${loss.message}\n`);
   if (code !== 0) return code;
-  return signalled.first === undefined ? 1 : exitCodeOfSignal(signalled.first);
+  return interruption.signal === null ? 1 : exitCodeOfSignal(interruption.signal);
+}
+
+interface Interruption {
+  /** The first signal that a command has handled. */
+  signal: NodeJS.Signals | null;
+  finishing: string | undefined;
+}
+
+/** Makes a command that handles a signal end in time, or say what it is finishing. */
+export function limitUnwinding(io: ProcessIo): Readonly<Interruption> {
+  const interruption: Interruption = { signal: null, finishing: undefined };
+  onHandledSignal((signal, finishing) => {
+    interruption.finishing ??= finishing;
+    if (interruption.signal !== null) return;
+
+    interruption.signal = signal;
+    io.out.limitWaiting();
+    setTimeout(() => endLateCommand(io, signal, interruption.finishing), UNWIND_MS).unref();
+  });
+  return interruption;
 }
 
 function endLateCommand({ err }: CliIo, signal: NodeJS.Signals, finishing?: string): void {

@@ -6,7 +6,15 @@
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { chmodSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
@@ -50,10 +58,14 @@ it.each(['--version', 'config'])(
 const AS_FIRST_PROCESS = ['--map-root-user', '--pid', '--kill-child'];
 const canBeFirst = spawnSync('unshare', [...AS_FIRST_PROCESS, 'true']).status === 0;
 
-it(
-  'ends a restore at Ctrl-C as the first process of a container',
+it.for([
+  ['SIGINT', 130],
+  ['SIGTERM', 143],
+  ['SIGHUP', 129],
+] as const)(
+  'ends a restore at %s as the first process of a container',
   needsRoot(['unshare'], canBeFirst),
-  async () => {
+  async ([signal, code]) => {
     const home = temporaryFolder();
     const words = [...AS_FIRST_PROCESS, process.execPath, PROGRAM, 'restore', '-', '--home', home];
     const parent = spawn('unshare', words, {
@@ -78,8 +90,9 @@ it(
       parent.stdin.write(Buffer.concat([encoder.begin(), encoder.add([kv])]), resolve),
     );
 
-    process.kill(-(parent.pid ?? expect.fail('unshare has not started')), 'SIGINT');
-    expect(await exited).toEqual([130, null]);
+    const children = readFileSync(`/proc/${parent.pid}/task/${parent.pid}/children`, 'utf8');
+    process.kill(Number.parseInt(children, 10), signal);
+    expect(await exited).toEqual([code, null]);
   },
 );
 

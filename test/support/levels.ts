@@ -9,10 +9,10 @@ export const IS_SHORT_RUN = process.env['TEST_BUNDLES'] === '1' && !RUNS_FULL_SE
 
 /**
  * The only files with real processes or terminals that `npm test` runs. There, help-examples only
- * checks its lists.
+ * checks its lists, and endings runs a sample of its table.
  */
 export const SHORT_PASS = [
-  'test/process/{help-examples,readme,short-pass}.test.ts',
+  'test/process/{endings,help-examples,readme,short-pass}.test.ts',
   'test/screens/tour.test.ts',
 ];
 

@@ -186,7 +186,7 @@ async function closeDriver(
     // If no user is there to answer, the nodes keep running.
     const consent: Consent = async (question) => {
       if (!hasQuit || !canPromptUser(io)) return globals.yes;
-      const { done, signal } = installInterruptHandler();
+      const { done, signal } = installInterruptHandler({ finishing: 'letting the nodes continue' });
       return askConsent({ io, globals }, question, { signal }).finally(done);
     };
     if (await stopAfterSaving(copies, { io, consent, stop: () => driver.close() })) return;

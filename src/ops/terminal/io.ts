@@ -86,9 +86,13 @@ interface Invocation<Flags> {
   readonly flagWords: readonly string[];
 }
 
+export interface ProcessIo extends CliIo {
+  readonly out: StandardOutput;
+}
+
 const standardOutput = lazyValue(() => new StandardOutput());
 
-export function createProcessIo(): CliIo & { readonly out: StandardOutput } {
+export function createProcessIo(): ProcessIo {
   return {
     out: standardOutput(),
     err: process.stderr,

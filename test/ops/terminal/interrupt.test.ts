@@ -2,6 +2,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import {
   explainOnInterrupt,
   installInterruptHandler,
+  lendKeyboard,
 } from '../../../src/ops/terminal/interrupt.ts';
 
 it('exits at a second Ctrl-C, but not at a forwarded copy of the first', () => {
@@ -21,6 +22,14 @@ it('exits at a second Ctrl-C, but not at a forwarded copy of the first', () => {
   now.mockReturnValue(5_300);
   process.emit('SIGINT', 'SIGINT');
   expect(exit).toHaveBeenCalledWith(130);
+});
+
+it('leaves Ctrl-C to an editor, but not SIGTERM', async () => {
+  using handler = installInterruptHandler();
+  using _ = lendKeyboard();
+  process.emit('SIGINT', 'SIGINT');
+  process.emit('SIGTERM', 'SIGTERM');
+  expect(await handler.interrupted).toBe('SIGTERM');
 });
 
 it('ends an interrupted process that ignores its own signal, as the first process of a container does', async () => {
