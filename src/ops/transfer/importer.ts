@@ -11,7 +11,7 @@ import type { RouteOptions } from '../../client/call.ts';
 import type { GrantedLease, KvClient } from '../../client/kv-client.ts';
 import { encodeWireValue } from '../../client/values.ts';
 import { IMPORT_START_POSITION, type ImportPosition, type VerificationKey } from './checkpoint.ts';
-import type { ImportRecord, Place } from './formats/items.ts';
+import type { ImportRecord, Place, SourceLease } from './formats/items.ts';
 import { ImportPace } from './import-pace.ts';
 
 export interface KeyValueImportOptions {
@@ -63,7 +63,7 @@ export class Importer {
   /** The keys in flight: two writes of one key must not overtake each other. */
   readonly #busyKeys = new Set<string>();
   /** The new leases, by the id in the source. */
-  readonly #leases = new Map<number, Promise<GrantedLease>>();
+  readonly #leases = new Map<SourceLease['id'], Promise<GrantedLease>>();
   #waiting: (() => void) | null = null;
   #inFlight = 0;
   #inFlightUnits = 0;
@@ -266,10 +266,7 @@ export class Importer {
     return this.#kv.transaction({ success }, options);
   }
 
-  async #sendWithLease(
-    group: Group,
-    lease: NonNullable<ImportRecord['lease']>,
-  ): Promise<{ readonly revision: number }> {
+  async #sendWithLease(group: Group, lease: SourceLease): Promise<{ readonly revision: number }> {
     const { deadlineMs, signal } = this.#options;
     for (;;) {
       const known = this.#leases.get(lease.id);

@@ -10,6 +10,7 @@ import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { bytesToText } from '../../../src/base/byte-text.ts';
 import { RpcError } from '../../../src/base/errors.ts';
+import { LIMITS } from '../../../src/base/limits.ts';
 import { EXPORT_FORMATS } from '../../../src/ops/commands/programs/data.ts';
 import { cli } from '../../cli/fake-io.ts';
 import { searchSize } from '../../support/search-size.ts';
@@ -179,6 +180,13 @@ describe('keys with a lease', () => {
     const { leases } = await target.kv.listLeases();
     expect(leases).toMatchObject([{ ttlMs: 60_000, keyCount: 2 }]);
     expect(target.store.get('a')?.lease).toBeUndefined();
+  });
+
+  it('keep it in an export of etcd, whose ids are text and whose leases may last longer', async () => {
+    const cluster = await clusterOf({});
+    const input = '{"key":"a","value":"1","lease":"a22a2f4d11be905","ttlMs":9e12}\n';
+    await cli(['import', '-'], { cluster, input });
+    expect((await cluster.kv.listLeases()).leases).toMatchObject([{ ttlMs: LIMITS.maxLeaseTtlMs }]);
   });
 
   it('get the shortest time to live if the lease expires during the export', async () => {

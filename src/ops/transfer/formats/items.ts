@@ -14,7 +14,8 @@ export type ImportFormat = (typeof IMPORT_FORMATS)[number];
 
 /** A key's lease in the source. Keys that share one get one new lease. */
 export interface SourceLease {
-  readonly id: number;
+  /** The ids of etcd are text. */
+  readonly id: number | string;
   readonly ttlMs: number;
 }
 

@@ -133,7 +133,8 @@ export function parseRecord(text: string): Parsed | null {
 
 /** The lease as `export` writes it. Those of etcd may last longer than this store allows. */
 function readLease({ lease, ttlMs }: JsonObject): SourceLease | null {
-  if (typeof lease !== 'number' || typeof ttlMs !== 'number') return null;
+  const isId = typeof lease === 'number' || typeof lease === 'string';
+  if (!isId || typeof ttlMs !== 'number') return null;
   return { id: lease, ttlMs: clamp(Math.ceil(ttlMs), LIMITS.minLeaseTtlMs, LIMITS.maxLeaseTtlMs) };
 }
 
