@@ -51,12 +51,12 @@ describe('lock with a program', () => {
     ['lock -- -nightly', false],
     ['lock nightly -- true', false],
     ['claim --owner -- web', false],
-  ])('warns of a missing program in %j: %s', async (line, warns) => {
+  ])('refuses a missing program in %j: %s', async (line, isRefused) => {
     // Without a cluster, the command ends instead of holding its lock.
     const { err } = await cli(line.replace(' ', ' --home /nonexistent ').split(' '), {
       opensRealClusters: true,
     });
-    expect(err.includes('has no program to run')).toBe(warns);
+    expect(err.includes('has no program to run')).toBe(isRefused);
   });
 
   it('says that the name of the program is empty', async () => {

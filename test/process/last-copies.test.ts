@@ -26,10 +26,11 @@ import { clusterFilePaths, writeClusterConfig } from '../../src/ops/cluster/file
 import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
 import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';
 import { STORE_ENGINE } from '../../src/ops/cluster/launch/engine.ts';
-import { startCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
+import { createClusterFolder, startCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { findNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
 import { saveLastCopies } from '../../src/ops/cluster/saving/last-copies.ts';
 import { fakeClusterStatus, withNode } from '../support/fake-picture.ts';
+import { removeLiveFolder } from '../support/live-folder.ts';
 import { embeddedCluster } from './embedded-cluster.ts';
 import { ids, testCluster, until } from './in-home.ts';
 import { runCommand } from './run-command.ts';
@@ -104,15 +105,17 @@ it.each([
   expect(existsSync(file)).toBe(true);
 });
 
-it('saves it after its console was killed, and start then warns of deleted data folders', async () => {
+it('saves it after its console was killed, and start then needs consent to deleted data folders', async () => {
   const cluster = await nodeWithoutLog();
   await cleanUpClusterAfterConsole(cluster.dir, 'console', true);
   expect(listBackups(cluster)).toHaveLength(1);
   rmSync(clusterFilePaths.data(cluster.dir, 'n1'), { recursive: true });
-  expect(await cli(cluster, 'start --detach')).toMatchObject({
+  for (const line of ['start --detach', 'fault restart n1']) {
+    expect((await cli(cluster, line)).err, line).toContain('the store would start empty');
+  }
+  expect(await cli(cluster, 'start --detach --yes')).toMatchObject({
     exit: 0,
     out: expect.stringContaining('started empty'),
-    err: expect.stringContaining('the store is empty'),
   });
 
   const [file = 'no file'] = listBackups(cluster);
@@ -165,23 +168,47 @@ it('lets doctor advise recover for stopped nodes of which most have lost their l
   );
 });
 
-it('warns before a line of sh kills the last copy', async () => {
+it('does not restart the only node into an empty store', async () => {
+  const cluster = await testCluster({ nodes: 1 });
+  await cli(cluster, 'put key last-copy');
+  removeLiveFolder(clusterFilePaths.data(cluster.dir, 'n1'));
+
+  const { err, exit } = await cli(cluster, 'fault restart n1');
+
+  expect([exit, err]).toEqual([1, expect.stringContaining('the store would start empty')]);
+  expect((await findNodeProcess(cluster.dir, 'n1')).state).toBe('up');
+});
+
+it('needs no consent to start a cluster that has never served', async () => {
+  const { home } = await testCluster({ nodes: 1 });
+  const { dir } = await createClusterFolder({ home, name: 'new', count: 1 });
+  writeFileSync(clusterFilePaths.config(dir, 'n1'), '{}');
+
+  const { out } = await cli({ home, dir }, 'start --detach --cluster new');
+  await cli({ home, dir }, 'stop --cluster new');
+
+  expect(out).toContain('n1 leads');
+});
+
+it('needs consent before a line of sh kills the last copy', async () => {
   const cluster = await nodeWithoutLog();
   await until(async () => (await cli(cluster, 'status')).out.includes('halted'));
 
   const { err, exit } = await runCommand(['sh', '--quiet', '-c', 'kill n1'], {
     RAFTKV_HOME: cluster.home,
   });
-  expect(err).toMatch(/^warning: this discards the memory of n1/);
-  expect(exit).toBe(0);
+  expect([exit, err]).toEqual([2, expect.stringMatching(/discards the memory of n1.*sh --yes/s)]);
+  expect((await findNodeProcess(cluster.dir, 'n1')).state).toBe('up');
 });
 
-it('warns a script that kills the last copy, after which doctor and start advise a restore', async () => {
+it('lets a script kill the last copy only with --yes, after which doctor and start advise a restore', async () => {
   const cluster = await nodeWithoutLog();
   await until(async () => (await cli(cluster, 'status')).out.includes('halted'));
 
-  const { err, exit, out } = await cli(cluster, 'fault kill n1 --json');
-  expect(err).toMatch(/^warning: this discards the memory of n1/);
+  expect((await cli(cluster, 'fault kill n1')).err).toMatch(
+    /discards the memory of n1.*add --yes/s,
+  );
+  const { exit, out } = await cli(cluster, 'fault kill n1 --json --yes');
   expect([exit, Object.keys(JSON.parse(out))]).toEqual([0, ['done', 'fault']]);
 
   const { out: advice } = await cli(cluster, 'doctor');
@@ -384,9 +411,9 @@ it('waits for a halted node that is busy, and says so if a node never answers', 
   const [unusedPort] = await findFreePorts(1);
   const nodes = file.nodes.map((node) => ({ ...node, url: `ws://127.0.0.1:${unusedPort}` }));
   await writeClusterConfig(cluster.dir, { ...file, nodes });
-  expect(await cli(cluster, 'stop')).toMatchObject({
+  expect(await cli(cluster, 'stop --yes')).toMatchObject({
     exit: 0,
-    err: expect.stringContaining('warning: n1 has not answered for 10 s'),
+    err: expect.stringContaining('n1 has not answered for 10 s'),
   });
 });
 
@@ -425,10 +452,11 @@ it('saves a node that loses its log during a start that fails', async () => {
   expect((await cli(cluster, `backup --verify ${file}`)).out).toContain('1 key');
 });
 
-it('warns a script of a node that it cannot save, and stops it', async () => {
+it('stops a node that it cannot save only with --yes', async () => {
   const cluster = await nodeWithoutLog();
   occupyFirstPlace(cluster, join(cluster.home, '.saved'));
-  expect(await cli(cluster, 'stop')).toMatchObject({
+  expect(await cli(cluster, 'stop')).toMatchObject({ exit: 2, out: '' });
+  expect(await cli(cluster, 'stop --yes')).toMatchObject({
     exit: 0,
     out: 'stopped n1 of default\n',
     err: expect.stringContaining('could not be saved'),
@@ -456,7 +484,7 @@ it('overwrites no file, and tries a second place before it gives up', async () =
   const [{ file = '' } = {}] = (await saveAndGiveUp(cluster)).saved;
   expect(dirname(file)).toBe(cluster.dir);
   expect((await saveAndGiveUp(cluster)).failures).toEqual([
-    expect.stringMatching(/EEXIST.*EEXIST/),
+    expect.stringMatching(/exists already.*exists already/),
   ]);
   expect([readFileSync(taken, 'utf8'), existsSync(file)]).toEqual(['mine', true]);
 });

@@ -17,7 +17,7 @@ async function setUp() {
   return { cluster, run: (line: string) => cli(line.split(' '), { env, opensRealClusters: true }) };
 }
 
-it('names the flags that an existing cluster ignores, but not those whose values hold', async () => {
+it('refuses the flags that an existing cluster would ignore, but not those whose values hold', async () => {
   const { run } = await setUp();
   expect(
     await run('start --detach --quiet --history 50000 --snapshot-entries 100000'),
@@ -28,18 +28,13 @@ it('names the flags that an existing cluster ignores, but not those whose values
   );
 
   expect([exit, err]).toEqual([
-    0,
-    expect.stringMatching(/^warning: --quota and --operation-log are ignored/),
+    2,
+    expect.stringContaining('leave out --quota and --operation-log'),
   ]);
 
   expect(err).toContain(
     ': raftkv-tui start 1 --detach --quiet --quota 1KiB --operation-log --cluster default-2\n',
   );
-
-  expect(await run('start 3 --detach --quiet --quota 1KiB')).toMatchObject({
-    exit: 1,
-    err: expect.stringContaining('--quota is ignored'),
-  });
 
   expect((await run('start --detach --quiet --theme dark')).err).toBe(
     'warning: --theme has no effect together with --detach. This line does the same: raftkv-tui start --detach --quiet\n',

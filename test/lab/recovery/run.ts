@@ -284,10 +284,12 @@ export class RecoveryRun {
     return said;
   }
 
+  /** If the store has changed since the restore, the operator leaves out --replace, as advised. */
   async #repeat(command: Command, maxCalls = ALL_CALLS): Promise<string> {
     const said = this.#operate(this.world.pick(this.#alive), command, LAST_ATTEMPT_MS, maxCalls);
     await this.world.until('the command ends', () => this.#operators === 0);
-    return said;
+    const isChanged = command === 'replace' && (await said).includes('was restored before');
+    return isChanged ? this.#repeat('restore', maxCalls) : said;
   }
 
   /**

@@ -120,20 +120,33 @@ it('restores only a whole backup, only into an empty store, and can be repeated'
   expect((await live('restore', file, '--yes')).out).toContain('an earlier run');
   expect((await live('restore', writeBackup('other'), '--yes')).err).toContain('is not empty');
   await put('n1', 'later');
-  for (const flags of [[], ['--replace']]) {
-    expect((await live('restore', file, '--yes', ...flags)).out).toMatch(
-      /^already restored 1 key.*kept: +1 later change\n/s,
-    );
-  }
-
-  expect((await live('restore', file, '--yes', '--replace', '--quiet')).err).toMatch(
-    /nothing was changed.*--again/,
+  expect((await live('restore', file, '--yes')).out).toMatch(
+    /^already restored 1 key.*kept: +1 later change\n/s,
   );
+  expect(await live('restore', file, '--yes', '--replace')).toMatchObject({
+    exit: 1,
+    err: expect.stringMatching(/restored before, and the store has 1 later change.*--again/s),
+  });
 
   await has('n1', 'later');
   expect((await live('recover', '--empty', '--yes')).err).toContain('n1 has 2 keys');
   for (const key of ['saved', 'later']) await call('n1', 'kv.delete', { key });
   expect((await live('restore', file, '--yes')).out).toMatch(/^restored 1 key/);
+});
+
+it('loads a newer backup that has the same keys as the restored one', async () => {
+  await create(['n1']);
+  const file = writeBackup('other', 'saved');
+  await live('restore', file, '--yes');
+  expect((await live('restore', file, '--yes', '--replace')).out).toMatch(/^already restored/);
+  const newer = join(root, 'newer');
+  await cli(['backup', newer, '--url', urlOf('n1'), '--token-file', join(root, 'admin')], {
+    opensRealClusters: true,
+  });
+  await call('n1', 'kv.delete', { key: 'saved' });
+
+  expect((await live('restore', newer, '--yes', '--replace')).out).toMatch(/^restored 2 keys/);
+  await has('n1', 'saved');
 });
 
 it('replaces a store that has keys only with --replace, and keeps its data', async () => {

@@ -58,9 +58,12 @@ export function localFaults(
       if (config !== null) {
         const processes = await findMemberProcesses(dir, config);
         await assertNoRunningClusterCopy(dir, config, processes);
-        if (processes.every(({ state }) => state === 'down') && hasLostAllData(dir, config)) {
+        const keepsRunning = processes.some(
+          ({ id, state }) => state !== 'down' && !restarted.includes(asNodeId(id)),
+        );
+        if (!keepsRunning && hasLostAllData(dir, config)) {
           throw new ClusterError(
-            `No node has any data. Put the data folders back, or restore a backup. To start with an empty store: ${cliCommandForCluster(dir, 'start --yes')}`,
+            `No node has any data on its disk, so the store would start empty. For the next steps, run: ${cliCommandForCluster(dir, 'doctor')}`,
           );
         }
       }

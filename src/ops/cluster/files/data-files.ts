@@ -1,12 +1,17 @@
 /** Looks for the files of a node's data folder without reading them. */
-import { readdirSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemErrorCodeOf } from '../../../base/cluster-error.ts';
+import { HARD_STATE_FILE_NAMES } from '../../../store/storage/hard-state.ts';
 
 export const mayHoldLog = (dataDir: string): boolean => mayHoldFiles(join(dataDir, 'wal'));
 
 export const mayHoldData = (dataDir: string): boolean =>
   mayHoldLog(dataDir) || mayHoldFiles(join(dataDir, 'snap'));
+
+/** A node that still has its term knows that it has had a log, and does not start empty. */
+export const isBlank = (dataDir: string): boolean =>
+  !mayHoldData(dataDir) && !HARD_STATE_FILE_NAMES.some((name) => existsSync(join(dataDir, name)));
 
 export const mayHoldQuarantine = (dataDir: string): boolean =>
   mayHoldFiles(join(dataDir, 'quarantine'));

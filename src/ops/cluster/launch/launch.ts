@@ -12,7 +12,7 @@ import {
   spawnFaultCleanupGuard,
 } from '../faults/guard-process.ts';
 import { clearLedger, readLedger, removeNodesFromLedger, writeLedger } from '../faults/ledger.ts';
-import { mayHoldData } from '../files/data-files.ts';
+import { isBlank } from '../files/data-files.ts';
 import { clusterFilePaths, hasNodeConfig, writeClusterConfig } from '../files/directory.ts';
 import { completeEtcdApi, type EtcdApiSettings } from '../files/etcd-api.ts';
 import { etcdWalPath } from '../files/etcd-config.ts';
@@ -225,9 +225,7 @@ async function launchMissing(
 export function hasLostAllData(dir: string, { engine, nodes }: ClusterConfig): boolean {
   if (existsSync(clusterFilePaths.neverServed(dir))) return false;
   const holdsData = (id: string): boolean =>
-    engine === 'etcd'
-      ? existsSync(etcdWalPath(dir, id))
-      : mayHoldData(clusterFilePaths.data(dir, id));
+    engine === 'etcd' ? existsSync(etcdWalPath(dir, id)) : !isBlank(clusterFilePaths.data(dir, id));
   return nodes.some(({ id }) => hasNodeConfig(dir, id)) && !nodes.some(({ id }) => holdsData(id));
 }
 

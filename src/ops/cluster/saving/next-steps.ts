@@ -3,12 +3,10 @@
  * the copies, as `recover` does.
  */
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
 import { errorMessageOf } from '../../../base/cluster-error.ts';
-import { HARD_STATE_FILE_NAMES } from '../../../store/storage/hard-state.ts';
 import type { SavedCopy } from '../driver.ts';
 import { withClusterFolderLock } from '../files/control-lock.ts';
-import { mayHoldData } from '../files/data-files.ts';
+import { isBlank } from '../files/data-files.ts';
 import { clusterFilePaths, readClusterConfig } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { isClusterDown } from '../files/find-cluster.ts';
@@ -128,10 +126,6 @@ export async function findNextStep(dir: string, options?: FolderReadOptions): Pr
     ? 'recover'
     : 'start';
 }
-
-/** A node that still has its term knows that it has had a log, and does not start empty. */
-const isBlank = (dataDir: string): boolean =>
-  !mayHoldData(dataDir) && !HARD_STATE_FILE_NAMES.some((name) => existsSync(join(dataDir, name)));
 
 export function adviseRestore(dir: string, { createdAt, nodes }: ClusterConfig): readonly string[] {
   const local = {

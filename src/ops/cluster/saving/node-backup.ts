@@ -1,5 +1,6 @@
 /** Writes the memory of one local node into a new private backup file. */
 
+import { existsSync } from 'node:fs';
 import { mkdir, open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
@@ -75,6 +76,8 @@ async function saveSettledNode(
 ): Promise<SavedNode> {
   const askStatus = (): Promise<MemberStatus> =>
     client.status(node, { deadlineMs: PAGE_DEADLINE_MS, signal });
+  if (existsSync(file)) throw new ClusterError(`${file} exists already`);
+
   const save = async (status: MemberStatus): Promise<SavedNode> => {
     const { keys, revision, time } = await saveNode(client, node, file, signal);
     return { copy: { node, file, keys, revision }, savedAt: time, status };
