@@ -51,6 +51,7 @@ export async function dispatch(
 
   warnOfUnverifiedTls(io, globals);
   const args = bindArguments(spec, positional, given);
+  refuseEmptyNames(spec, args);
   const invocation = {
     io,
     globals,
@@ -114,6 +115,27 @@ function warnOfOverriddenFlags(
     invocation.io.err.write(
       `warning: ${escapeForTerminal(`${ignored} together with --${winner.name}. This line does the same: ${line}`)}\n`,
     );
+  }
+}
+
+/** An empty variable names no file, and must not widen an import or an export to all keys. */
+function refuseEmptyNames({ name, params, flags }: CommandSpec, args: CommandArgs): void {
+  const param = params.find((each) => each.kind === 'file' && args.values.get(each.name) === '');
+  if (param !== undefined) {
+    throw new UsageError(`${param.name.toUpperCase()} is empty`, {
+      next: 'check for an empty variable',
+    });
+  }
+
+  const movesKeys = name === 'import' || name === 'export';
+  const empty = listFlags(flags).find(
+    ({ key, kind }) =>
+      args.flags[key] === '' && (kind === 'file' || (movesKeys && key === 'prefix')),
+  );
+  if (empty !== undefined) {
+    throw new UsageError(`--${empty.name} is empty`, {
+      next: 'give it a value, or leave the flag out',
+    });
   }
 }
 

@@ -57,7 +57,7 @@ export async function runCli(
     const parsed = parseArgv(argv, io);
     if (parsed === null) return 0;
     refuseTakenFlags(parsed, argv);
-    refuseMissingProgram(parsed, argv);
+    refuseMisplacedSeparator(parsed, argv);
     return await (await import('./dispatch.ts')).dispatch(io, parsed);
   } catch (error) {
     if (error instanceof CommanderError && error.exitCode === 0) return 0;
@@ -114,25 +114,36 @@ function refuseTakenFlags({ spec, word, positional }: ParsedArgv, argv: readonly
 }
 
 /**
- * With an empty variable, `lock NAME -- $JOB` and `lock $NAME -- ./job` would run nothing, and hold
- * a lock for ever.
+ * With an empty variable, `lock NAME -- $JOB` would hold the lock for ever, and
+ * `lock $NAME -- nice ./job` would take the lock `nice`.
  */
-function refuseMissingProgram(
+function refuseMisplacedSeparator(
   { spec, word, positional }: ParsedArgv,
   argv: readonly string[],
 ): void {
+  const wordsBeforeProgram = spec.params.length - 1;
   if (!['lock', 'claim'].includes(spec.name) || !argv.includes('--')) return;
-  const lacksOnlyProgram = positional.length === spec.params.length - 1;
-  // `lock -- -NAME` needs the separator for its name.
-  const needsSeparator = argv.slice(argv.indexOf('--') + 1).some((each) => each.startsWith('-'));
-  if (!lacksOnlyProgram || needsSeparator) return;
+  if (positional.length < wordsBeforeProgram) return;
 
-  throw new UsageError(
-    `${word} has no program to run, so it would hold '${positional[0]}' until it is stopped`,
-    {
-      next: 'check for an empty variable; to hold it without a program, leave out --',
-    },
-  );
+  const wordsAfter = argv.length - argv.indexOf('--') - 1;
+  const takenFromAfter = positional.slice(positional.length - wordsAfter, wordsBeforeProgram);
+  // `lock -- -NAME` needs the separator for its name.
+  if (takenFromAfter.some((each) => each.startsWith('-'))) return;
+
+  if (positional.length === wordsBeforeProgram) {
+    throw new UsageError(
+      `${word} has no program to run, so it would hold '${positional[0]}' until it is stopped`,
+      {
+        next: 'check for an empty variable; to hold it without a program, leave out --',
+      },
+    );
+  }
+  if (takenFromAfter.length > 0) {
+    const missing = spec.params[positional.length - wordsAfter]?.name.toUpperCase();
+    throw new UsageError(`${missing} is missing before --`, {
+      next: 'check for an empty variable',
+    });
+  }
 }
 
 /** Null if it has printed the help instead. Throws a CommanderError or a UsageError. */

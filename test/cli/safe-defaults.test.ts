@@ -24,6 +24,7 @@ describe('a script', () => {
     'copy live/ archive/ --prefix',
     'copy live/ archive/ --prefix --dry-run',
     'rename none other',
+    'del archive/*',
     '2 copy live/a archive/a',
     'put live/b 1 --lease 77',
     'lease keep-alive 77 --once',
@@ -82,6 +83,14 @@ it.each([
   [['token', 'add', 'app', '--read', ''], '--read-all'],
   [['lock', 'deploy', '--'], 'has no program to run'],
   [['lock', 'deploy', 'make', '--quiet'], 'raftkv-tui lock deploy -- make --quiet'],
+  [['lock', '', '--', 'true'], 'NAME is empty'],
+  [['lock', '--', 'nice', 'true'], 'NAME is missing before --'],
+  [['claim', 'web', '--', 'nice', 'true'], 'VALUE is missing before --'],
+  [['txn', '', 'then', 'del a'], 'a statement of the transaction is empty'],
+  [['import', '-', '--prefix', ''], '--prefix is empty'],
+  [['export', '-', '--prefix', ''], '--prefix is empty'],
+  [['backup', ''], 'FILE is empty'],
+  [['token', 'add', 'app', '--out', ''], '--out is empty'],
   [['scan', '0'], 'may be a cursor'],
   [['sh', '-e', '--keep-going'], 'exclude each other'],
 ])('refuses %j', async (argv, cause) => {
@@ -128,6 +137,17 @@ it.each([
   const { run, keys } = await storeWith('prod/db', 'production/db');
   await run(argv);
   expect(await keys()).toEqual(expected);
+});
+
+it('refuses a dump of etcd that has only keys', async () => {
+  const { kv, run } = await storeWith('a');
+  const dump =
+    '{"header":{},"kvs":[{"key":"YQ==","create_revision":1,"mod_revision":1}],"count":1}';
+
+  const { exit, err } = await run(['import', '-', '--prefix', 'a', '--prune', '--full-keys'], dump);
+
+  expect([exit, err]).toEqual([1, expect.stringContaining('without --keys-only')]);
+  expect((await kv.get('a')).kv?.value).toBe('1');
 });
 
 it('gives a program whole listings, unless it asks for a limit', async () => {

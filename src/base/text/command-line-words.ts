@@ -83,19 +83,34 @@ function plainRun(line: string, at: number, run: RegExp): string {
 
 const HERE_DOCUMENT = /<<[-~]? ?["'\\]?[\p{L}_][^\s>]*(?!\S)/uy;
 
-/** Whether the word at `start` is one such as `<<EOF`, after which other shells read text. */
-export function beginsHereDocument(line: string, start: number): boolean {
-  HERE_DOCUMENT.lastIndex = start;
-  return HERE_DOCUMENT.test(line);
+const LINE_CONTINUATION = /(?<!\S)\\\s*$/y;
+
+/** Other shells read further lines after `<<EOF`, or after a `\` that ends the line. */
+export function findContinuation(line: string, start: number): UsageError | null {
+  const isAt = (pattern: RegExp): boolean => {
+    pattern.lastIndex = start;
+    return pattern.test(line);
+  };
+  const refuse = (message: string, next: string): UsageError =>
+    new UsageError(message, { column: start, next });
+
+  if (line[start] === '<' && isAt(HERE_DOCUMENT)) {
+    return refuse(
+      'there are no here-documents',
+      'put the text in double quotes, which may enclose several lines',
+    );
+  }
+  return line[start] === '\\' && isAt(LINE_CONTINUATION)
+    ? refuse(
+        'a backslash does not continue the line',
+        'write the command on one line; as a value, write "\\\\"',
+      )
+    : null;
 }
 
 function readWord(line: string, start: number, escapesBeforeSpace: boolean): CommandLineWord {
-  if (beginsHereDocument(line, start)) {
-    throw new UsageError('there are no here-documents', {
-      column: start,
-      next: 'put the text in double quotes, which may enclose several lines',
-    });
-  }
+  const continuation = findContinuation(line, start);
+  if (continuation !== null) throw continuation;
 
   let text = '';
   let quoted = false;

@@ -12,7 +12,7 @@ export function quoteConsoleShellWord(text: string): string {
 
 /** Formats text as one word of a command in the shell, with quotes only if necessary. */
 export function quoteWordIfNeeded(text: string): string {
-  const plain = /^(?!<<)[^\s"'{[-][^\s"']*$/.test(text) && escapeForTerminal(text) === text;
+  const plain = /^(?!<<|\\$)[^\s"'{[-][^\s"']*$/.test(text) && escapeForTerminal(text) === text;
   return plain ? text : quoteConsoleShellWord(text);
 }
 

@@ -42,11 +42,14 @@ const RESPONSE_TIMEOUT_MS = 3_000;
 const RETRY_MS = 20;
 const OLDER_THAN_SAVED =
   'A saved backup has writes that the store lacks. Quit to see how to restore it.';
-const EMPTIED: ActionConsequence = {
+
+const askAboutEmptyStart = ({ globals }: CliCommandInvocation): ActionConsequence => ({
   level: 1,
   text: 'No node has any data, so the store would start empty',
-  details: ['To keep the keys, put the data folders back, or restore a backup.'],
-};
+  details: [
+    `To keep the keys, put the data folders back, or follow the advice of: ${formatLine('argv', 'doctor', [], globals.clusterFlags)}`,
+  ],
+});
 
 export async function runStartClusterCommand(
   invocation: CliCommandInvocation<'start'>,
@@ -76,7 +79,8 @@ export async function runStartClusterCommand(
         beforeChange: () => assertClusterNotReadOnly(io.env, globals.cluster),
         beforeEmptyStart: async () => {
           line.end();
-          if (await askConsent(invocation, EMPTIED, { signal: interrupt.signal })) return;
+          const question = askAboutEmptyStart(invocation);
+          if (await askConsent(invocation, question, { signal: interrupt.signal })) return;
           throw new ClusterError('No node was started.');
         },
       },

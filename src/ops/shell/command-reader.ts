@@ -6,7 +6,7 @@
  * nothing, and neither does a comment. Each line is scanned once, so a long value takes linear time.
  */
 
-import { beginsHereDocument, splitCommandLine } from '../../base/text/command-line-words.ts';
+import { findContinuation, splitCommandLine } from '../../base/text/command-line-words.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { MAX_COMMAND_BYTES } from '../terminal/standard-input.ts';
 
@@ -43,7 +43,7 @@ export class CommandReader {
     scanner.scan(line, this.#text.length);
     this.#text += line;
     if (!isJoined && (!scanner.isOpen || scanner.mistake !== null || isWholeCommand(line))) {
-      return this.#end(null, scanner.isOpen || scanner.hasHereDocument);
+      return this.#end(null, scanner.isOpen || scanner.hasContinuation);
     }
 
     this.#bytes += Buffer.byteLength(line + lineEnd);
@@ -117,7 +117,8 @@ class WordScanner {
   mistake: UsageError | null = null;
   /** Whether anything but a flag follows a value of several lines. */
   hasWordAfterValue = false;
-  hasHereDocument = false;
+  /** Whether another shell would read further lines, as after `<<EOF`. */
+  hasContinuation = false;
   #quote: string | null = null;
   /** The brackets that must still be closed, the innermost last. */
   readonly #brackets: string[] = [];
@@ -152,7 +153,7 @@ class WordScanner {
         isInFirstWord = false;
         this.#isWordQuoted = false;
       } else {
-        this.hasHereDocument ||= beginsHereDocument(line, at);
+        this.hasContinuation ||= findContinuation(line, at) !== null;
         this.#scanInWord(line.charAt(at), line[at - 1] ?? ' ');
       }
     }

@@ -94,7 +94,7 @@ const lineTooLong = (line: number): UsageError =>
 
 const invalidLine = ({ line, fault }: InvalidTextError): UsageError =>
   new UsageError(`line ${line} of standard input ${fault}`, {
-    next: 'convert it with iconv, or write bytes as "\\xfc"',
+    next: 'convert it with iconv, or write a byte such as FC as "\\u{dcfc}"',
   });
 
 const tooLarge = (message: string): UsageError =>

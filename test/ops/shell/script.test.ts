@@ -34,6 +34,7 @@ describe('a value of several lines', () => {
     ['the start of a here-document', 'put k <<EOF'],
     ['a quoted marker of a here-document', "put k <<-'END' --ttl 5s"],
     ['a marker after a space', 'put k << EOF'],
+    ['a backslash at the end of its line', 'put k \\'],
     ['no end', 'put k "Note'],
     ['too many bytes', `put k "${`${'x'.repeat(1_000_000)}\n`.repeat(7)}"`],
     ['a line that is too long', `put k "\n${'x'.repeat(7_000_000)}\n"`],

@@ -138,6 +138,9 @@ function rangeFromFlags(args: Args): KeyRange | null {
   return isAll ? { prefix: '' } : bounds;
 }
 
+/** A pattern that deletes nothing is a mistake, and not an answer. */
+const mayBePattern = (name: string | null): boolean => name?.includes('*') === true;
+
 /** For a key that does not exist. Null unless its name is a pattern or a folder. */
 async function explainMissingKey(
   context: CommandContext,
@@ -175,7 +178,7 @@ async function deleteKey(context: CommandContext, args: Args, key: string): Prom
     json: { deleted, revision },
     ...(deleted && { written: writtenKey(key, revision, false) }),
     exit: deleted ? 0 : 3,
-    isAnswer: true,
+    isAnswer: !mayBePattern(key),
     trailer: `${deleted ? '' : 'no such key  '}rev ${revision}  ${elapsedSince(started)}`,
   };
 
@@ -319,7 +322,7 @@ async function deleteRange(
     raw: `${deleted}\n`,
     json: { deleted, revision },
     exit: deleted > 0 ? 0 : 3,
-    isAnswer: true,
+    isAnswer: !mayBePattern(args.flags.prefix),
     trailer: `rev ${revision}  ${elapsedSince(started)}`,
   };
 

@@ -153,6 +153,13 @@ function programAtPromptError(context: CommandContext, { values }: CommandArgs):
   });
 }
 
+function refuseEmptyNames(name: string, program: string | undefined): void {
+  if (name !== '' && program !== '') return;
+  throw new UsageError(`${name === '' ? 'NAME' : 'the name of the program'} is empty`, {
+    next: 'check for an empty variable',
+  });
+}
+
 async function ownName(
   context: CommandContext,
   args: CommandArgs<typeof FLAGS>,
@@ -163,11 +170,7 @@ async function ownName(
   if (args.rest.length > 0 && context.runExternalProgram === undefined) {
     throw programAtPromptError(context, args);
   }
-  if (args.rest[0] === '') {
-    throw new UsageError('the name of the program is empty', {
-      next: 'check for an empty variable',
-    });
-  }
+  refuseEmptyNames(name, args.rest[0]);
 
   // Without a list of processes, the program could outlive the lock.
   if (args.rest.length > 0) assertUnix('A lock or claim with a program');

@@ -115,11 +115,17 @@ export function parseTransactionStatements(
   for (const text of statements) {
     const statement = text.trim();
     const keyword = statement.toLowerCase();
+    // An empty variable in place of a comparison would make the write unconditional.
+    if (statement === '') {
+      throw new UsageError('a statement of the transaction is empty', {
+        next: 'leave it out, or check for an empty variable',
+      });
+    }
     if (keyword === 'then' && steps === null) {
       steps = success;
     } else if (keyword === 'else' && steps !== failure) {
       steps = failure;
-    } else if (statement !== '') {
+    } else {
       const comparison = parseComparison(statement, dialect);
       if (comparison === null) {
         steps ??= success;

@@ -65,23 +65,34 @@ const PARTIAL_DUMP = fatal(
   'the dump says that it is partial: run etcdctl get without --limit and --count-only, or pass it through jq .kvs to import just this part',
 );
 
+const DUMP_WITHOUT_VALUES = fatal(
+  'the dump has no values: run etcdctl get without --keys-only, or pass it through jq .kvs if they really are empty',
+);
+
 function etcdDialect(): Dialect {
   let missing = 0;
   let hasMore = false;
+  let hasCount = false;
+  let hasValue = false;
   return {
     parse: ({ type, text }) => {
       if (type === 'element') {
         missing -= 1;
+        hasValue ||= text.includes('"value"');
         return parseEtcdRecord(text);
       }
       const member = splitMember(text);
       if (member?.name === 'count') missing += Number(member.source.replaceAll('"', ''));
+      hasCount ||= member?.name === 'count' && !/^"?0/.test(member.source);
       hasMore ||= member?.name === 'more' && member.source === 'true';
       return member === null || ETCD_MEMBERS.includes(member.name)
         ? null
         : { type: 'note', remarks: dropped([member.name]) };
     },
-    end: () => (hasMore || missing > 0 ? PARTIAL_DUMP : null),
+    end: () => {
+      if (hasMore || missing > 0) return PARTIAL_DUMP;
+      return hasCount && !hasValue ? DUMP_WITHOUT_VALUES : null;
+    },
   };
 }
 
