@@ -81,7 +81,7 @@ export const RPC_ERRORS = {
   UPGRADE_NEEDED: {
     code: -32014,
     outcome: 'definite',
-    message: 'A member runs an older release that does not understand this: update it first.',
+    message: 'The client or a member must be upgraded for this call.',
   },
 } as const satisfies Record<
   string,

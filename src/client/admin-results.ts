@@ -11,7 +11,7 @@ import type {
 import type { NodeCheck } from '../store/replica/status.ts';
 
 export interface ListedMember extends MemberAddress {
-  /** The member's role: voter or learner. Absent from nodes of release 0.1.0. */
+  /** The member's role: voter or learner. */
   readonly role?: ClusterMember['role'] | undefined;
 }
 

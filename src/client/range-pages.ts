@@ -34,7 +34,6 @@ export async function* readRangePages(
   pageRows: number = LIMITS.rangeRows,
   isPinned = options.consistency !== 'stale',
 ): AsyncGenerator<RangeResult> {
-  // The node resolves the prefix. Its end may be binary, which an older node refuses as a bound.
   let { start = '', end = null } = query;
   let left =
     query.limit === undefined || query.limit === 0 ? Number.POSITIVE_INFINITY : query.limit;

@@ -55,7 +55,6 @@ it.each([
   ['FORBIDDEN', false],
   ['UNAUTHENTICATED', false],
   ['UPGRADE_NEEDED', false],
-  ['TOO_LARGE', false],
   ['INVALID_REQUEST', false],
   ['STORAGE_FULL', true],
   ['OVERLOADED', true],

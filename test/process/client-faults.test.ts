@@ -24,7 +24,6 @@ it('cuts an application off across a restart, while commands with the same token
   await expect(web.get('k', { deadlineMs: 300 })).rejects.toMatchObject({ kind: 'NO_QUORUM' });
 
   await cluster.run('fault cut clients all --both');
-  // Nodes of older releases read this file, and reject fields that they do not know.
   expect(JSON.parse(readFileSync(join(cluster.dir, 'plan.json'), 'utf8'))).toEqual({
     links: [],
     disks: [],
@@ -64,11 +63,6 @@ it('shows how many replies a fault has lost', { timeout: 120_000 }, async () => 
   expect(
     (await cluster.run('fault lose-reply client:web --method txn --prefix k --nth 2')).text,
   ).toContain('no client named web');
-
-  // Release 0.4.0 takes a ledger with fields that it does not know as empty.
-  expect(readFileSync(join(cluster.dir, 'faults.json'), 'utf8')).not.toMatch(
-    /"(nth|prefix|method)"/,
-  );
 
   await cluster.run('fault link n1 n2 --delay 1ms');
   await cluster.run('fault undo');

@@ -1,11 +1,6 @@
-import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { VirtualEnvironment } from '../../src/lab/scenario/virtual-environment.ts';
-import { freshHome, ids } from './in-home.ts';
-import { Machines } from './machines.ts';
-import { buildReleasedProgram, canBuildRelease } from './released-program.ts';
-
-const home = freshHome();
+import { ids } from './in-home.ts';
 
 const TTL_MS = 2_000;
 
@@ -42,35 +37,3 @@ it('keeps a lease through a failover, and deletes its key on all nodes when it e
     expect((await world.run(kv.get('alive', { consistency: 'stale', node }))).kv).toBeNull();
   }
 });
-
-it.runIf(canBuildRelease())(
-  'grants leases once the last member of release c33900a is updated, and takes plain writes until then',
-  async () => {
-    const released = await buildReleasedProgram();
-    const machines = await Machines.create(join(home.path, '.machines'), 3);
-    home.atEnd(() => machines.stopAll());
-    await machines.init();
-    for (const id of ['n1', 'n2', 'n3']) machines.startReleased(id, released);
-    await machines.untilVoters('n1', 'n2', 'n3');
-    for (const id of ['n1', 'n2']) {
-      await machines.stop(id);
-      machines.start(id);
-      await machines.untilVoters('n1', 'n2', 'n3');
-    }
-
-    const client = await machines.client();
-    home.atEnd(() => client.close());
-    const refusal = { kind: 'UPGRADE_NEEDED', message: expect.stringMatching(/^n3 .* update it/) };
-    await expect(client.grantLease(TTL_MS)).rejects.toMatchObject(refusal);
-    await client.put('plain', 'write');
-    await machines.stop('n3');
-    machines.start('n3');
-    await machines.untilVoters('n1', 'n2', 'n3');
-    expect(await client.grantLease(TTL_MS, { deadlineMs: 20_000 })).toMatchObject({
-      ttlMs: TTL_MS,
-    });
-
-    expect((await client.get('plain')).kv?.value).toBe('write');
-  },
-  300_000,
-);

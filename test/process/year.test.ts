@@ -56,17 +56,18 @@ it.runIf(canBuildRelease())(
     const machines = await createThreeMachines(8);
     const first = ['n1', 'n2', 'n3'];
     for (const id of first) machines.startReleased(id, released);
-    const leader = await machines.untilVoters(...first);
-    await underLoad(machines, async (serve) => {
-      // The followers first: nodes of the old release may need several elections when their leader
-      // stops.
-      for (const id of [...first.filter((id) => id !== leader), leader]) {
-        await machines.stop(id);
-        machines.start(id);
-        await machines.untilVoters(...first);
-        await serve();
-      }
+    await machines.untilVoters(...first);
+    await machines.run('put oldest kept');
 
+    // An upgrade that skips releases stops all nodes.
+    for (const id of first) await machines.stop(id);
+    for (const id of first) machines.start(id);
+    await machines.untilVoters(...first);
+    const client = await machines.client();
+    home.atEnd(() => client.close());
+    expect((await client.get('oldest')).kv?.value).toBe('kept');
+
+    await underLoad(machines, async (serve) => {
       await add(machines, serve, 'n4', 'host4:7000', ['n1', 'n2', 'n3', 'n4']);
       await add(machines, serve, 'n5', 'host5:7000', ['n1', 'n2', 'n3', 'n4', 'n5']);
 

@@ -20,7 +20,6 @@ import { bytesOf } from '../../src/store/kv/memory/value-bytes.ts';
 import { rangeQueryOf } from '../../src/store/kv/range.ts';
 import { NodeConfig } from '../../src/store/node/config/config.ts';
 import { readKnownDisk } from '../../src/store/node/data/disk-files.ts';
-import { readFeatures } from '../../src/store/node/data/features-file.ts';
 import { realFiles } from '../../src/store/node/data/file-reader.ts';
 import { EXPORT_FORMATS, type ExpectedFiles, IMPORTED_ROWS } from './record-files.ts';
 import { listSamples, readSample, unpackFiles } from './sample.ts';
@@ -116,7 +115,6 @@ describe.each(listSamples('files'))('the sample %s', (name) => {
     const data = unpack('home/default/n1/data');
     const read = (file: string) => JSON.parse(readFileSync(join(data, file), 'utf8'));
 
-    expect(Object.fromEntries(readFeatures(realFiles, data))).toEqual(read('features.json'));
     expect(readKnownDisk(realFiles, data, asNodeId('n2'))).toMatchObject(
       read('peer-disks.json').peers.n2,
     );

@@ -2,12 +2,10 @@ import { expect } from 'vitest';
 import { sleep } from '../../src/base/clock.ts';
 import { createSeededRandom } from '../../src/base/random.ts';
 import type { ClusterClient } from '../../src/client/cluster-client.ts';
-import type { ConfigDifferences } from '../../src/lab/sim/faults/differences.ts';
 import type { SimCluster, SimClusterOptions } from '../../src/lab/sim/machine/cluster.ts';
 import { SIM_TOKENS } from '../../src/lab/sim/machine/host.ts';
 import type { SimNode } from '../../src/lab/sim/machine/node.ts';
 import { simUrlOf } from '../../src/lab/sim/machine/node-settings.ts';
-import { BATCH_FEATURE } from '../../src/store/raft/members/features.ts';
 import { clientMachine, runTest, simCluster } from './sim-cluster.ts';
 
 interface World {
@@ -16,11 +14,6 @@ interface World {
   readonly leader: SimNode;
   readonly follower: SimNode;
   readonly pause: (ms: number) => Promise<void>;
-  /** Restarts a node as one of release 0.4.0, or of the last release that `lacks` a feature. */
-  readonly downgrade: (
-    node: SimNode,
-    options?: { readonly losesDisk?: boolean; readonly lacks?: string },
-  ) => Promise<void>;
   /** Sends one call to a node, without retries. */
   readonly callAt: (node: SimNode, method: string, params: object) => Promise<unknown>;
 }
@@ -31,32 +24,17 @@ export async function inCluster(
   options: Partial<SimClusterOptions> = {},
 ): Promise<void> {
   const random = createSeededRandom(1).fork('cluster');
-  const differences: { -readonly [Name in keyof ConfigDifferences]: ConfigDifferences[Name] } = {
-    timeouts: 'none',
-    wrongList: null,
-  };
-
   const cluster = simCluster({
     random,
     segmentBytes: 1_048_576,
     valuesRepeat: true,
-    differences,
+    differences: { timeouts: 'none', wrongList: null },
     ...options,
   });
 
   const machine = clientMachine(cluster);
   const kv = machine.connect();
   const pause = (ms: number): Promise<void> => sleep(machine.runtime.clock, ms);
-  const downgrade: World['downgrade'] = async (
-    node,
-    { losesDisk = false, lacks = BATCH_FEATURE } = {},
-  ) => {
-    differences.older = { node: node.id, lacks };
-    if (losesDisk) cluster.replaceDisk(node);
-    else node.crash();
-    node.start();
-    await pause(3_000);
-  };
 
   const callAt: World['callAt'] = async ({ id }, method, params) => {
     const listeners = { onNotification: () => {}, onClose: () => {} };
@@ -75,6 +53,6 @@ export async function inCluster(
     await pause(200);
     const leader = cluster.leader() ?? expect.fail('there is no leader');
     const follower = [...cluster.nodes.values()].find((node) => node !== leader) ?? leader;
-    await test({ kv, cluster, leader, follower, pause, downgrade, callAt });
+    await test({ kv, cluster, leader, follower, pause, callAt });
   });
 }

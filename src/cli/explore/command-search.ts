@@ -1,13 +1,7 @@
 import { formatAge } from '../../base/text/measured-time.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import type { Mark, PlaceCoverage } from '../../lab/explore/coverage.ts';
-import {
-  type Fault,
-  type FaultKind,
-  FIRST_RELEASE,
-  formatFaults,
-  HOLD_KINDS,
-} from '../../lab/explore/faults.ts';
+import { type Fault, type FaultKind, formatFaults, HOLD_KINDS } from '../../lab/explore/faults.ts';
 import { type Found, Search } from '../../lab/explore/search.ts';
 import { MAX_WRITE_NUMBER } from '../../store/fault/plan-limits.ts';
 import {
@@ -37,7 +31,7 @@ export interface Finding {
 }
 
 export interface CommandSearchOptions {
-  readonly kinds: readonly FaultKind[] | typeof FIRST_RELEASE;
+  readonly kinds: readonly FaultKind[];
   readonly maxRuns: number | null;
   readonly combinations: number | null;
   readonly runTrial: (faults: readonly Fault[]) => Promise<TrialResult>;
@@ -66,11 +60,8 @@ export class CommandSearch {
     const { combinations, kinds } = options;
     this.#search = new Search({
       seed: 1,
-      combinations: combinations ?? (kinds === FIRST_RELEASE ? 0 : COMBINATIONS),
-      allows: ({ kind, target }) =>
-        kinds === FIRST_RELEASE
-          ? target === ANY_WRITE
-          : target !== ANY_WRITE && kinds.includes(kind),
+      combinations: combinations ?? COMBINATIONS,
+      allows: ({ kind, target }) => target !== ANY_WRITE && kinds.includes(kind),
       run: (faults) => this.#run(faults),
       judge,
       failsAlike: ({ failed }, other) =>
@@ -241,7 +232,7 @@ export class CommandSearch {
   #describeOmissions(): readonly string[] {
     if (this.#first === null || this.#search.singleFaults.total === 0) return [];
     const { kinds } = this.#options;
-    const isSpared = !this.#setting.restart && kinds !== FIRST_RELEASE && kinds.includes('crash');
+    const isSpared = !this.#setting.restart && kinds.includes('crash');
     return [
       ...(isSpared ? [NEVER_CRASHED] : []),
       ...this.#search.describeOmissions(
@@ -278,8 +269,7 @@ export class CommandSearch {
     const { kinds, maxRuns } = this.#options;
 
     // The number of a service's writes depends on how long it runs.
-    const needsAllWrites =
-      this.#setting.driver === null && (kinds === FIRST_RELEASE || kinds.includes('lose-reply'));
+    const needsAllWrites = this.#setting.driver === null && kinds.includes('lose-reply');
     const missed = needsAllWrites ? this.#missedWrites : [];
     const lacksWrites =
       missed.length > 0 || (needsAllWrites && this.#aimedWrites.size < writes.length);

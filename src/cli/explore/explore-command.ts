@@ -6,13 +6,7 @@
 import { assertUnix } from '../../base/platform.ts';
 import { textPrefixOfWidth } from '../../base/text/cell-width.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import {
-  type Fault,
-  type FaultKind,
-  FIRST_RELEASE,
-  kindsOf,
-  parseFaults,
-} from '../../lab/explore/faults.ts';
+import { type Fault, type FaultKind, kindsOf, parseFaults } from '../../lab/explore/faults.ts';
 import { parseChoice } from '../../ops/commands/flag.ts';
 import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
@@ -76,7 +70,6 @@ export async function runExploreCommand({ args, flags, globals, io }: Invocation
 
 function parseKinds({ faults, restart }: Invocation['flags']): CommandSearchOptions['kinds'] {
   if (faults === null) return kindsOf('command');
-  if (faults === FIRST_RELEASE) return faults;
   const kinds = faults
     .split(',')
     .map((word) => parseChoice(word.trim(), '--faults', kindsOf('command')));

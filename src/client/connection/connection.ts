@@ -3,7 +3,7 @@
 export interface NodeConnection {
   /** Whether the connection to the node is open. False from the moment it closes. */
   readonly open: boolean;
-  /** The node's cluster. Release 0.1.0 reports none. */
+  /** The node's cluster. */
   readonly clusterId?: string | undefined;
   /**
    * Whether the node is halted because a restore or a recovery has replaced its cluster. It admits

@@ -1,7 +1,7 @@
 /** Opens the connections of a client to the nodes over WebSocket. */
 
 import { errorMessageOf } from '../../base/cluster-error.ts';
-import { isClientLimit, RpcError } from '../../base/errors.ts';
+import { isClientLimit } from '../../base/errors.ts';
 import { CLIENT_NAME_HEADER, OPERATOR_HEADER } from '../../store/net/clients/client-name.ts';
 import { type DialHost, REAL_DIAL_HOST } from '../../store/net/connect.ts';
 import { isReplacedFailure } from '../../store/net/connect-problem.ts';
@@ -11,7 +11,6 @@ import {
 } from '../../store/net/rpc/connection-features.ts';
 import type { NetworkLogger } from '../../store/net/rpc/rpc-handler.ts';
 import { RpcSocket } from '../../store/net/rpc/rpc-socket.ts';
-import { parseRpcResult } from '../../store/wire/check.ts';
 import { WriteBatcher } from '../write/write-batcher.ts';
 import type { NodeConnection, NodeDialer, NodeDialOptions } from './connection.ts';
 
@@ -43,7 +42,7 @@ async function openConnection(
   );
 
   const tls = ca === null ? null : { ca };
-  const { socket, clusterId, isAnnounced, isReplaced, relayedBy, batchWrites } = await dial(
+  const { socket, clusterId, isReplaced, relayedBy, batchWrites } = await dial(
     { url, token, tls, timeoutMs, headers },
     (open) => ({
       ...connectionFeatures(open),
@@ -59,15 +58,10 @@ async function openConnection(
   );
 
   const batcher = new WriteBatcher((...call) => socket.request(...call), batchWrites, clock);
-  return new OpenConnection(
-    socket,
-    batcher,
-    clusterId ?? (isAnnounced ? await fetchClusterId(socket, request) : undefined),
-    {
-      isReplaced,
-      relayedBy,
-    },
-  );
+  return new OpenConnection(socket, batcher, clusterId ?? undefined, {
+    isReplaced,
+    relayedBy,
+  });
 }
 
 function withHeader(dial: NodeDialer, name: string, value: string): NodeDialer {
@@ -95,22 +89,6 @@ export function withAdminFallback(dial: NodeDialer, adminToken: string): NodeDia
       if (!admitsAdmin || request.token === adminToken) throw error;
       return dial({ ...request, token: adminToken }).catch(() => Promise.reject(error));
     });
-}
-
-/** Release 0.2.0 reports its cluster in `cluster.members` only. */
-async function fetchClusterId(
-  socket: RpcSocket,
-  { url, timeoutMs }: NodeDialOptions,
-): Promise<string | undefined> {
-  try {
-    return parseRpcResult('cluster.members', await socket.request('cluster.members', {}, timeoutMs))
-      .clusterId;
-  } catch {
-    socket.terminate();
-    throw new RpcError('NO_QUORUM', {
-      detail: `cannot reach ${url}: it did not report its cluster`,
-    });
-  }
 }
 
 /** A client logs nothing: its output could appear on the screen of the program that uses it. */

@@ -5,7 +5,6 @@
 
 import { type ErrorKind, isClientLimit, RpcError } from '../../base/errors.ts';
 import { estimateJsonUnits } from '../../base/json-size.ts';
-import { explainMemberBlockingFeatures } from '../../store/raft/members/features.ts';
 import { CLIENT_CLOSED, toAbortError, wrapRefusal } from '../call-errors.ts';
 import type { ConnectionPool, NodeEndpoint } from '../connection/connection-pool.ts';
 import { jitter } from '../runtime.ts';
@@ -77,38 +76,13 @@ export type AttemptOutcome =
 
 type Failure = Exclude<AttemptOutcome, { readonly type: 'answer' | 'held' | 'late' }>;
 
-/** Whether a node of an older release answers the parameter `after` with this error. */
-export function mayMeanUnknownParameter({ kind, data }: RpcError): boolean {
-  // Every release names a parameter that it does not know.
-  return (
-    kind === 'UPGRADE_NEEDED' ||
-    (kind === 'INVALID_PARAMS' && data.detail?.includes('"after"') !== false)
-  );
-}
-
 /**
  * Whether an error also tells the outcome of the earlier attempts of a write. The store keeps its
- * refusal like any other reply, and returns it to each attempt. Only a node of release 0.1.0 finds
- * a plain write too large that another node accepts.
+ * refusal like any other reply, and returns it to each attempt.
  */
-function isConclusive({ method, params }: ClientCall, { kind }: RpcError): boolean {
+function isConclusive({ params }: ClientCall, { kind }: RpcError): boolean {
   if (!('session' in params)) return false;
-  if (kind === 'TOO_LARGE') {
-    return (method !== 'kv.put' && method !== 'kv.cas') || 'lease' in params;
-  }
-  return kind === 'LEASE_NOT_FOUND' || kind === 'COMPACTED' || kind === 'INVALID_PARAMS';
-}
-
-/**
- * Whether the leader's error means that it runs release 0.1.0, which has neither leases,
- * transactions nor values of any bytes.
- */
-function isUnknownToNode({ method, params, to }: ClientCall, kind: ErrorKind): boolean {
-  if (to !== 'leader') return false;
-  return (
-    kind === 'METHOD_NOT_FOUND' ||
-    (kind === 'INVALID_PARAMS' && method === 'kv.put' && ('lease' in params || 'base64' in params))
-  );
+  return ['TOO_LARGE', 'LEASE_NOT_FOUND', 'COMPACTED', 'INVALID_PARAMS'].includes(kind);
 }
 
 export class Attempts {
@@ -196,14 +170,6 @@ export class Attempts {
     error: RpcError,
     wasTried: boolean,
   ): Promise<void> | undefined {
-    if (isUnknownToNode(this.#call, error.kind)) {
-      const detail = explainMemberBlockingFeatures({
-        id: endpoint.id ?? endpoint.url,
-        isOlder: true,
-      });
-      throw this.finalError(new RpcError('UPGRADE_NEEDED', { detail }));
-    }
-
     switch (this.#reaction(error.kind)) {
       case 'give-up':
         throw this.finalError(error);
@@ -217,7 +183,6 @@ export class Attempts {
         return this.#pauseAfterRefusal(error);
       case 'unknown':
         if (this.#call.once && this.#call.changes) throw error;
-        if (this.#call.endsOnInternal && error.kind === 'INTERNAL') throw error;
         this.#maybeApplied = true;
         return this.#prepareRetry(endpoint, wasTried);
     }

@@ -7,7 +7,7 @@ import { isOtherCluster } from '../connection/cluster-pin.ts';
 import type { NodeConnection } from '../connection/connection.ts';
 import type { ConnectionPool, NodeEndpoint } from '../connection/connection-pool.ts';
 import { TIMED_OUT, TIMER_TOLERANCE_MS } from '../waiting/deadline.ts';
-import { type AttemptOutcome, Attempts, mayMeanUnknownParameter } from './attempts.ts';
+import { type AttemptOutcome, Attempts } from './attempts.ts';
 import type { ClientCall } from './client-call.ts';
 import type { LeaderFinder } from './leader-finder.ts';
 import { RoundRobin } from './round-robin.ts';
@@ -170,7 +170,7 @@ export class Caller {
           break;
         }
       }
-      gate?.fail(true);
+      gate?.fail();
       this.#noteUnanswered(endpoint, call, sentAt);
       // The response to a call that was aborted early shows that the node is not silent.
       request.then(
@@ -183,13 +183,10 @@ export class Caller {
         thrown instanceof RpcError
           ? thrown
           : new RpcError('UNKNOWN_OUTCOME', { detail: errorMessageOf(thrown) });
-      // Releases up to 0.4.0 refuse `after`. An attempt without it shows whether the write has
-      // another fault.
-      const mayLackAfter = isPipelined && mayMeanUnknownParameter(error);
-      gate?.fail(!mayLackAfter);
+      gate?.fail();
       if (error.kind === 'UNKNOWN_OUTCOME') this.#noteUnanswered(endpoint, call, sentAt);
       else this.#silences.noteAnswer(endpoint);
-      return mayLackAfter ? { type: 'held' } : { type: 'error', error };
+      return { type: 'error', error };
     }
   }
 

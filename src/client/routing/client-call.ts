@@ -39,8 +39,6 @@ export interface ClientCall {
   readonly onFailure?: (error: RpcError) => void;
   /** Keeps a write after the earlier writes to its keys. */
   readonly gate?: AttemptGate;
-  /** True if the error INTERNAL ends the call. */
-  readonly endsOnInternal?: boolean;
 }
 
 /** Decides when an attempt of a write may be sent. */
@@ -51,9 +49,6 @@ export interface AttemptGate {
   begin(): readonly number[] | null;
   /** Resolves with a refusal if that keeps an earlier write from ending. */
   wait(): Promise<RpcError | undefined>;
-  /**
-   * Called when an attempt has failed. `isUnderstood` is false if the node may not know the
-   * parameter `after`.
-   */
-  fail(isUnderstood: boolean): void;
+  /** Called when an attempt has failed. */
+  fail(): void;
 }

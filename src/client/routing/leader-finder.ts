@@ -321,7 +321,7 @@ export class LeaderFinder {
   /**
    * Asks a node for all members if the client does not know the id of an endpoint or its last
    * member list is old. A leader that the caller did not name may be needed when this node fails.
-   * Never rejects: nodes of release 0.1.0 do not support the request.
+   * Never rejects.
    */
   async learnMembers(from: NodeEndpoint, connection: NodeConnection): Promise<void> {
     const now = this.#clock.now();

@@ -1,5 +1,4 @@
 import { z } from 'zod';
-import { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import type { NodeConnection } from '../connection/connection.ts';
 import type { ConnectionPool, NodeEndpoint } from '../connection/connection-pool.ts';
@@ -48,8 +47,6 @@ export class RoleProbes {
   readonly #pool: ConnectionPool;
   readonly #pending = new WeakMap<NodeEndpoint, PendingProbe>();
   readonly #answers = new WeakMap<NodeEndpoint, RoleAnswer>();
-  /** The nodes that do not know `node.role`, and are asked for their whole status. */
-  readonly #olderNodes = new WeakSet<NodeEndpoint>();
 
   constructor(pool: ConnectionPool) {
     this.#pool = pool;
@@ -101,7 +98,7 @@ export class RoleProbes {
    */
   #remind(endpoint: NodeEndpoint): void {
     const connection = this.#pool.current(endpoint);
-    if (connection !== null) this.#askForRole(endpoint, connection).catch(() => {});
+    if (connection !== null) this.#askForRole(connection).catch(() => {});
   }
 
   async #request(endpoint: NodeEndpoint, askedAt: number): Promise<RoleAnswer> {
@@ -109,7 +106,7 @@ export class RoleProbes {
     let problem: unknown;
     try {
       const connection = await this.#pool.connect(endpoint);
-      status = RoleStatus.parse(await this.#askForRole(endpoint, connection));
+      status = RoleStatus.parse(await this.#askForRole(connection));
       endpoint.id = status.id;
       problem = status.waitsFor ?? null;
     } catch (error) {
@@ -122,16 +119,8 @@ export class RoleProbes {
     return answer;
   }
 
-  async #askForRole(endpoint: NodeEndpoint, connection: NodeConnection): Promise<unknown> {
+  #askForRole(connection: NodeConnection): Promise<unknown> {
     const timeoutMs = this.#pool.stretch(PROBE_TIMEOUT_MS);
-    if (!this.#olderNodes.has(endpoint)) {
-      try {
-        return await connection.request('node.role', { notify: !this.#pool.isCrowded }, timeoutMs);
-      } catch (error) {
-        if (!(error instanceof RpcError) || error.kind !== 'METHOD_NOT_FOUND') throw error;
-        this.#olderNodes.add(endpoint);
-      }
-    }
-    return connection.request('node.status', {}, timeoutMs);
+    return connection.request('node.role', { notify: !this.#pool.isCrowded }, timeoutMs);
   }
 }

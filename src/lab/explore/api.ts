@@ -23,10 +23,10 @@ export interface ExploreOptions {
   /** Repeats only the run with these faults. A failure prints the text. */
   readonly replay?: string | undefined;
   /**
-   * The kinds of fault to try, or '0.5.0' for only the faults of that release. Default: all except
+   * The kinds of fault to try. Default: all except
    * `conflict`.
    */
-  readonly faults?: readonly ExploreFaultKind[] | '0.5.0';
+  readonly faults?: readonly ExploreFaultKind[];
   /** The number of runs with several faults, after all single faults. Default 100. */
   readonly combinations?: number;
   /** Determines the latencies, the combinations, `Math.random` and random ids. Default 1. */

@@ -82,8 +82,6 @@ const KINDS_WITH_LENGTH: Readonly<Record<Form, readonly FaultKind[]>> = {
 /** The kinds that hold one program past its leases. */
 export const HOLD_KINDS: readonly FaultKind[] = ['pause', 'pause-after', 'cut-off'];
 
-/** Limits a search to the faults that this release tried. */
-export const FIRST_RELEASE = '0.5.0';
 export const PROGRAM_NAME = /^[\p{L}\p{N}][\p{L}\p{N}._@-]{0,63}$/u;
 export const FAULT_MARK = '⚡';
 const NO_FAULTS = 'no faults';

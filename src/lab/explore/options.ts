@@ -5,7 +5,7 @@
 import { propertiesOf } from '../../base/properties.ts';
 import { didYouMean } from '../../base/text/suggest.ts';
 import type { ExploreOptions } from './api.ts';
-import { type Fault, FIRST_RELEASE, kindsOf, parseFaults } from './faults.ts';
+import { type Fault, kindsOf, parseFaults } from './faults.ts';
 import { currentProgram } from './globals.ts';
 
 type Rule = readonly [wanted: string, holds: (value: unknown) => boolean];
@@ -21,12 +21,11 @@ const RULES: Readonly<Record<keyof ExploreOptions, Rule>> = {
     (value) => typeof value === 'string' && parseFaults(value, 'test') !== null,
   ],
   faults: [
-    `an array with some of ${kindsOf('test').join(', ')}; or '${FIRST_RELEASE}'`,
+    `an array with some of ${kindsOf('test').join(', ')}`,
     (value) =>
-      value === FIRST_RELEASE ||
-      (Array.isArray(value) &&
-        value.length > 0 &&
-        value.every((kind) => kindsOf('test').includes(kind))),
+      Array.isArray(value) &&
+      value.length > 0 &&
+      value.every((kind) => kindsOf('test').includes(kind)),
   ],
   combinations: integerFrom(0),
   seed: integerFrom(0),

@@ -17,7 +17,6 @@ import {
 import {
   type Fault,
   type FaultKind,
-  FIRST_RELEASE,
   formatFaults,
   HOLD_KINDS,
   PROGRAM_NAME,
@@ -50,7 +49,6 @@ const DEFAULTS = {
  * depend on the machine.
  */
 const MAX_RESIZED_MS = 3 * 3_600_000;
-const KINDS_AFTER_FIRST_RELEASE: readonly FaultKind[] = ['crash-before', 'lag', 'outage'];
 /** A search tries these only if the option `faults` names them. */
 const OPTIONAL_KINDS: readonly FaultKind[] = ['conflict'];
 
@@ -304,12 +302,7 @@ export class TestSearch {
     const { faults } = this.#options;
     if (this.#resized.virtualMs + resizedMsOf(fault) > MAX_RESIZED_MS) return false;
     if (Array.isArray(faults)) return faults.includes(fault.kind);
-    if (OPTIONAL_KINDS.includes(fault.kind)) return false;
-    if (faults !== FIRST_RELEASE) return true;
-
-    return (
-      isAtCall(fault) && resizedMsOf(fault) === 0 && !KINDS_AFTER_FIRST_RELEASE.includes(fault.kind)
-    );
+    return !OPTIONAL_KINDS.includes(fault.kind);
   }
 
   #triesCrashes(): boolean {

@@ -207,7 +207,7 @@ async function writeBackup(
     const lost = work.revision === null ? describeLostRevision(error) : null;
     if (lost !== null) {
       const result = target.restart === null ? 'the backup is incomplete' : 'no backup was made';
-      throw new Error(`${result}: ${lost}; repeat it, and upgrade nodes that are older than 0.3.0`);
+      throw new Error(`${result}: ${lost}; repeat it`);
     }
     if (
       error instanceof RpcError &&

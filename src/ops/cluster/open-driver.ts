@@ -432,9 +432,7 @@ interface NodeIdentity {
   readonly halted: MemberStatus['halted'];
   readonly life: string | undefined;
   readonly limitedToken: NamedRules | undefined;
-  /**
-   * The cluster's members as this node reports them. A node of release 0.1.0 reports only itself.
-   */
+  /** The cluster's members as this node reports them. */
   readonly members: readonly MemberAddress[];
 }
 

@@ -17,8 +17,7 @@ type WithoutScope<Rule> = Rule extends unknown
 export type ClientFaultEffect = WithoutScope<ClientFault>;
 
 /**
- * Beside the plan file: the rules for clients, which older nodes must not read, and one file that
- * names each counted write.
+ * Beside the plan file: the rules for clients, and one file that names each counted write.
  */
 export const CLIENT_PLAN_FILE = 'client-plan.json';
 export const LOST_REPLIES_FOLDER = 'lost-replies';
@@ -35,8 +34,3 @@ export const NO_ACTIVE_FAULT_RULES: ActiveFaultRules = { links: [], disks: [], c
 
 export const cutsLink = ({ drop, only }: Pick<LinkFault, 'drop' | 'only'>): boolean =>
   drop >= 1 && only === undefined;
-
-/** Whether a rule selects writes or has a seed. Release 0.4.0 knows neither. */
-export function isSelective(rule: ClientFault): boolean {
-  return ['prefix', 'method', 'nth', 'seed'].some((field) => field in rule);
-}

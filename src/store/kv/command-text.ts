@@ -15,9 +15,8 @@
  *     u <request> ...                                                etcd-transaction that may delete any number of keys
  *
  * <request> is <session> <sequence> <acknowledged>, or 0 0 0 for a client without a session.
- * Release 0.1.0 cannot read the last seven commands, 0.2.0 the last three, and 0.5.0 the last one;
- * each of their numbers ends with a space. batch-text.ts puts several commands into one entry, and
- * binary-key-text.ts wraps one whose keys are not UTF-8.
+ * In the last seven commands, each number ends with a space. batch-text.ts puts several commands
+ * into one entry, and binary-key-text.ts wraps one whose keys are not UTF-8.
  */
 import { asRevision } from '../../base/brand.ts';
 import { hasBinaryKeys, unwrapBinaryKeys, wrapBinaryKeys } from './binary-key-text.ts';
@@ -33,14 +32,6 @@ import {
 export function encodeKvCommand(command: KvCommand): string {
   const text = commandText(command);
   return text.isWellFormed() ? text : wrapBinaryKeys(text);
-}
-
-/**
- * Whether a log entry has binary keys or an unbounded delete, which releases up to 0.5.0 would
- * skip.
- */
-export function needsAnyKeysFeature(entry: string): boolean {
-  return hasBinaryKeys(entry) || entry.startsWith('u ');
 }
 
 /** Whether the command may be a `cas` or a transaction, whose reply can contain values. */

@@ -178,8 +178,8 @@ export function allOperations({ success, failure }: EtcdTransaction): readonly E
   );
 }
 
-/** Whether release 0.2.0 cannot read the command. */
-export function needsEtcdFeature(command: KvCommand): boolean {
+/** Whether only etcd's API can express the command. */
+export function isEtcdCommand(command: KvCommand): boolean {
   return (
     command.type === 'etcd-transaction' ||
     (command.type === 'grant-lease' && command.alias !== undefined)
@@ -195,11 +195,8 @@ export type TransactionalCommand = Extract<
   { type: 'transaction' | 'etcd-transaction' | 'grant-lease' | 'revoke-lease' | 'compact' }
 >;
 
-/**
- * Whether release 0.1.0 cannot read the command. It may be proposed only when all members support
- * transactions.
- */
-export function needsTransactionFeature(command: KvCommand): command is TransactionalCommand {
+/** Whether the command is a transaction, a compaction or about a lease. */
+export function isTransactionalCommand(command: KvCommand): command is TransactionalCommand {
   const { type } = command;
   return type !== 'put' && type !== 'delete' && type !== 'cas' && type !== 'open-session';
 }

@@ -5,7 +5,7 @@
 
 import { asRevision, type Revision } from '../../base/brand.ts';
 import { hasBinaryKeys } from './binary-key-text.ts';
-import { type KvCommand, needsEtcdFeature, needsTransactionFeature } from './commands.ts';
+import { isEtcdCommand, isTransactionalCommand, type KvCommand } from './commands.ts';
 import type { KvMachineParts } from './machine-parts.ts';
 import type { StateHashSum } from './state-hash.ts';
 import { hashBinaryKeysMarker, hashEtcdMarker, hashTransactionMarker } from './state-parts.ts';
@@ -37,10 +37,10 @@ export class StateMarks {
 
   /** Marks the features that a command uses. `data` is its text in the log. */
   noteFeatures(command: KvCommand, data: string): void {
-    if (this.#userCompactedBelow === null && needsTransactionFeature(command)) {
+    if (this.#userCompactedBelow === null && isTransactionalCommand(command)) {
       this.setCompactedBelow(asRevision(0));
     }
-    if (!this.#usesEtcd && needsEtcdFeature(command)) {
+    if (!this.#usesEtcd && isEtcdCommand(command)) {
       this.#usesEtcd = true;
       this.#sum.add(hashEtcdMarker());
     }

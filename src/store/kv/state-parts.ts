@@ -151,7 +151,7 @@ export function hashTransactionMarker(compactedBelow: number): StateHasher {
   return hash;
 }
 
-/** Hashes the fact that a store has applied a command of etcd's API (`needsEtcdFeature`). */
+/** Hashes the fact that a store has applied a command of etcd's API (`isEtcdCommand`). */
 export function hashEtcdMarker(): StateHasher {
   begin(KIND.etcd);
   return hash;

@@ -104,6 +104,12 @@ const NO_RESPONSE =
  */
 export const isSilentFailure = (failure: string): boolean => NO_RESPONSE.test(failure);
 
+/** The value of `failureCause` in the status of a link. */
+export function causeOfLinkFailure(failure: string): ConnectFailureCause | 'silent' {
+  const cause = classifyConnectFailure(failure);
+  return cause === 'other' && isSilentFailure(failure) ? 'silent' : cause;
+}
+
 /** Describes why a call to the node at `url` failed, as a clause without the URL. */
 export function describeDialFailure(url: string, error: unknown): string {
   const detail =

@@ -44,6 +44,8 @@ export interface ConnectionGateOptions extends HandshakeAuthConfig {
    * Called with the headers of a peer with another cluster id. Returns the headers of its refusal.
    */
   readonly onOtherCluster?: (headers: HandshakeRequest['headers']) => Headers;
+  /** Called with a peer that is refused because its protocol is too old. */
+  readonly onOldPeer?: (peer: NodeId) => void;
   /** Judges the disk of an authenticated member. Returns null to admit it. */
   readonly judgeDisk?: (peer: NodeId, route: PeerRoute) => PeerRefusal | null;
   /** Whether the node is halted because a restore or a recovery has replaced its cluster. */
@@ -132,6 +134,7 @@ export class ConnectionGate {
     }
 
     if (!verdict.ok) {
+      if (verdict.oldPeer !== undefined) this.#options.onOldPeer?.(verdict.oldPeer);
       if (!verdict.isTokenCheck) this.#noteRefusal(request, verdict);
       const ownCluster = verdict.isOtherCluster && this.#options.onOtherCluster?.(request.headers);
       return {
@@ -159,8 +162,8 @@ export class ConnectionGate {
     takePlace: PortState['takePlace'],
   ): GateVerdict {
     const { authenticator } = this;
-    // A client that was connected to two clusters would refuse both. Clients of every release pass
-    // over a node after a 503.
+    // A client that was connected to two clusters would refuse both. It passes over a node after
+    // a 503.
     if (identity.role === 'client' && this.#options.isReplaced?.() === true) {
       return {
         ok: false,

@@ -21,6 +21,7 @@ import type {
 import { createTextHttpPage, type HttpPageHandler, sendHttpPage } from './http-pages.ts';
 import { noteClientWork } from './long-turn.ts';
 import { MemberRelay } from './member-relay.ts';
+import { PROTOCOL_HEADERS } from './peers/protocol.ts';
 import { parseRelayPath } from './relay-protocol.ts';
 import { rememberConnectionFeatures } from './rpc/connection-features.ts';
 import { flushQueuedWebSocketFrames } from './rpc/frame-writer.ts';
@@ -147,6 +148,7 @@ export class NodeWebSocketServer {
     this.#clients.on('headers', (headers) =>
       headers.push(...headerLinesOf(this.#gate.clientHeaders)),
     );
+    this.#peers.on('headers', (headers) => headers.push(...headerLinesOf(PROTOCOL_HEADERS)));
   }
 
   /**

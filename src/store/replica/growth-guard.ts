@@ -153,6 +153,7 @@ export class GrowthGuard {
     return {
       refusesWrites: shareOf(worst) >= ratio,
       kind: 'memory',
+      ...(worst.isFileSize === true && { isFileSize: true }),
       detail: describeMemoryUse(id, worst),
     };
   }

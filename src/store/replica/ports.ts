@@ -179,11 +179,8 @@ export interface SnapshotStore {
     optional?: OptionalSnapshot | null,
     pace?: SnapshotPace,
   ): CancelFunction;
-  /**
-   * Returns what to send of a snapshot: with its history if that is wanted and can be read, or else
-   * without it.
-   */
-  offer(snapshot: SnapshotContentId, wantsHistory: boolean): SentSnapshot;
+  /** Returns what to send of a snapshot: with its history if that can be read. */
+  offer(snapshot: SnapshotContentId): SentSnapshot;
   /** Reads up to `count` bytes of what `offer` returned; fewer at its end. */
   read(
     snapshot: SentSnapshot,

@@ -1,21 +1,14 @@
 /**
- * A release that stores something which older ones would skip or take for damage first writes
- * format.json into the data directory, from format 6 on with its `release`. A directory without the
- * file is readable.
+ * format.json names the format of a data directory, so that a release which cannot read it refuses
+ * it untouched. A node writes it when it opens the directory. One without the file is readable.
  */
 import { z } from 'zod';
-import { isBatch } from '../kv/batch-text.ts';
-import { needsAnyKeysFeature } from '../kv/command-text.ts';
-import type { ErrorFirstCallback } from '../replica/ports.ts';
 import { StorageError } from './storage-error.ts';
 
 export const FORMAT_FILE = 'format.json';
 /** The newest format that this release reads; see the table in docs/internals/formats.md. */
 export const STORED_FORMAT = 6;
-const BATCH_FORMAT = 5;
-export const ANY_KEYS_FORMAT = 6;
-export const RECOVERY_FORMAT = 6;
-const MARKS = [{ format: BATCH_FORMAT }, { format: ANY_KEYS_FORMAT, release: '0.6.0' }];
+const MARKS = [{ format: 5 }, { format: 6, release: '0.6.0' }];
 
 export interface MarkedFormat {
   readonly format: number;
@@ -24,8 +17,8 @@ export interface MarkedFormat {
 }
 
 const FIRST_READERS: readonly MarkedFormat[] = [
-  { format: BATCH_FORMAT, release: '0.5.0' },
-  { format: ANY_KEYS_FORMAT, release: '0.6.0' },
+  { format: 5, release: '0.5.0' },
+  { format: 6, release: '0.6.0' },
 ];
 
 /**
@@ -39,51 +32,6 @@ export function decodeFormatMark(bytes: Buffer): MarkedFormat | null {
 
 export function encodeFormatMark(format: number): Buffer {
   return Buffer.from(`${JSON.stringify(MARKS.find((mark) => mark.format === format))}\n`);
-}
-
-/** The mark that a directory needs before it stores this log entry; 0 for none. */
-export function formatOfEntry(data: string): number {
-  if (needsAnyKeysFeature(data)) return ANY_KEYS_FORMAT;
-  return isBatch(data) ? BATCH_FORMAT : 0;
-}
-
-/**
- * The mark of an open directory. The log and the snapshots call `raise` before they store anything
- * of a newer format.
- */
-export class FormatMark {
-  readonly #write: (bytes: Buffer, done: ErrorFirstCallback) => void;
-  /** The format of the intact mark on the disk; 0 for none. */
-  #stored: number;
-  /** The mark never falls below this format, also when it replaces a damaged one. */
-  #wanted: number;
-  /** The calls that wait for a running write; null if none runs. */
-  #waiting: (() => void)[] | null = null;
-
-  /** `found` is the content of the file, which is empty if it is missing. */
-  constructor(found: Buffer, write: (bytes: Buffer, done: ErrorFirstCallback) => void) {
-    this.#write = write;
-    this.#stored = MARKS.find(({ format }) => found.equals(encodeFormatMark(format)))?.format ?? 0;
-    this.#wanted = formatOfMark(found);
-  }
-
-  raise(format: number, done: ErrorFirstCallback): void {
-    if (format <= this.#stored) done(null);
-    else if (this.#waiting !== null) this.#waiting.push(() => this.raise(format, done));
-    else this.#store(Math.max(format, this.#wanted), done);
-  }
-
-  #store(format: number, done: ErrorFirstCallback): void {
-    const waiting: (() => void)[] = [];
-    this.#waiting = waiting;
-    this.#wanted = format;
-    this.#write(encodeFormatMark(format), (error) => {
-      if (error === null) this.#stored = format;
-      this.#waiting = null;
-      done(error);
-      for (const retry of waiting) retry();
-    });
-  }
 }
 
 function formatOfMark(bytes: Buffer): number {

@@ -15,8 +15,9 @@ import {
   type DirectoryOptions,
 } from './directory-context.ts';
 import type { Disk, DiskFile, ErrorFirstResultCallback } from './disk.ts';
+import { isDiskFullError } from './disk-full-retry.ts';
 import { DurableMark } from './durable-mark.ts';
-import { FORMAT_FILE, FormatMark } from './format-mark.ts';
+import { encodeFormatMark, FORMAT_FILE, STORED_FORMAT } from './format-mark.ts';
 import { HARD_STATE_FILE_NAMES, HardStateWriter } from './hard-state.ts';
 import {
   isNewDataDirectory,
@@ -145,6 +146,7 @@ function* cleanUpAndOpen(
   plan: StorageRecoveryPlan,
 ): Procedure<OpenedRaftLogStore> {
   const { disk, dir, walDir, snapDir, identity, sessionLimits } = context;
+  yield* markFormat(context, foundMark);
   yield* repairLogEnd(context, plan);
   if (plan.repairCopies) yield* rewriteHardState(context, plan.newest);
   if (plan.repairMark) yield* resetMark(context);
@@ -167,8 +169,7 @@ function* cleanUpAndOpen(
     'all files are open',
   );
 
-  const formatMark = openFormatMark(context, foundMark);
-  const { store, writer } = assemble(context, plan, { copies: [a, b], mark, segment }, formatMark);
+  const { store, writer } = assemble(context, plan, { copies: [a, b], mark, segment });
   const { snapshot: newest } = plan;
   const { clusterId } = identity;
   const snapshots = new SnapshotFileStore({
@@ -178,7 +179,6 @@ function* cleanUpAndOpen(
     names: found.names,
     newest,
     sessionLimits,
-    formatMark,
   });
 
   const recovered = recoveredOf(found, plan);
@@ -199,10 +199,15 @@ function* cleanUpAndOpen(
   };
 }
 
-function openFormatMark({ disk, dir, reserve }: DirectoryContext, found: Buffer): FormatMark {
-  return new FormatMark(found, (bytes, done) =>
-    reserve.attempt((next) => writeFileAtomically(disk, dir, FORMAT_FILE, bytes, next), done),
-  );
+/** A node must start on a full disk, so it then leaves the mark to its next start. */
+function* markFormat({ disk, dir }: DirectoryContext, found: Buffer): Procedure<void> {
+  const mark = encodeFormatMark(STORED_FORMAT);
+  if (found.equals(mark)) return;
+
+  yield (done) =>
+    writeFileAtomically(disk, dir, FORMAT_FILE, mark, (error) =>
+      done(isDiskFullError(error) ? null : error),
+    );
 }
 
 function listNeededFiles(
@@ -252,7 +257,6 @@ function assemble(
   context: DirectoryContext,
   plan: StorageRecoveryPlan,
   files: OpenFiles,
-  formatMark: FormatMark,
 ): { readonly store: RaftLogStore; readonly writer: SegmentWriter } {
   const { disk, dir, walDir, identity, sizes, room, reserve } = context;
   const { scanned, newest, lastSegment } = plan;
@@ -289,7 +293,7 @@ function assemble(
   const mark = new DurableMark(files.mark, identity, -1, { onError, pause: context.markPause });
   const { lastBatch, commitHint } = scanned;
   const { index, term } = lastScannedLogEntryId(scanned);
-  const parts = { disk, dir, segment, hardState, mark, syncTimes, room, reserve, formatMark };
+  const parts = { disk, dir, segment, hardState, mark, syncTimes, room, reserve };
   const wal = new WriteAheadLog({ ...parts, lastBatch, last: { index, term }, commitHint });
   mark.set(lastBatch);
   reserve.open();

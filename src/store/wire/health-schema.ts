@@ -13,7 +13,11 @@ import {
 import { lazyValue } from '../../base/once.ts';
 
 export const loggedError = lazyValue(() =>
-  z.object({ agoMs: nonNegativeIntSchema, text: shortTextSchema }),
+  z.object({
+    agoMs: nonNegativeIntSchema,
+    text: shortTextSchema,
+    peer: shortTextSchema.optional().describe('The peer that a line of the log is about.'),
+  }),
 );
 
 export const startProblem = lazyValue(() =>

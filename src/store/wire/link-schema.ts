@@ -67,9 +67,7 @@ export const linkStatus = lazyValue(() =>
     refusal: shortTextSchema.optional().describe('Why the peer refuses the connection.'),
     refusalKind: shortTextSchema
       .optional()
-      .describe(
-        'Such as `other-cluster` or `certificate`. Absent if either node runs release 0.6.0 or older.',
-      ),
+      .describe('Such as `other-cluster`, `certificate` or `old-release`.'),
     silentMs: nonNegativeIntSchema
       .optional()
       .describe('Time since the peer was last heard. Idle peers ping each second.'),
@@ -82,6 +80,9 @@ export const linkStatus = lazyValue(() =>
       .describe(
         '`halted`: the process that answers has halted. `refused`: it has rejected the handshake for another reason.',
       ),
+    failureCause: shortTextSchema
+      .optional()
+      .describe('Such as `not-listening`, `no-such-host`, `silent`, `untrusted` or `other`.'),
     refusedCopy: refusedCopy()
       .optional()
       .describe(

@@ -306,8 +306,7 @@ export const RPC_METHODS = {
         .pick({ id: true, role: true, term: true, leader: true, waitsFor: true })
         .extend({ willNotify: z.boolean().optional() }),
     role: 'client',
-    summary:
-      'Returns the part of the status that a client needs to find the leader. Nodes before 0.5.0 have only `node.status`.',
+    summary: 'Returns the part of the status that a client needs to find the leader.',
     errors: [],
   }),
   'node.clients': method({
@@ -386,10 +385,7 @@ export const RPC_METHODS = {
       z.strictObject({
         from: logIndexSchema,
         limit: positiveIntSchema.max(256),
-        commands: z
-          .boolean()
-          .optional()
-          .describe('Adds the commands of each row as fields. Release 0.5.0 and older refuse it.'),
+        commands: z.boolean().optional().describe('Adds the commands of each row as fields.'),
       }),
     result: () => z.object({ rows: z.array(raftLogRowSchema()).max(256) }),
     role: 'client',
@@ -443,10 +439,7 @@ export const RPC_METHODS = {
     result: () =>
       z.object({
         self: nodeIdSchema,
-        clusterId: z
-          .string()
-          .optional()
-          .describe('The id of the cluster. Absent in release 0.1.0.'),
+        clusterId: z.string().optional().describe('The id of the cluster.'),
         configuredId: z
           .string()
           .optional()
@@ -455,10 +448,7 @@ export const RPC_METHODS = {
           z.object({
             id: nodeIdSchema,
             url: z.string(),
-            role: z
-              .enum(['voter', 'learner', 'leaving'])
-              .optional()
-              .describe('Absent in release 0.1.0.'),
+            role: z.enum(['voter', 'learner', 'leaving']).optional(),
           }),
         ),
         pollMs: z

@@ -98,7 +98,7 @@ function encodeEntries(entries: readonly LogEntry[], roomBytes: number): string 
 }
 
 /**
- * An entry above `appendBytes` travels alone. It becomes base64, which release 0.2.0 cannot read,
+ * An entry above `appendBytes` travels alone. It becomes base64
  * only if nothing else fits.
  */
 function encodeToFit(entry: LogEntry, roomBytes: number): EncodedLogEntry {

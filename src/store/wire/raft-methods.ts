@@ -81,7 +81,7 @@ export const RAFT_METHOD_SPECS = {
         lastIndex: logIndexSchema,
         lastTerm: raftTermSchema,
         leads: z.boolean().describe('The sender leads `term`.'),
-        features: z.array(z.string()).describe('What the sender understands beyond release 0.1.0.'),
+        features: z.array(z.string()).describe('The kinds of entries that the sender understands.'),
         version: z.string().regex(RELEASE_PATTERN).describe('Release of the sender.'),
         members: z
           .looseObject({

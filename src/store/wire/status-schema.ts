@@ -79,9 +79,7 @@ const syncTimes = lazyValue(() =>
     recentMaxMs: finiteNumberSchema
       .nullable()
       .optional()
-      .describe(
-        'The longest sync that ended in the last two seconds; null if none did. Absent up to release 0.9.0.',
-      ),
+      .describe('The longest sync that ended in the last two seconds; null if none did.'),
   }),
 );
 
@@ -89,6 +87,10 @@ const storageLimitWarning = lazyValue(() =>
   z.object({
     refusesWrites: z.boolean().describe('Deletes are still accepted.'),
     kind: z.enum(['quota', 'memory']).optional(),
+    isFileSize: z
+      .boolean()
+      .optional()
+      .describe('Only if the limit of the kind `memory` is that on the size of a file.'),
     detail: shortTextSchema.describe(
       'Names the limit and how much of it is used, without a full stop.',
     ),
@@ -159,7 +161,11 @@ const problemFields = () => ({
       'Only while a follower that is not stuck has not caught up since its start, or lacks what was committed 5 s ago.',
     ),
   snapshotFailure: z
-    .object({ error: shortTextSchema, count: nonNegativeIntSchema })
+    .object({
+      error: shortTextSchema,
+      count: nonNegativeIntSchema,
+      isDiskFull: z.boolean().optional().describe('Whether the disk had no room for it.'),
+    })
     .optional()
     .describe('The last error of a snapshot, and the number of errors since one succeeded.'),
   isSnapshotOverdue: z
@@ -280,9 +286,7 @@ export const memberStatusSchema = lazyValue(() =>
     .object({
       id: nodeIdSchema,
       cluster: shortTextSchema,
-      version: shortTextSchema
-        .optional()
-        .describe("Release of the node's program. Absent for release 0.1.0."),
+      version: shortTextSchema.optional().describe("Release of the node's program."),
       ...raftFields(),
       revision: revisionSchema,
       keys: nonNegativeIntSchema,
@@ -314,7 +318,7 @@ export const memberStatusSchema = lazyValue(() =>
         maxMs: finiteNumberSchema,
         recentMaxMs: finiteNumberSchema
           .optional()
-          .describe('The longest delay of the last two seconds. Absent up to release 0.9.0.'),
+          .describe('The longest delay of the last two seconds.'),
       }),
       sync: syncTimes(),
       memoryBytes: nonNegativeIntSchema,

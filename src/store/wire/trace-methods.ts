@@ -90,9 +90,7 @@ export const TRACE_METHOD_SPECS = {
         isComplete: z
           .boolean()
           .optional()
-          .describe(
-            'False if any subscribed record was left out since then. Absent up to release 0.10.0.',
-          ),
+          .describe('False if any subscribed record was left out since then.'),
       }),
     result: null,
     role: 'server',

@@ -76,14 +76,6 @@ describe('the search of a command', { ...needs('curl'), timeout: 120_000 }, () =
     expect(await explore(`${GET} || exit 75`, given)).toMatchObject({ verdict, places, runs: 2 });
   });
 
-  it('tries only lost replies for 0.5.0, and repeats them with --only', async () => {
-    expect(await explore(`${GET} || exit; ${PUT}; ${PUT}`, { kinds: '0.5.0' })).toMatchObject({
-      runs: 3,
-      tried: 2,
-      failure: { write: 2, repeat: expect.stringContaining('--only 2') },
-    });
-  });
-
   it('names what --max-runs has left untried', async () => {
     const { text, verdict } = await explore(`${GET}; ${PUT}; true`, { maxRuns: 2 });
     expect(verdict).toBe('incomplete');

@@ -64,37 +64,6 @@ describe('LeaderFinder', () => {
   );
 });
 
-describe('a node of an older release', () => {
-  it('is asked for its whole status, since it does not know node.role', async () => {
-    const asked: string[] = [];
-    const request = async (method: string) => {
-      asked.push(method);
-      if (method === 'node.role') throw new RpcError('METHOD_NOT_FOUND');
-      return { id: 'n1', role: 'leader', term: 1 };
-    };
-
-    const ignore = () => {};
-    const dial = async () => ({ open: true, close: ignore, request });
-    const options = {
-      token: 'token',
-      ca: null,
-      dialTimeoutMs: 1_000,
-      onNotification: ignore,
-      onOpen: ignore,
-      onClose: ignore,
-    };
-
-    const endpoint = { url: urlOf('n1'), id: null };
-    const finder = new LeaderFinder(new ConnectionPool({ ...options, dial }), [endpoint]);
-    for (let search = 0; search < 2; search += 1) {
-      finder.lost(endpoint);
-      expect(await finder.locate(new ClientDeadline(5_000))).toBe(endpoint);
-    }
-
-    expect(asked).toEqual(['node.role', 'node.status', 'node.status']);
-  });
-});
-
 describe('a node with 10,000 connections', () => {
   /**
    * Counts the requests of a client that searches for a leader for a minute, after the node has

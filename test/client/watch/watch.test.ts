@@ -111,7 +111,6 @@ class Node {
 
     const socket = {
       bufferedBytes: 0,
-      hasAnnouncedFeatures: true,
       sharesNotices: true,
       notify: (method: string, params: object) => {
         const { events, ended } = params as WatchNotice;

@@ -2,10 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { asLogIndex } from '../../../src/base/brand.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
 import type { ClusterClient } from '../../../src/client/cluster-client.ts';
-import { DATA_DIR } from '../../../src/lab/sim/machine/disk.ts';
 import type { SimNode } from '../../../src/lab/sim/machine/node.ts';
 import { WriteCounter } from '../../../src/ops/cluster/watch/write-counter.ts';
-import { isBatch } from '../../../src/store/kv/batch-text.ts';
 import { formatRaftLogRow } from '../../../src/store/replica/log-row.ts';
 import { parseRpcResult } from '../../../src/store/wire/check.ts';
 import { inCluster } from '../../support/in-cluster.ts';
@@ -16,7 +14,6 @@ const countEntries = (written: readonly { readonly index: number }[]): number =>
   new Set(written.map(({ index }) => index)).size;
 const logOf = ({ replica }: SimNode) =>
   replica?.entries(asLogIndex(replica.coreStatus().compactedIndex + 1), 1_000) ?? [];
-const hasFormatMark = ({ disk }: SimNode): boolean => disk.files.exists(`${DATA_DIR}/format.json`);
 const put = (key: string, identity: object = {}) => ({
   method: 'kv.put',
   params: { key, value: 'v', ...identity },
@@ -202,37 +199,4 @@ describe('kv.batch', () => {
         errors: before.errors + 1,
       });
     }));
-});
-
-describe('beside a node of release 0.4.0', () => {
-  it('a folder is marked only when it gets its first batch', () =>
-    inCluster(async ({ kv, cluster, pause }) => {
-      await kv.put('alone', 'v');
-      expect([...cluster.nodes.values()].map(hasFormatMark)).toEqual([false, false, false]);
-      await putMany(kv, 2);
-      await pause(200);
-      expect([...cluster.nodes.values()].map(hasFormatMark)).toEqual([true, true, true]);
-    }));
-
-  it('each write has its own entry, whichever node leads', () =>
-    inCluster(async ({ kv, cluster, downgrade, follower, leader, pause }) => {
-      await downgrade(follower);
-      expect(countEntries(await putMany(kv, 5))).toBe(5);
-      leader.replica?.transferLeadership(follower.id);
-      await pause(1_000);
-      expect(cluster.leader()).toBe(follower);
-      expect(countEntries(await putMany(kv, 5))).toBe(5);
-    }));
-
-  it.each([{ losesDisk: true }, { losesDisk: false }])(
-    'that node gets a snapshot instead of earlier batches: %o',
-    (how) =>
-      inCluster(async ({ kv, downgrade, follower, leader }) => {
-        if (!how.losesDisk) follower.crash();
-        expect(countEntries(await putMany(kv, 5))).toBe(1);
-        await downgrade(follower, how);
-        expect(logOf(follower).some(({ data }) => isBatch(data))).toBe(false);
-        expect(follower.replica?.machine.hash()).toBe(leader.replica?.machine.hash());
-      }),
-  );
 });

@@ -66,18 +66,6 @@ describe('traffic', () => {
     await session.press('t');
   });
 
-  it('cleans up in a store without leases', async () => {
-    const session = new ConsoleSession({ size: { columns: 120, rows: 40 } });
-    session.onCall = (method) => {
-      if (method === 'lease.grant') throw new RpcError('UPGRADE_NEEDED');
-    };
-    await session.press('t');
-    await vi.advanceTimersByTimeAsync(1_000);
-    expect(names(session)).not.toEqual([]);
-    await session.press('t');
-    expect(names(session)).toEqual([]);
-  });
-
   it('ends and cleans up when the console becomes read-only, and does not start in one', async () => {
     const session = await running();
     await session.press('W');

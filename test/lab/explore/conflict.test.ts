@@ -59,7 +59,6 @@ it.each([
 
 it.each<[ExploreOptions['faults'], boolean]>([
   [undefined, false],
-  ['0.5.0', false],
   [['delay'], false],
   [['delay', 'conflict'], true],
 ])('with the faults %j, is among those to try: %s', async (faults, isTried) => {

@@ -365,9 +365,13 @@ describe('its limits', () => {
   });
 
   it('says what it has covered, and when it was cut short', async () => {
-    const whole = await explore(putOnce, { ...QUIET, combinations: 3, faults: '0.5.0' });
+    const whole = await explore(putOnce, {
+      ...QUIET,
+      combinations: 3,
+      faults: ['lose-reply', 'late-request', 'pause'],
+    });
     expect(whole.summary.split('\n')).toEqual([
-      'explore found no failure in 14 runs: every single fault of the chosen kinds at 1 call, and 3 random combinations.',
+      'explore found no failure in 8 runs: every single fault of the chosen kinds at 1 call, and 3 random combinations.',
       'The longest pause or cut-off lasted 6s. If a program relies on a longer time, set the option outageMs above it.',
       'Faults were cut short at 1 place (late-request). The test has returned before their end. Await world.heal() before its assertions.',
     ]);

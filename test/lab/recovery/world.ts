@@ -165,7 +165,6 @@ export class Machine {
       joins,
       heartbeatMs: 150,
       electionMs: 600,
-      features: [],
       leaseReads: false,
       readQuota: () => null,
     };

@@ -20,23 +20,6 @@ export const ANY_KEYS_BUGS: readonly Bug[] = [
     },
   },
   {
-    name: 'bound-rounded-past-a-pending-key',
-    title: 'A delete takes a binary key outside its range, whose put was not applied yet',
-    source: 'decision 22: bounds',
-    edits: [
-      {
-        file: 'store/replica/call-queue.ts',
-        find: 'hasBinaryKeys(data))\n    ) {\n      return true;',
-        replace: 'hasBinaryKeys(data))\n    ) {\n      return false;',
-      },
-    ],
-    caught: {
-      by: 'test',
-      file: 'store/replica/any-keys.test.ts',
-      name: 'keeps a binary bound exact',
-    },
-  },
-  {
     name: 'key-codes-pass-an-escaped-byte',
     title: 'The skip list takes keys with the same escaped byte for neighbours',
     source: 'decision 22: order',

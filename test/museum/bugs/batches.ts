@@ -22,41 +22,6 @@ export const BATCH_BUGS: readonly Bug[] = [
     },
   },
   {
-    name: 'batch-before-all-support-it',
-    title: 'The leader appends a batch although a member runs an older release',
-    source: 'decision 19: batches wait for all members',
-    edits: [
-      {
-        file: 'store/replica/call-queue.ts',
-        find: 'this.#core.memberWithout(BATCH_FEATURE) === null',
-        replace: 'true',
-      },
-    ],
-    caught: {
-      by: 'test',
-      file: TESTS,
-      name: 'beside a node of release 0.4.0 > each write has its own entry',
-    },
-  },
-  {
-    name: 'batch-sent-to-an-older-node',
-    title:
-      'A node that has gone back to an older release is refilled with entries that it would skip',
-    source: 'decision 19: an older member gets a snapshot',
-    edits: [
-      {
-        file: 'store/replica/entry-gate.ts',
-        find: 'return { ...message, entries: [] };',
-        replace: 'return message;',
-      },
-    ],
-    caught: {
-      by: 'test',
-      file: TESTS,
-      name: 'beside a node of release 0.4.0 > that node gets a snapshot',
-    },
-  },
-  {
     name: 'batch-passes-a-refused-write',
     title: 'A write of a batch is appended although the write that it must follow was refused',
     source: 'decision 19: each write is checked by itself',

@@ -155,8 +155,8 @@ export const DISK_BUGS: readonly Bug[] = [
       },
       {
         file: 'store/net/peers/disk-judge.ts',
-        find: 'known.index === 0 || storesVerdicts(claim)',
-        replace: 'true',
+        find: '(known.index === 0 || isAtLeast(',
+        replace: '(true || isAtLeast(',
       },
     ],
     caught: {

@@ -36,13 +36,6 @@ export const EDGE_BUGS: readonly Bug[] = [
     caught: { by: 'simulation', breaks: /^a full quota/, bursts: true },
   },
   {
-    name: 'feature-used-early',
-    title: 'Any report of a member counts as a report of every feature',
-    source: 'our own rule',
-    edits: [{ file: 'store/raft/members/features.ts', find: '?.includes(feature)', replace: '' }],
-    caught: { by: 'simulation', breaks: /^every voter understands/, transactions: true },
-  },
-  {
     name: 'entry-larger-than-a-frame',
     title: 'A value of zeros is accepted, though its JSON fits into no frame between nodes',
     source: 'release 0.2.0',

@@ -462,15 +462,6 @@ it('reaches every member through one address', async () => {
   expect((await calls.survey()).states.map(({ id }) => id)).toEqual(['n1', 'n2']);
 });
 
-it('does not take a node of an older release for a silent one', async () => {
-  using calls = callsOver(async () => ({
-    open: true,
-    request: () => Promise.reject(new RpcError('METHOD_NOT_FOUND')),
-    close: () => {},
-  }));
-  await expect(calls.survey()).rejects.toThrow('a release before 0.6.0');
-});
-
 it.each([
   ['recover --cluster ./prod', 'add --live'],
   ['recover --empty', '--empty needs --live'],

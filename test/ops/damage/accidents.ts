@@ -21,7 +21,7 @@ export const FILES: Record<string, FindFiles> = {
   'format.json': () => ['format.json'],
   'disk.json': () => ['disk.json'],
   'peer-disks.json': () => ['peer-disks.json'],
-  'lesser files': () => ['features.json', 'runs.json', 'reserve', 'first-start'],
+  'lesser files': () => ['runs.json', 'reserve', 'first-start'],
 };
 
 export const SNAPSHOT_FILES: Record<string, FindFiles> = {

@@ -252,7 +252,7 @@ describe('symptoms', () => {
     );
   });
 
-  it('name the machine with data when most disks are empty', () => {
+  it('lead to a recovery when most disks are empty', () => {
     const empty = {
       repairing: true,
       waitsFor: 'most disks are empty',
@@ -268,7 +268,7 @@ describe('symptoms', () => {
     );
 
     expect(examine({ ...halted, leader: null })[0]?.fix).toMatch(
-      /on host-n3: run raftkv-tui recover .*; raftkv-tui sync n3 --cluster \.\/prod$/,
+      /raftkv-tui recover --live --cluster \.\/prod$/,
     );
   });
 });
@@ -276,7 +276,7 @@ describe('symptoms', () => {
 it('finds unequal quotas', () => {
   const status = ['n1', 'n2', 'n3'].reduce(
     (cluster, id) =>
-      withNode(cluster, id, {}, { dataBytes: 0, quotaBytes: id === 'n2' ? 1_024 : 2_048 }),
+      withNode(cluster, id, {}, { settings: { quotaBytes: id === 'n2' ? 1_024 : 2_048 } }),
     onMachines(3),
   );
   expect(examine(status)).toMatchObject([{ kind: 'settings', nodes: [asNodeId('n2')] }]);

@@ -61,7 +61,6 @@ beforeAll(async () => {
     encodeChecked({ clusterId: config.clusterId, peers: {} }),
   );
 
-  fs.writeFileSync(at('data/features.json'), JSON.stringify({ n2: ['one feature', 'another'] }));
   fs.renameSync(at(), join(root, 'whole'));
 });
 beforeEach(() => useCopyOf('whole'));
@@ -95,7 +94,6 @@ const OPTIONAL = [
   'data/recovery.json',
   'data/disk.json',
   'data/peer-disks.json',
-  'data/features.json',
   'limited.token',
 ];
 const CASES = [...NEEDED, ...Object.values(ETCD_TLS), ...OPTIONAL].flatMap((file) =>

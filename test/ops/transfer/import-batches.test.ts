@@ -113,12 +113,6 @@ it('continues in a new session when its own has expired, and returns to batches'
     { replicaSettings: { sessionLimits: { ...LIMITS, sessions: 1 } } },
   ));
 
-it('sends single puts to nodes without batches', () =>
-  inCluster(async ({ cluster, downgrade, kv }) => {
-    for (const node of cluster.nodes.values()) await downgrade(node);
-    await expectEachOnce(kv, await importAll(kv, RECORDS));
-  }));
-
 it('names the record that a node has refused, and counts the others of its batch', () =>
   inCluster(async ({ kv }) => {
     const records = numbered(10).with(4, { key: 'x'.repeat(LIMITS.keyBytes + 1), value: 'v' });

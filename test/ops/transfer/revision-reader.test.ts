@@ -68,16 +68,13 @@ it('continues from the history when the view is lost with its connection', async
   expect(await cli(['export', '-'], storeWithViews(10, true))).toMatchObject({ exit: 1 });
 });
 
-it.each(['backup', 'export'])(
-  '%s reads from an older release, which has no views',
-  async (command) => {
-    const { cluster } = storeWithViews(10);
-    const older = cluster.kv.wrap((call) =>
-      dispatch({ 'view.open': () => Promise.reject(new RpcError('UPGRADE_NEEDED')) }, call),
-    );
-    const run = await cli([command, '-'], {
-      cluster: { ...cluster, kv: Object.assign(older, { range: cluster.kv.range }) },
-    });
-    expect(run).toMatchObject({ exit: 0, err: expect.stringMatching(/2,?500 keys/) });
-  },
-);
+it.each(['backup', 'export'])('%s reads from a store without views', async (command) => {
+  const { cluster } = storeWithViews(10);
+  const viewless = cluster.kv.wrap((call) =>
+    dispatch({ 'view.open': () => Promise.reject(new RpcError('METHOD_NOT_FOUND')) }, call),
+  );
+  const run = await cli([command, '-'], {
+    cluster: { ...cluster, kv: Object.assign(viewless, { range: cluster.kv.range }) },
+  });
+  expect(run).toMatchObject({ exit: 0, err: expect.stringMatching(/2,?500 keys/) });
+});

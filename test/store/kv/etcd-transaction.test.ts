@@ -110,7 +110,7 @@ it("gives the replies of the simulator's model, also after a snapshot", () => {
       draw.revision = machine.revision;
       if (draw.is(0.03)) machine = copyOf(machine);
     }
-    expect(copyOf(machine).usesEtcd).toBe(true);
+    expect(copyOf(machine).hash()).toBe(machine.hash());
   }
 });
 
@@ -169,6 +169,6 @@ it('fits the largest value with the longest key into a log record', () => {
   expect(
     toProposal(
       transaction({ compares, success: [{ type: 'put', key, value, lease: null }], failure }),
-    ).feature,
-  ).toBe('etcd');
+    ).data,
+  ).toMatch(/^e /);
 });

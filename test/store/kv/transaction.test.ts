@@ -322,10 +322,7 @@ describe('a store with transactions, leases and values of any bytes', () => {
           for (const each of before) pair.apply(each);
           const first = before.length + 4;
           const copy = copyOf(pair.machine, 60);
-          expect([copy.hash(), copy.usesTransactions]).toEqual([
-            pair.machine.hash(),
-            pair.machine.usesTransactions,
-          ]);
+          expect(copy.hash()).toBe(pair.machine.hash());
 
           const at = copy.revision;
           after.forEach((each, i) => {

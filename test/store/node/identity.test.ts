@@ -6,8 +6,6 @@ import { expect, it } from 'vitest';
 import { connectByUrls } from '../../../src/ops/cluster/open-driver.ts';
 import { writeInitialNodeData } from '../../../src/ops/cluster/recovery/seed-data.ts';
 import { KvMachine } from '../../../src/store/kv/machine.ts';
-import { readFeatures } from '../../../src/store/node/data/features-file.ts';
-import { realFiles } from '../../../src/store/node/data/file-reader.ts';
 import { createSeed } from '../../../src/store/node/recovery/seed.ts';
 import {
   add,
@@ -139,9 +137,6 @@ it('moves a stopped cluster to the addresses in node.json, for every later start
 
 it('grants the first lease with one node down and the others restarted', async () => {
   await create(THREE);
-  for (const id of THREE) {
-    await eventually(() => expect(readFeatures(realFiles, join(root, id, 'data')).size).toBe(2));
-  }
   await stop(...THREE);
   await start('n1', 'n2');
   expect(await eventually(() => call('n1', 'lease.grant', { ttlMs: 60_000 }))).toHaveProperty(

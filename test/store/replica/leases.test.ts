@@ -7,10 +7,9 @@ import type { LeaseKeepAliveOutcome } from '../../../src/store/replica/lease-kee
 import { SimReplicas } from '../../support/sim-replicas.ts';
 
 const TTL_MS = 2_000;
-const PATIENCE_MS = 3_000;
 
 function propose(world: SimReplicas, command: TransactionalCommand, at: NodeId) {
-  return world.propose(at, encodeKvCommand(command), 5_000, { feature: 'transactions' });
+  return world.propose(at, encodeKvCommand(command), 5_000);
 }
 
 async function apply(
@@ -85,33 +84,12 @@ describe('a lease of a cluster', () => {
     expect(answer).toEqual({ ok: false, error: 'NO_QUORUM' });
   });
 
-  it('is granted once all members have reported that they support leases, and refused while one is missing', async () => {
-    const away = asNodeId('n3');
+  it('is granted although a member has never run', async () => {
     const early = new SimReplicas(3);
-    early.isolate(away);
-    const leader = await early.elect();
-    const refused = propose(early, { type: 'grant-lease', ttlMs: TTL_MS, request: null }, leader);
-    await early.run(PATIENCE_MS - 100);
-    expect(refused.outcome).toBeNull();
-    await early.run(200);
-    const detail = `${away} has not reported whether it understands transactions and leases: start it or update it, or remove it first.`;
-    expect(refused.outcome).toEqual({ ok: false, error: 'UPGRADE_NEEDED', detail });
-    const grant = encodeKvCommand({ type: 'grant-lease', ttlMs: TTL_MS, request: null });
-    const hurried = early.propose(leader, grant, 1_010, { feature: 'transactions' });
-    await early.run(950);
-    expect(hurried.outcome).toEqual({ ok: false, error: 'UPGRADE_NEEDED', detail });
-    const waiting = propose(early, { type: 'grant-lease', ttlMs: TTL_MS, request: null }, leader);
-    await early.run(1_000);
-    early.heal();
-    await early.until('an answer', () => waiting.outcome !== null);
-    expect(waiting.outcome).toMatchObject({ ok: true, reply: { type: 'lease' } });
-
-    // From then on all are known to understand them, whether they have told this process or not.
-    for (const { id } of early.members) early.member(id).crash();
-    for (const { id } of early.members) if (id !== away) await early.start(id);
-    expect(await apply(early, { type: 'grant-lease', ttlMs: TTL_MS, request: null })).toMatchObject(
-      { type: 'lease' },
-    );
+    early.isolate(asNodeId('n3'));
+    await early.elect();
+    const grant = { type: 'grant-lease', ttlMs: TTL_MS, request: null } as const;
+    expect(await apply(early, grant)).toMatchObject({ type: 'lease' });
   });
 });
 

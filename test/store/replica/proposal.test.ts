@@ -5,7 +5,6 @@ import type { KvCommand } from '../../../src/store/kv/commands.ts';
 import type { AppendRequest } from '../../../src/store/raft/messages.ts';
 import { type Proposal, toProposal } from '../../../src/store/replica/proposal.ts';
 import { decodeRaftFrame, encodeRaftFrame } from '../../../src/store/wire/raft-frames.ts';
-import { SimReplicas } from '../../support/sim-replicas.ts';
 
 const put = (value: string, sequence = 1): Proposal =>
   toProposal({ type: 'put', key: 'k', value, request: { session: 1, sequence, acknowledged: 0 } });
@@ -49,41 +48,20 @@ describe('a proposal', () => {
     'of the largest size, filled with %j, fits into a peer frame',
     (character) => {
       const proposal = put(character.repeat(LARGEST));
-      expect(proposal.feature).toBe(character === '\0' ? 'wide' : null);
-      expect(replicate(proposal).includes('base64')).toBe(proposal.feature === 'wide');
+      expect(replicate(proposal).includes('base64')).toBe(character === '\0');
       expect(() => put(character.repeat(LARGEST + 1))).toThrow(
         expect.objectContaining({ kind: 'TOO_LARGE' }),
       );
     },
   );
 
-  it('travels as base64 only if release 0.2.0 could not send it', () => {
+  it('travels as base64 only if its JSON would not fit into a frame', () => {
     const zeros = '\0'.repeat(690_000);
     const full = zeros + 'x'.repeat(LIMITS.peerFrameBytes - replicate(put(zeros)).length);
     expect([full, `${full}x`].map((value) => replicate(put(value)).includes('base64'))).toEqual([
       false,
       true,
     ]);
-  });
-
-  it('with a sequence above 48 bits is refused until all members report that they can store it', async () => {
-    const world = new SimReplicas(3);
-    world.isolate(asNodeId('n3'));
-    const leader = await world.elect();
-    const outcomeOf = async (proposal: Proposal) => {
-      const answer = world.propose(leader, proposal.data, 5_000, proposal);
-      await world.until('an answer', () => answer.outcome !== null);
-      return answer.outcome;
-    };
-
-    expect(await outcomeOf(put('', 2 ** 48 - 1))).toMatchObject({ ok: true });
-    expect(await outcomeOf(put('', 2 ** 48))).toMatchObject({
-      error: 'UPGRADE_NEEDED',
-      detail: expect.stringContaining('2^48'),
-    });
-
-    world.heal();
-    expect(await outcomeOf(put('', 2 ** 48))).toMatchObject({ ok: true });
   });
 });
 

@@ -36,7 +36,6 @@ function takeSnapshot(growth: { readonly usual: number; readonly inSync: number 
     disk,
     dir: '/snap',
     clusterId: CLUSTER,
-    formatMark: { raise: (_format, done) => done(null) },
     names: [],
     newest: null,
   });

@@ -84,7 +84,6 @@ function takenAt(
     quiet: NEVER_QUIET,
     appendNoop: () => null,
     send: nothing,
-    sendsHistory: () => true,
     accept: nothing,
     onSnapshotError: nothing,
     onHistoryLost: nothing,
@@ -177,7 +176,7 @@ describe('snapshots and the log', () => {
    * A manager whose disk operations wait until `finish` completes the oldest one. Each entry has 10
    * units.
    */
-  function manual(policy: Partial<SnapshotPolicy> = {}, sendsHistory = true) {
+  function manual(policy: Partial<SnapshotPolicy> = {}) {
     const pending: { readonly name: string; readonly args: unknown[] }[] = [];
     const later =
       (name: string) =>
@@ -213,7 +212,6 @@ describe('snapshots and the log', () => {
       policy: { entries: 20, ...policy },
       isBusy: () => false,
       quiet: NEVER_QUIET,
-      sendsHistory: () => sendsHistory,
       send: tell,
       accept: tell,
       onSnapshotError: tell,
@@ -322,7 +320,7 @@ describe('snapshots and the log', () => {
 
   // A leader sent its damaged snapshot again and again, so that no follower could be filled.
   it('writes a damaged snapshot again from memory, also after a failed attempt, and then sends that', () => {
-    const { consider, finish, manager, out, pending, store } = manual({}, false);
+    const { consider, finish, manager, out, pending, store } = manual();
     const send = (): void =>
       manager.sendPiece({ to: 'n2', snapshot, offset: 0, count: 5 } as never);
     consider(20);
@@ -353,19 +351,6 @@ describe('snapshots and the log', () => {
 
     send();
     expect(pending.map(({ name }) => name)).toEqual(['retire', 'read']);
-  });
-
-  it('sends no history to a member of an older release, but still every piece that the core asks for', () => {
-    const { finish, manager, out, pending } = manual({}, false);
-    for (const offset of [0, 3, 6]) {
-      manager.sendPiece({ snapshot, offset, count: 3 } as never);
-      finish('read', null, Buffer.alloc(Number(pending[0]?.args[2])));
-    }
-    expect(out).toMatchObject([
-      { snapshot: { sizeBytes: 5 }, offset: 0, data: 'AAAA' },
-      { snapshot: { sizeBytes: 5 }, offset: 3, data: 'AAA=' },
-      { snapshot: { sizeBytes: 5 }, offset: 4, data: 'AA==' },
-    ]);
   });
 
   it.each([

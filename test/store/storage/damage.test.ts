@@ -7,6 +7,7 @@ import { asNodeId } from '../../../src/base/brand.ts';
 import { createSeededRandom, type RandomSource } from '../../../src/base/random.ts';
 import { isAllZeros } from '../../../src/store/storage/bytes.ts';
 import { decodeDurableMark, encodeDurableMark } from '../../../src/store/storage/durable-mark.ts';
+import { UnreadableMarkError } from '../../../src/store/storage/format-mark.ts';
 import { CrashableMemoryDisk } from '../../../src/store/storage/memory/memory-disk.ts';
 import { StorageError } from '../../../src/store/storage/storage-error.ts';
 import { findNextLogRecordHeader, logRecordEnd } from '../../../src/store/storage/wal/record.ts';
@@ -190,6 +191,8 @@ function verdict(
   if (!(error instanceof StorageError)) {
     return { wrong: `not a StorageError: ${error?.stack}`, refused: true };
   }
+
+  if (error instanceof UnreadableMarkError) return { wrong: null, refused: true };
 
   return {
     wrong:

@@ -5,6 +5,7 @@
 import { describe, expect, it } from 'vitest';
 import { createSeededRandom, type RandomSource } from '../../../src/base/random.ts';
 import type { RecoveredNodeState } from '../../../src/store/replica/ports.ts';
+import { FORMAT_FILE } from '../../../src/store/storage/format-mark.ts';
 import { CrashableMemoryDisk } from '../../../src/store/storage/memory/memory-disk.ts';
 import { StorageError } from '../../../src/store/storage/storage-error.ts';
 import {
@@ -44,7 +45,8 @@ function harm(disk: CrashableMemoryDisk, random: RandomSource): string {
   const places = random.next() < 0.8 ? 1 : random.integer(2, 5);
   const done: string[] = [];
   for (let i = 0; i < places; i += 1) {
-    const paths = disk.paths();
+    // No repair helps a node whose format mark is unreadable.
+    const paths = disk.paths().filter((path) => !path.endsWith(FORMAT_FILE));
     const path = paths[random.integer(0, paths.length)] ?? '';
     const bytes = Buffer.from(disk.peek(path));
     const at = random.integer(0, Math.max(1, bytes.length));

@@ -12,6 +12,7 @@ import {
 import { describeConnectError } from '../../../store/net/connect-problem.ts';
 import { ConnectionGate, type GateVerdict } from '../../../store/net/connection-gate.ts';
 import type { HandshakeRequest } from '../../../store/net/handshake-authenticator.ts';
+import { PROTOCOL_HEADERS } from '../../../store/net/peers/protocol.ts';
 import {
   parseRelayPath,
   RELAY_FAILURE_HEADER,
@@ -215,7 +216,10 @@ export class SimPorts {
         return this.#relay(port, member, socket, direct, answer);
       }
 
-      answer({ ok: true, headers: verdict.identity.role === 'peer' ? {} : gate.clientHeaders });
+      answer({
+        ok: true,
+        headers: verdict.identity.role === 'peer' ? PROTOCOL_HEADERS : gate.clientHeaders,
+      });
       socket.readyState = socket.OPEN;
       accepted.add(socket);
       socket.on('close', () => accepted.delete(socket));

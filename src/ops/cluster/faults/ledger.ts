@@ -12,7 +12,6 @@ import {
   type ActiveFaultRules,
   CLIENT_PLAN_FILE,
   type ClientFault,
-  isSelective,
   LOST_REPLIES_FOLDER,
   NO_ACTIVE_FAULT_RULES,
 } from '../../../store/fault/plan.ts';
@@ -99,18 +98,7 @@ async function readLedgerFile(path: string): Promise<FaultLedger> {
   };
 }
 
-/**
- * Release 0.4.0 takes a ledger with unknown fields as empty. A selective rule is therefore stored
- * as one that has no effect, which that release can list and heal. The fault's command has all that
- * is needed to build the rule again.
- */
-function toStoredRule(rule: ClientFault): ClientFault {
-  const { id, client, nodes, until } = rule;
-  return isSelective(rule)
-    ? { id, client, nodes, until, effect: 'lose-reply', share: 0, count: null }
-    : rule;
-}
-
+/** A stored rule may be a stand-in without effect. The fault's command has all that it needs. */
 function withSelectiveRules(fault: LedgerEntry): LedgerEntry {
   const [stored] = fault.clients ?? [];
   if (stored?.effect !== 'lose-reply' || stored.share > 0) return fault;
@@ -146,21 +134,15 @@ export async function writeLedger(
   const durable = ledger.rotten.length > 0;
   const { clients, ...plan } = combineActiveFaultRules(ledger);
   const clientPlan = join(dir, CLIENT_PLAN_FILE);
-  const faults = ledger.faults.map((fault) => ({
-    ...fault,
-    clients: fault.clients?.map(toStoredRule),
-  }));
 
   await Promise.all([
     replacePrivateFile(clusterFilePaths.plan(dir), `${JSON.stringify(plan)}\n`, { durable: false }),
     clients === undefined
       ? rm(clientPlan, { force: true })
       : replacePrivateFile(clientPlan, `${JSON.stringify(clients)}\n`, { durable: false }),
-    replacePrivateFile(
-      clusterFilePaths.faults(dir),
-      `${JSON.stringify({ ...ledger, faults }, null, 2)}\n`,
-      { durable },
-    ),
+    replacePrivateFile(clusterFilePaths.faults(dir), `${JSON.stringify(ledger, null, 2)}\n`, {
+      durable,
+    }),
   ]);
 }
 
@@ -232,7 +214,6 @@ function claimsOf({ id }: ClientFault, claims: readonly string[]): readonly stri
   return claims.filter((name) => name.startsWith(`${id}.`)).map((_, at) => `${id}.${at + 1}`);
 }
 
-/** A node of release 0.4.0 leaves its files empty. */
 async function readClaims(dir: string, names: readonly string[]): Promise<readonly string[]> {
   const writes: string[] = [];
   for (const name of names) {

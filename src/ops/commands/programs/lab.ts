@@ -151,10 +151,7 @@ export const LAB_PROGRAMS = [
         (text, label) => text.split(',').map((code) => parseIntegerInRange(code, label, 1, 255)),
       ),
       restart: flag.switch('the program may be killed and started again, so also try crashes'),
-      faults: flag.text(
-        "kinds to try, such as lose-request,pause; 0.5.0 means only that release's lost replies (default: all)",
-        'kinds',
-      ),
+      faults: flag.text('kinds to try, such as lose-request,pause (default: all)', 'kinds'),
       prefix: flag.key('try only the requests for keys with this prefix'),
       replay: flag.text('run once, with the faults that a failure has printed', 'faults'),
       only: flag.integer('run once, and lose the reply to this write', 1, MAX_WRITE_NUMBER - 1),

@@ -26,6 +26,7 @@ import {
   SELF,
 } from './failed-connections.ts';
 import { foreignEngineOf } from './foreign-engine.ts';
+import { findRefusedReleases } from './releases.ts';
 import {
   formatLogCommands,
   isLocal,
@@ -60,6 +61,7 @@ export function findCredentialProblems(
       ...findUnknownTokens(cluster, left, audit),
     ],
     findOtherClusters,
+    findRefusedReleases,
     findRefusals,
   ];
 

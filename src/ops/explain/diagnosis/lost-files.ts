@@ -78,10 +78,7 @@ const describeMove = (ids: readonly NodeId[]): Finding => ({
   ],
 });
 
-/**
- * `recover` chooses between the logs and the memory. On other machines, nodes before release 0.6.0
- * cannot offer their memory.
- */
+/** `recover` chooses between the logs and the memory. */
 function recoverWithMemory(cluster: ClusterStatus, ids: readonly string[]): readonly RemedyStep[] {
   if (isLocal(cluster) || canRecoverLive(cluster)) return recoverFromLostDisks(cluster);
   return [

@@ -16,6 +16,7 @@ import { byHand, type Finding, runCommand } from '../finding.ts';
 import { explainsElection } from '../recent-faults.ts';
 import { formatFailures } from './margin.ts';
 import { describeScheduling } from './member-report.ts';
+import { findUnevenVersions } from './releases.ts';
 import { isLocal, onMachines, RELOAD_NOTE, renewCertificates } from './remedies.ts';
 import { agreedTime, isReporting, type ReportingNode } from './reports.ts';
 
@@ -262,27 +263,6 @@ function findEvenVoters(
   ];
 
   return [{ ...WARNING, kind: 'even-voters', nodes: [], text, remedy }];
-}
-
-function findUnevenVersions(
-  _: DiagnosisContext,
-  nodes: readonly ReportingNode[],
-): readonly Finding[] {
-  const versions = new Map(
-    nodes.map(({ id, status }) => [id, status.version ?? 'of an earlier release']),
-  );
-  if (new Set(versions.values()).size < 2) return [];
-
-  const text = `The nodes run different versions: ${[...versions].map(([id, version]) => `${id} ${version}`).join(', ')}.`;
-  return [
-    {
-      ...WARNING,
-      kind: 'versions',
-      nodes: [],
-      text,
-      remedy: [byHand('update the older nodes one at a time')],
-    },
-  ];
 }
 
 function findFailedReloads(

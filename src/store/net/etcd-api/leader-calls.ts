@@ -16,8 +16,8 @@ import type {
 } from '../../etcd-proto/generated/messages.ts';
 import type { Init } from '../../etcd-proto/schema.ts';
 import { grpcMethod, type RequestOf, type ResponseOf } from '../../etcd-proto/services.ts';
-import { allOperations, type KvCommand, type KvCommandReply } from '../../kv/commands.ts';
-import { smallestKeyAfter, sortKeys } from '../../kv/key-order.ts';
+import type { KvCommand, KvCommandReply } from '../../kv/commands.ts';
+import { sortKeys } from '../../kv/key-order.ts';
 import type { WriteOrigin } from '../../replica/options.ts';
 import type { RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
 import type { NodeKvService } from '../api/service.ts';
@@ -191,21 +191,7 @@ async function propose(
 ): Promise<KvCommandReply> {
   const { reply } = await service.propose(command, deadlineMs, origin);
   if (reply.type !== 'refused') return reply;
-  const unbounded = reply.reason === 'too-many-changes' ? asUnbounded(command) : null;
-  if (unbounded === null) throw refusalError(reply.reason);
-  return propose(service, unbounded, deadlineMs, origin);
-}
-
-/**
- * Older releases cannot read this form, so a delete takes it only after it was refused for its
- * size. Null for other commands.
- */
-function asUnbounded(command: KvCommand): KvCommand | null {
-  if (!('compares' in command) || 'isUnbounded' in command) return null;
-  const deletesRange = allOperations(command).some(
-    (step) => step.type === 'delete' && step.end !== smallestKeyAfter(step.start),
-  );
-  return deletesRange ? { ...command, type: 'etcd-transaction', isUnbounded: true } : null;
+  throw refusalError(reply.reason);
 }
 
 /**

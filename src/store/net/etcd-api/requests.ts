@@ -111,7 +111,10 @@ function checkedBounds({
   return boundsOf(key, range_end);
 }
 
-/** The command of a request that writes. What an earlier release can read keeps its form. */
+const deletesRange = (step: EtcdOperation): boolean =>
+  step.type === 'delete' && step.end !== smallestKeyAfter(step.start);
+
+/** The command of a request that writes. As in etcd, it may delete any number of keys. */
 export function commandOf(request: TxnRequest): KvCommand {
   const { compares, success, failure } = transactionOf(request);
   const [only] = success;
@@ -125,7 +128,7 @@ export function commandOf(request: TxnRequest): KvCommand {
       }
       return { type: 'transaction', compares: [], success: [only], failure: [], request: null };
     }
-    if (only?.type === 'delete') {
+    if (only?.type === 'delete' && !deletesRange(only)) {
       return { type: 'transaction', compares: [], success: [only], failure: [], request: null };
     }
   }
@@ -139,7 +142,7 @@ export function commandOf(request: TxnRequest): KvCommand {
     );
   }
 
-  return command;
+  return allOperations(command).some(deletesRange) ? { ...command, isUnbounded: true } : command;
 }
 
 export function transactionOf(request: TxnRequest): EtcdTransaction {

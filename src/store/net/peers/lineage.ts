@@ -27,7 +27,7 @@ export interface CommittedLog {
 
 export const lastIndexOf = (lineage: Lineage): number => lineage.at(-1)?.[2] ?? 0;
 
-/** Whether no log can contain both. Releases before 0.6.0 send no lineage. */
+/** Whether no log can contain both. */
 export function areInConflict(own: Lineage, other: Lineage = []): boolean {
   return own.some(([term, first, last, name]) =>
     other.some(([otherTerm, otherFirst, otherLast, otherName]) => {

@@ -16,8 +16,8 @@ export function encodeMemberListHttpHeader({ since, voters }: VoterList): string
 }
 
 /**
- * Decodes the handshake header with a peer's voter list. Returns null if it is missing, as from
- * release 0.1.0, or invalid.
+ * Decodes the handshake header with a peer's voter list. Returns null if it is missing or
+ * invalid.
  */
 export function decodeMemberListHttpHeader(header: unknown): VoterList | null {
   const [, since, names] = TEXT.exec(typeof header === 'string' ? header : '') ?? [];

@@ -41,7 +41,12 @@ export class RecentErrors {
         ([name, value]) => `${name}: ${typeof value === 'string' ? value : JSON.stringify(value)}`,
       );
       const text = fields.length === 0 ? message : `${message} (${fields.join(', ')})`;
-      return { agoMs: Math.round(performance.now() - at), text: text.slice(0, MAX_LENGTH) };
+      const { peer } = detail;
+      return {
+        agoMs: Math.round(performance.now() - at),
+        text: text.slice(0, MAX_LENGTH),
+        ...(typeof peer === 'string' && { peer }),
+      };
     });
   }
 }

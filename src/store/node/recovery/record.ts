@@ -10,7 +10,7 @@ import type { Inferred } from '../../../base/field-schemas.ts';
 import { lazyValue } from '../../../base/once.ts';
 import { writeFileAtomically } from '../../storage/directory.ts';
 import type { Disk } from '../../storage/disk.ts';
-import { encodeFormatMark, FORMAT_FILE, RECOVERY_FORMAT } from '../../storage/format-mark.ts';
+import { encodeFormatMark, FORMAT_FILE, STORED_FORMAT } from '../../storage/format-mark.ts';
 import {
   clusterIdOf,
   clusterIdSchema,
@@ -60,7 +60,7 @@ export function readRecoveryRecord(files: FileReader, { config, dataDir }: Place
 }
 
 /**
- * Marks the format first, because an older release would ignore the record and rejoin the old
+ * Marks the format first, because a release that does not know the record would rejoin the old
  * cluster.
  */
 export async function writeRecoveryRecord(
@@ -69,12 +69,7 @@ export async function writeRecoveryRecord(
   record: RecoveryRecord,
 ): Promise<void> {
   await promisify(disk.makeDir).call(disk, dataDir);
-  await promisify(writeFileAtomically)(
-    disk,
-    dataDir,
-    FORMAT_FILE,
-    encodeFormatMark(RECOVERY_FORMAT),
-  );
+  await promisify(writeFileAtomically)(disk, dataDir, FORMAT_FILE, encodeFormatMark(STORED_FORMAT));
 
   await promisify(writeFileAtomically)(
     disk,

@@ -2,10 +2,12 @@
  * Reports what happens in the replica: to the log, to the metrics, and as failures in the node's
  * status.
  */
+
 import type { NodeId } from '../../../base/brand.ts';
 import type { RaftEvent } from '../../raft/messages.ts';
 import { describeStateDivergence, type StateDivergence } from '../../replica/state-comparison.ts';
 import type { MemberStatus } from '../../replica/status.ts';
+import { isDiskFullError } from '../../storage/disk-full-retry.ts';
 import { StorageError } from '../../storage/storage-error.ts';
 import { writeDivergenceFile } from '../data/divergence-file.ts';
 import type { NodeStorageHandles } from '../data/open-disk.ts';
@@ -51,8 +53,7 @@ export class ReplicaReporter {
       return;
     }
 
-    const causes =
-      'the leader has none, which is normal after a restore, or a member runs an older release or has not started yet';
+    const causes = 'the leader has none, which is normal after a restore';
     this.#options.log(
       'warn',
       `the snapshot came without history, so earlier revisions count as compacted here: ${causes}`,
@@ -70,10 +71,12 @@ export class ReplicaReporter {
     );
   }
 
-  onSnapshotFailed({ message }: Error): void {
+  onSnapshotFailed(error: Error): void {
+    const { message } = error;
     this.snapshotFailure = {
       error: message.slice(0, MAX_ERROR_LENGTH),
       count: (this.snapshotFailure?.count ?? 0) + 1,
+      isDiskFull: isDiskFullError(error),
     };
     this.#options.metrics.loaded?.countSnapshotFailure();
     this.#options.log('warn', 'a snapshot failed and will be retried', { error: message });

@@ -16,9 +16,9 @@ export interface PeerView {
 
 export interface PeerClaim {
   readonly peer: NodeId;
-  /** Null from release 0.1.0. */
+  /** Null if its handshake has no valid list. */
   readonly list: VoterList | null;
-  /** Whether it says where to send replies, as releases from 0.3.0 on do. */
+  /** Whether it says where to send replies. */
   readonly hasAddress: boolean;
 }
 

@@ -309,7 +309,6 @@ export class RaftFollower extends RaftRoleHandler {
       electionMs,
       hardState,
       heartbeatMs,
-      hellos,
       id: from,
       isVoter,
       leaseMs,
@@ -317,7 +316,7 @@ export class RaftFollower extends RaftRoleHandler {
       outbox,
       term,
     } = this.#state;
-    if (leaseMs === 0 || !isVoter || hellos.lastAnswerFrom(to) === null) return;
+    if (leaseMs === 0 || !isVoter) return;
 
     const last = this.#lastLeasePromise;
     if (last.term === term && (readRound <= last.round || now - last.at < heartbeatMs / 2)) return;

@@ -108,8 +108,7 @@ function findRefusalReason(
     return 'repairing';
   }
 
-  // A node whose state differs from the majority's also needs a leader's data. Older releases know
-  // no other reason for this.
+  // A node whose state differs from the majority's also needs a leader's data.
   if (state.hasDiverged) return 'repairing';
   if (!state.log.isCovered(request.last)) return 'log-behind';
   if (state.storageStalled) return 'storage-stalled';

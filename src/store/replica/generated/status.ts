@@ -7,7 +7,7 @@ import type { MembershipConfiguration } from '../../raft/stored-state.ts';
 export interface MemberStatus {
   readonly id: NodeId;
   readonly cluster: string;
-  /** Release of the node's program. Absent for release 0.1.0. */
+  /** Release of the node's program. */
   readonly version?: string | undefined;
   readonly role: "follower" | "pre-candidate" | "candidate" | "leader" | "learner";
   readonly term: Term;
@@ -79,7 +79,7 @@ export interface MemberStatus {
   readonly loopDelay: {
     readonly p99Ms: number;
     readonly maxMs: number;
-    /** The longest delay of the last two seconds. Absent up to release 0.9.0. */
+    /** The longest delay of the last two seconds. */
     readonly recentMaxMs?: number | undefined;
   };
   readonly sync: {
@@ -87,7 +87,7 @@ export interface MemberStatus {
     readonly p99Ms: number;
     readonly maxMs: number;
     readonly count: number;
-    /** The longest sync that ended in the last two seconds; null if none did. Absent up to release 0.9.0. */
+    /** The longest sync that ended in the last two seconds; null if none did. */
     readonly recentMaxMs?: number | null | undefined;
   };
   readonly memoryBytes: number;
@@ -152,6 +152,8 @@ export interface MemberStatus {
   readonly snapshotFailure?: {
     readonly error: string;
     readonly count: number;
+    /** Whether the disk had no room for it. */
+    readonly isDiskFull?: boolean | undefined;
   } | undefined;
   /** Only if the log has grown by four times the usual amount, and no snapshot has been begun. */
   readonly isSnapshotOverdue?: boolean | undefined;
@@ -258,7 +260,7 @@ export interface PeerConnectionStatus {
   readonly isOutOfFiles?: boolean | undefined;
   /** Why the peer refuses the connection. */
   readonly refusal?: string | undefined;
-  /** Such as `other-cluster` or `certificate`. Absent if either node runs release 0.6.0 or older. */
+  /** Such as `other-cluster`, `certificate` or `old-release`. */
   readonly refusalKind?: string | undefined;
   /** Time since the peer was last heard. Idle peers ping each second. */
   readonly silentMs?: number | undefined;
@@ -266,6 +268,8 @@ export interface PeerConnectionStatus {
   readonly failure?: string | undefined;
   /** `halted`: the process that answers has halted. `refused`: it has rejected the handshake for another reason. */
   readonly failureKind?: "halted" | "refused" | "other" | undefined;
+  /** Such as `not-listening`, `no-such-host`, `silent`, `untrusted` or `other`. */
+  readonly failureCause?: string | undefined;
   /** A second or older copy of the peer that was refused in the last seconds, and where the member's disk is. */
   readonly refusedCopy?: RefusedCopy | undefined;
   /** Only while the peer reports that its disk is full. */
@@ -321,6 +325,8 @@ export interface StorageLimitWarning {
   /** Deletes are still accepted. */
   readonly refusesWrites: boolean;
   readonly kind?: "quota" | "memory" | undefined;
+  /** Only if the limit of the kind `memory` is that on the size of a file. */
+  readonly isFileSize?: boolean | undefined;
   /** Names the limit and how much of it is used, without a full stop. */
   readonly detail: string;
   /** An estimate of the memory of the history, if memory is short. */
@@ -449,4 +455,6 @@ export interface ResolvedName {
 export interface LoggedError {
   readonly agoMs: number;
   readonly text: string;
+  /** The peer that a line of the log is about. */
+  readonly peer?: string | undefined;
 }

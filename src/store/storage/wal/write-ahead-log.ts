@@ -16,7 +16,6 @@ import type { ErrorFirstCallback, LogAppendCallback, RaftLogStore } from '../../
 import type { Disk } from '../disk.ts';
 import type { DiskFullRetry } from '../disk-full-retry.ts';
 import type { DurableMark } from '../durable-mark.ts';
-import { type FormatMark, formatOfEntry } from '../format-mark.ts';
 import type { HardStateWriter } from '../hard-state.ts';
 import type { StorageReserve } from '../reserve.ts';
 import { runInSequence } from '../sequence.ts';
@@ -44,7 +43,6 @@ export interface WriteAheadLogOptions {
   readonly room: DiskFullRetry;
   /** Space that is freed if the hard state does not fit on a full disk. */
   readonly reserve: StorageReserve;
-  readonly formatMark: FormatMark;
   /** Number of the last group of log entries on the disk. */
   readonly lastBatch: number;
   readonly last: LogEntryId;
@@ -185,7 +183,7 @@ export class WriteAheadLog implements RaftLogStore {
       if (error !== null) this.fail(error);
       if (error !== null) return this.#complete(group);
       runInSequence(
-        [(next) => this.#reset(group, next), (next) => this.#markAndWriteEntries(group, next)],
+        [(next) => this.#reset(group, next), (next) => this.#writeEntries(group, next)],
         (failed) => {
           if (this.#options.room.shouldRetry(failed)) this.#refusesEntries = true;
           else if (failed !== null) this.fail(failed);
@@ -248,28 +246,10 @@ export class WriteAheadLog implements RaftLogStore {
     });
   }
 
-  /**
-   * An older release would skip newer kinds of entries. It refuses a directory with their format
-   * mark, which is stored first.
-   */
-  #markAndWriteEntries(group: readonly PendingAppend[], done: ErrorFirstCallback): void {
-    if (this.#refusesEntries) {
-      done(null);
-      return;
-    }
-    let format = 0;
-    for (const { batch } of group) {
-      for (const { data } of batch.entries) format = Math.max(format, formatOfEntry(data));
-    }
-    this.#options.formatMark.raise(format, (error) =>
-      error === null ? this.#writeEntries(group, done) : done(error),
-    );
-  }
-
   #writeEntries(group: readonly PendingAppend[], done: ErrorFirstCallback): void {
     const { segment } = this.#options;
     const batches = group.map((each) => each.batch).filter(({ entries }) => entries.length > 0);
-    if (batches.length === 0) {
+    if (this.#refusesEntries || batches.length === 0) {
       done(null);
       return;
     }

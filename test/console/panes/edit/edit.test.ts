@@ -59,16 +59,6 @@ describe('an edit', () => {
     expect(stored(session)?.value).toBe('originalX');
   });
 
-  it('compares values on a cluster that has no transactions yet', async () => {
-    const session = await onKey();
-    session.onCall = (method) => {
-      if (method === 'txn') throw new RpcError('UPGRADE_NEEDED');
-    };
-    await session.press('e');
-    session.store.put({ key: 'setting', value: 'newer' });
-    expect(await session.press('X', 'enter')).toContain('CONFLICT');
-  });
-
   it('asks first on a cluster whose changes are confirmed, and is refused in a read-only console', async () => {
     const asking = await onKey('original', { capabilities: new Set(['confirmed-changes']) });
     expect(await asking.press('e', 'X', 'enter')).toContain('Enter writes this value to demo');

@@ -58,7 +58,6 @@ describe('tokens', () => {
   });
 
   it.each([
-    ['METHOD_NOT_FOUND', 'releases before'],
     ['FORBIDDEN', 'that needs the admin token'],
     ['NO_QUORUM', 'no answer'],
   ] as const)('that a node does not report are said to be uncompared: %s', (kind, reason) => {
@@ -84,13 +83,6 @@ describe('limited tokens', () => {
     expect(examineWith({ ...current, fingerprint: 'dd' })).toMatchObject([
       { severity: 'error', nodes: ['n3'], text },
     ]);
-  });
-
-  it('may need an upgrade of a node that has none', () => {
-    expect(JSON.stringify(examineWith())).toContain('upgrade n3');
-    expect(
-      JSON.stringify(examineWith({ ...current, name: 'other', fingerprint: 'dd' })),
-    ).not.toContain('upgrade');
   });
 });
 

@@ -59,15 +59,6 @@ describe('a halted node', () => {
     ]);
   });
 
-  // The bug: the operator stopped the intact node first, and the two old disks began to serve.
-  it('is stopped before the node that refuses it, when most disks are old', () => {
-    const older = { cause: 'older-disk', peer: asNodeId('n1') } as const;
-    const [outage] = examine({ ...halt(halt(remote, 'n2', older), 'n3', older), leader: null });
-    expect(outage?.fix).toMatch(
-      /^on 127.0.0.1: stop n2 and n3 first.*stop the nodes that still run.*folder of n1/,
-    );
-  });
-
   it('waits for the node that refused it, or for trust, and is not recovered from', () => {
     const older = { cause: 'older-disk', peer: asNodeId('n1') } as const;
     const cluster = withNode(
@@ -79,17 +70,6 @@ describe('a halted node', () => {
     const [outage] = examine({ ...cluster, leader: null });
     expect(outage?.fix).toMatch(/start.*if the folder of n1 is the wrong one.*trust n2,n3/);
     expect(outage?.fix).not.toContain('recover');
-  });
-
-  it('is saved, and not restarted, when most nodes of an old release have lost their files', () => {
-    const [outage] = examine({
-      ...halt(halt(remote, 'n2', removed, 9), 'n3', removed),
-      leader: null,
-    });
-    expect(outage?.fix).toMatch(
-      /^raftkv-tui backup n2.backup --from n2 .*backup n3.backup .*restore the newest/,
-    );
-    expect(outage?.fix).not.toContain('aside');
   });
 });
 
@@ -302,23 +282,6 @@ it('does not blame a slow disk for nodes that are down', () => {
   });
 
   expect(outage).toMatchObject({ kind: 'quorum', fix: expect.not.stringContaining('faster') });
-});
-
-it('does not advise recovering from an empty disk', () => {
-  const down = { state: 'down' } as const;
-  const empty = withNode(
-    remote,
-    'n2',
-    {},
-    { repairing: true, lastIndex: asLogIndex(0), leader: null },
-  );
-
-  const [outage] = examine({
-    ...withNode(withNode(empty, 'n1', down, null), 'n3', down, null),
-    leader: null,
-  });
-
-  expect(outage?.fix).toContain('no running node has data');
 });
 
 describe('a node with an empty disk that waits', () => {

@@ -108,12 +108,6 @@ it('still advises the copies after an interrupted recovery', () => {
   );
 });
 
-it('has nodes that cannot leave their cluster backed up', () => {
-  expect(adviceOf(withHaltedMajority(MACHINES, { version: '0.5.0' }))).toMatch(
-    /^backup n2\.backup.*backup n3\.backup.*restore/,
-  );
-});
-
 it('advises no refill before the other nodes can have elected a leader', () => {
   const cluster = withStatuses(LOCAL, { n1: { ...alone, halted }, n2: alone });
   expect(adviceOf(withNode(cluster, 'n3', { state: 'down' }, null))).toBe(

@@ -37,7 +37,7 @@ it.each<readonly [ClusterStatus['deployment'], RegExp]>([
 });
 
 it.each<readonly [ClusterStatus['deployment'], RegExp]>([
-  [{ platform: 'systemd' }, /install\.sh.*by themselves.*0\.4\.0 or older needs SIGHUP/],
+  [{ platform: 'systemd' }, /install\.sh.*by themselves/],
   [KUBERNETES, /; run kubectl apply -k prod.*by themselves/],
   [undefined, /replace ca\.crt.*by themselves/],
 ])('delivers new certificates on %j', (deployment, remedy) => {

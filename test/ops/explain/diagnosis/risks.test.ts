@@ -124,9 +124,9 @@ it('mentions a single fatal error', () => {
   ]);
 });
 
-it('advises a backup instead of a refill if most disks are damaged', () => {
+it('advises a recovery instead of a refill if most disks are damaged', () => {
   const fixes = examine(withNode(withN3(damaged), 'n2', {}, damaged)).map(({ fix }) => fix);
-  expect(fixes).toEqual([expect.stringContaining('backup'), expect.stringContaining('backup')]);
+  expect(fixes).toEqual([expect.stringContaining('recover'), expect.stringContaining('recover')]);
 });
 
 describe('a node that does not answer', () => {

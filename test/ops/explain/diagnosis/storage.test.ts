@@ -11,7 +11,6 @@ import { StorageError } from '../../../../src/store/storage/storage-error.ts';
 import { fakeClusterStatus, withNode } from '../../../support/fake-picture.ts';
 import { examine } from '../../../support/findings.ts';
 
-/** What release 0.5.0 reports when the leader sends it a snapshot with a binary key. */
 const TOO_NEW =
   '/data/snap/incoming.tmp at byte 64: a chunk does not fit: unknown record kind 10. Nothing was changed, and no other node has the lost entries. Restore a backup, or run `raftkv-tui node --config FILE --accept-data-loss` once, where FILE is its node.json. The log then ends before the damage, and the later entries are moved to quarantine/.';
 const damage = (kind: 'corrupt' | 'suspect'): string =>
@@ -26,22 +25,6 @@ function failingWith(error: string): ClusterStatus {
     { snapshotFailure: { error, count: 9 }, restarts },
   );
 }
-
-it("leads a node whose release cannot read the leader's data to the way back", () => {
-  expect(examine(failingWith(TOO_NEW))).toMatchObject([
-    {
-      kind: 'snapshot',
-      text: expect.stringContaining('its release is too old'),
-      fix: expect.stringMatching(
-        /install the leader's release.*"Go back with a backup" in docs\/reference\/old-releases.md/,
-      ),
-    },
-  ]);
-
-  expect(examine(failingWith(damage('corrupt')))).toMatchObject([
-    { text: 'Snapshots of n3 fail: /data/snap/1 at byte 0: it is damaged.' },
-  ]);
-});
 
 it.each([TOO_NEW, TOO_NEW.slice(0, 230), damage('corrupt'), damage('suspect')])(
   'relays the error of a running node without its advice to lose data (%#)',

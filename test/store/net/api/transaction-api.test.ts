@@ -1,9 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { afterEach, describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
-import { RpcError } from '../../../../src/base/errors.ts';
 import { LIMITS } from '../../../../src/base/limits.ts';
-import type { RpcHandler } from '../../../../src/store/net/rpc/rpc-handler.ts';
 import type { RpcSocket } from '../../../../src/store/net/rpc/rpc-socket.ts';
 import { FakeNode } from '../../../support/fake-node.ts';
 
@@ -185,37 +183,6 @@ describe('a transaction on the wire', () => {
 
     await expect(client.request('kv.compact', { revision: 1 })).rejects.toMatchObject({
       kind: 'COMPACTED',
-    });
-  });
-});
-
-describe('a leader of release c33900a', () => {
-  it('is named by the follower that it cannot help', async () => {
-    const refuse: RpcHandler = () => {
-      throw new RpcError('INVALID_PARAMS', { detail: 'params: Unrecognized key: "lease"' });
-    };
-
-    const leader = await FakeNode.start({ id: 'n1', handlers: new Map([['kv.put', refuse]]) });
-    const follower = await FakeNode.start({ id: 'n2' });
-    nodes.push(leader, follower);
-    follower.service.known = { id: asNodeId('n1'), url: leader.url };
-    const client = await follower.client();
-    const message =
-      'n1 runs an older release, which does not understand transactions and leases: update it first.';
-    for (const [method, params] of [
-      ['kv.txn', {}],
-      ['kv.put', { key: 'a', value: '1', lease: 7 }],
-      ['lease.grant', { ttlMs: 1_000 }],
-      ['lease.keepAlive', { leases: [7] }],
-    ] as const) {
-      await expect(client.request(method, params)).rejects.toMatchObject({
-        kind: 'UPGRADE_NEEDED',
-        message,
-      });
-    }
-
-    await expect(client.request('kv.put', { key: 'a', value: '1' })).rejects.toMatchObject({
-      kind: 'INVALID_PARAMS',
     });
   });
 });

@@ -78,7 +78,6 @@ class Connection {
   readonly notices: Notice[] = [];
   bufferedBytes = 0;
   takes = true;
-  hasAnnouncedFeatures = true;
   sharesNotices = false;
   #onClose: (() => void)[] = [];
 
@@ -360,50 +359,16 @@ describe('a watch', () => {
     expect(connection.notices.map(({ events }) => events.length)).toEqual([4, 1]);
   });
 
-  it('ends where a client of release c33900a would lose a change of a revision with several', () => {
+  it('sends every change of a transaction to a plain client', () => {
     vi.useFakeTimers();
     const world = new World();
-    world.put('a');
-    world.apply(transaction(['a', 'z']));
     world.apply(transaction(['a', 'b']));
-    world.put('q');
-    world.apply(transaction(['x', 'y']));
     const watches = new WatchRegistry(world, realClock);
     const connection = new Connection();
-    connection.hasAnnouncedFeatures = false;
-    watches.open(connection, { watch: 1, prefix: 'a', fromRevision: 1 });
-    watches.open(connection, { watch: 2, end: 'c', fromRevision: 1 });
-    watches.open(connection, { prefix: '', fromRevision: 1 });
+    watches.open(connection, { watch: 1, prefix: '', fromRevision: 1 });
     vi.advanceTimersByTime(1);
-    expect(connection.events(1).map(({ revision }) => revision)).toEqual([1, 2, 3]);
-    expect(connection.events(2).map(({ revision }) => revision)).toEqual([1, 2]);
-    expect(connection.notices.findLast(({ watch }) => watch === 2)).toMatchObject({
-      revision: 2,
-      ended: { kind: 'COMPACTED', compactedBelow: 3 },
-    });
-
-    // Another program's client takes them all.
-    expect(connection.events(3)).toHaveLength(8);
-    expect(watches.count).toBe(2);
-
-    // So the client learns that no node can help, and its program too.
-    expect(() => watches.open(connection, { watch: 2, end: 'c', fromRevision: 3 })).toThrow(
-      'read the keys again',
-    );
-
-    expect(watches.open(connection, { watch: 2, end: 'c', fromRevision: 4 })).toEqual({
-      watch: 2,
-      revision: 5,
-    });
-
-    // The client goes on from there even if nothing before it was for this watch.
-    watches.open(connection, { watch: 8, start: 'x', end: 'z', fromRevision: 1 });
-    connection.notices.length = 0;
-    vi.advanceTimersByTime(1);
-    expect(connection.notices.findLast(({ watch }) => watch === 8)).toMatchObject({
-      revision: 4,
-      ended: { compactedBelow: 5 },
-    });
+    expect(connection.events(1).map(({ revision }) => revision)).toEqual([1, 1]);
+    expect(watches.count).toBe(1);
   });
 
   it('ends before anything is told by a node whose data are found to be wrong, and none begins there', () => {

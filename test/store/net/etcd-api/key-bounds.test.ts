@@ -1,7 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { isInRange } from '../../../../src/store/kv/range.ts';
-import { roundRange } from '../../../../src/store/kv/text-bounds.ts';
 import { boundsOf } from '../../../../src/store/net/etcd-api/key-bounds.ts';
 
 const CHARACTERS = [
@@ -33,14 +32,14 @@ const part = fc.constantFrom(
 const bound = (minLength: number) =>
   fc.array(part, { minLength, maxLength: 3 }).map((parts) => Buffer.concat(parts));
 
-it('selects the same text keys when its bounds are rounded to text', async () => {
+it('selects the keys whose bytes are within the bounds', async () => {
   await fc.assert(
     fc.property(
       fc.array(key, { minLength: 20, maxLength: 20 }),
       bound(1),
       bound(0),
       (keys, start, end) => {
-        const bounds = roundRange(boundsOf(start, end));
+        const bounds = boundsOf(start, end);
         const isWithin = (it: Buffer): boolean =>
           end.length === 0
             ? it.equals(start)
@@ -48,7 +47,6 @@ it('selects the same text keys when its bounds are rounded to text', async () =>
         expect(keys.filter((it) => isInRange(it, bounds))).toEqual(
           keys.filter((it) => isWithin(Buffer.from(it))),
         );
-        expect(`${bounds.start} ${bounds.end}`.isWellFormed()).toBe(true);
       },
     ),
     { numRuns: 2_000 },

@@ -53,21 +53,6 @@ export function claimOf(facts: Facts = {}): DiskClaim {
   } as DiskFacts);
 }
 
-/** What release 0.4.0 sends instead. */
-export function asRelease040({
-  disk,
-  beganEmpty,
-  runs,
-  process,
-  url,
-  state,
-  last,
-  committed,
-  halt,
-}: DiskClaim): DiskClaim {
-  return { disk, beganEmpty, runs, process, url, state, last, committed, halt };
-}
-
 export const applicantOf = (claim: DiskClaim, ip = '127.0.0.1'): Applicant => ({
   claim,
   url: claim.url,

@@ -3,7 +3,7 @@ import { asNodeId } from '../../../../src/base/brand.ts';
 import { type Guarantor, maySetAside } from '../../../../src/store/net/peers/disk-judge.ts';
 import type { DiskClaim, DiskReport } from '../../../../src/store/net/peers/disk-messages.ts';
 import { PeerDisks } from '../../../../src/store/net/peers/peer-disks.ts';
-import { asRelease040, claimOf, type Facts } from './claims.ts';
+import { claimOf, type Facts } from './claims.ts';
 
 const N2 = asNodeId('n2');
 const N3 = asNodeId('n3');
@@ -87,10 +87,6 @@ describe('the leader of three nodes', () => {
   it('allows no refill of a disk that was refused only because another process was running', () => {
     expect(allows(imageOf(N3, NOW, { halt: 'second-copy' }))).toBe(false);
     expect(allows(imageOf(N3, NOW, { halt: 'older-disk' }))).toBe(true);
-  });
-
-  it('allows the refill of a second copy of release 0.4.0, whose halt never ends', () => {
-    expect(allows(asRelease040(imageOf(N3, NOW, { halt: 'second-copy' })))).toBe(true);
   });
 
   it('tells a rehearsal from its own log although the last entries have the same index, term and time', () => {

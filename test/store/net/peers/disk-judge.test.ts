@@ -13,7 +13,7 @@ import {
   weighRefusal,
 } from '../../../../src/store/net/peers/disk-judge.ts';
 import { MAX_RUNS } from '../../../../src/store/net/peers/disk-messages.ts';
-import { applicantOf, asRelease040, claimOf, type Facts, HERE, run, THERE } from './claims.ts';
+import { applicantOf, claimOf, type Facts, HERE, run, THERE } from './claims.ts';
 
 /** Disk A in its second run, which has acknowledged entry 20 in term 3. It has replaced disk Z. */
 const KNOWN: KnownDisk = {
@@ -93,10 +93,6 @@ it.each<[string, Facts, string]>([
   ],
 ])('judges %s', (_, claim, verdict) => {
   expect(judgeDisk(KNOWN, applicantOf(claimOf(claim)), HERE)).toBe(verdict);
-});
-
-it('admits an unknown disk of release 0.4.0 by its term, since that release does not name its last entry', () => {
-  expect(judgeDisk(KNOWN, applicantOf(asRelease040(claimOf(HALF_FILLED))), HERE)).toBe('current');
 });
 
 it.each<[string, Facts, boolean]>([
@@ -218,12 +214,11 @@ class Member {
 }
 
 it.each([
-  ['a voter', true, false],
-  ['a learner', false, false],
-  ['a voter of release 0.4.0, which can go back to a release without claims', true, true],
+  ['a voter', true],
+  ['a learner', false],
 ])(
   'never refuses a disk that only went forward, whichever of its steps the judge has seen: %s',
-  async (_, isVoter, isOld) => {
+  async (_, isVoter) => {
     const does = fc.constantFrom(
       'write',
       'commit',
@@ -234,17 +229,14 @@ it.each([
       'wipe',
     );
 
-    const step = fc.record({ does, isSeen: fc.boolean(), isDowngraded: fc.boolean() });
+    const step = fc.record({ does, isSeen: fc.boolean() });
     await fc.assert(
       fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
         const member = new Member(isVoter);
         let known: KnownDisk | undefined;
-        for (const { does, isSeen, isDowngraded } of steps) {
-          if (isOld && isDowngraded && does === 'restart' && member.claim.state !== 'empty') {
-            known = adoptDisk(known, { claim: null, url: HERE, ip: '' }, member.claim.last);
-          }
+        for (const { does, isSeen } of steps) {
           member[does]();
-          const claim = isOld ? asRelease040(member.claim) : member.claim;
+          const { claim } = member;
           expect(judgeDisk(known, applicantOf(claim), HERE)).toBe('current');
           if (isSeen && claim.state !== 'empty') {
             known = adoptDisk(known, applicantOf(claim), claim.last);

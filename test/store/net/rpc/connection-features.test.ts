@@ -24,26 +24,6 @@ describe('the size of a frame', () => {
       'a control character counts as 6; a node accepts at most 9699328',
     );
   });
-
-  it('is that of the first release if the node announces none, or an invalid one', () => {
-    for (const headers of [{}, { 'x-raftkv-frame-bytes': '-1' }]) {
-      const socket = connectionWith(headers);
-      expect(findFrameSizeProblem(socket, LIMITS.assumedFrameBytes)).toBe(null);
-      expect(findFrameSizeProblem(socket, LIMITS.assumedFrameBytes + 1)).toContain(
-        'runs an older release',
-      );
-    }
-  });
-});
-
-describe('a program of release c33900a', () => {
-  it('is one that announces no features', () => {
-    expect(
-      [SERVER_FEATURE_HEADERS, CLIENT_FEATURE_HEADERS, {}].map(
-        (headers) => connectionFeatures(connectionWith(headers)).isAnnounced,
-      ),
-    ).toEqual([true, true, false]);
-  });
 });
 
 it('shares progress only with a client that asks for it', () => {

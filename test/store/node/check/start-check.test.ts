@@ -26,8 +26,6 @@ import {
 import { createMachineFolders } from '../../../../src/ops/cluster/files/machine-folders.ts';
 import { findFreePorts } from '../../../../src/ops/cluster/files/ports.ts';
 import { connectRpcSocket, REAL_DIAL_HOST } from '../../../../src/store/net/connect.ts';
-import { ConnectionGate } from '../../../../src/store/net/connection-gate.ts';
-import { RpcSocket } from '../../../../src/store/net/rpc/rpc-socket.ts';
 import { reportFailedStart } from '../../../../src/store/node/check/failed-start.ts';
 import { checkNextStart } from '../../../../src/store/node/check/start-check.ts';
 import {
@@ -181,16 +179,6 @@ it('tells a peer why a start has failed, also if the configuration is the reason
       },
     ],
   });
-});
-
-it('sends no report to a peer that has not announced that it takes one', async () => {
-  onTestFinished(() => void vi.restoreAllMocks());
-  const handshake = vi.spyOn(ConnectionGate.prototype, 'clientHeaders', 'get').mockReturnValue({});
-  await start('n2');
-  const request = vi.spyOn(RpcSocket.prototype, 'request');
-  await reportFailedStart(at('n1/node.json'), 'a typo', []);
-  expect(handshake).toHaveBeenCalled();
-  expect(request).not.toHaveBeenCalled();
 });
 
 it.each([

@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
 import type { MembershipChange } from '../../../../src/store/raft/members/change.ts';
-import { SUPPORTED_RAFT_FEATURES } from '../../../../src/store/raft/members/features.ts';
 import { MembershipChanger } from '../../../../src/store/raft/roles/membership-changer.ts';
 import type { MembershipConfiguration } from '../../../../src/store/raft/stored-state.ts';
 import { ids, membersOf } from '../../../support/configurations.ts';
@@ -23,7 +22,6 @@ function leader(
     readRound: 1,
     state: 'replicate',
     lacks: false,
-    features: SUPPORTED_RAFT_FEATURES,
     ...peers[id],
   });
 
@@ -45,7 +43,6 @@ function leader(
   };
 
   const hellos = {
-    featuresOf: (id: string) => peer(id).features,
     lacksEntries: (id: string) => peer(id).lacks,
   };
 
@@ -167,27 +164,6 @@ describe('a leader that changes the members', () => {
     expect(ask(change('remove', 'c'), 1_001)).toBe('not-yet');
     b.readRound = 2;
     expect(ask(change('remove', 'c'))).toBe('ok');
-  });
-
-  it('waits for the features of a voter, and then changes nothing but to remove it', () => {
-    const { ask, state } = leader(membersOf('abc', '', 'x'), { c: { features: null } });
-    state.membership.since = 1;
-    expect([0, 500].map((ms) => ask(change('remove', 'x'), ms))).toEqual([
-      'not-yet',
-      'not-understood',
-    ]);
-    expect(ask({ type: 'update', id: asNodeId('c'), url: 'C' })).toBe('not-understood');
-    expect(ask(change('remove', 'c'))).toBe('ok');
-  });
-
-  it('trusts an absent voter that took part in an earlier change', () => {
-    const { ask, state } = leader(membersOf('abc', '', 'x'), { c: { features: null, heardAt: 0 } });
-    expect(ask(change('remove', 'x'), 500)).toBe('not-understood');
-    state.membership.since = 1;
-    expect([ask(change('remove', 'x')), ask(change('remove', 'z'))]).toEqual([
-      'ok',
-      'unknown-member',
-    ]);
   });
 
   it('hands over to the answering voter with the longest log, and completes its removal only if that fails', () => {

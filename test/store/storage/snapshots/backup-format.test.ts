@@ -46,7 +46,7 @@ describe('a backup', () => {
       [4, 1_000, ['member']],
       [9, 30_000, ['lock']],
     ]);
-    expect([description.leases, machine.usesTransactions]).toEqual([2, true]);
+    expect(description.leases).toBe(2);
   });
 
   it('is refused if a key was lost before the checksums were computed', () => {
@@ -54,10 +54,5 @@ describe('a backup', () => {
       .spyOn(SnapshotChunkEncoder.prototype, 'key')
       .mockImplementationOnce(() => {});
     expect(() => restored(KEYS)).toThrow('its content does not match its footer');
-  });
-
-  it('of plain keys can be read by release c33900a', () => {
-    const { machine, description } = restored(KEYS.slice(3));
-    expect([description.leases, machine.usesTransactions]).toEqual([0, false]);
   });
 });

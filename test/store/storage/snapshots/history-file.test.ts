@@ -111,9 +111,9 @@ class Folder {
 
 const leader = new Folder();
 const taken = leader.take() ?? expect.unreachable();
-const [whole, alone] = [true, false].map((wantsHistory) =>
-  leader.opened.snapshots.offer(taken, wantsHistory),
-) as [SentSnapshot, SentSnapshot];
+const whole = leader.opened.snapshots.offer(taken);
+const { historyBytes = 0, ...withoutHistory } = whole;
+const alone: SentSnapshot = { ...withoutHistory, sizeBytes: whole.sizeBytes - historyBytes };
 const WAYS = [
   ['takes', (folder: Folder) => folder.take()],
   ['receives', (folder: Folder) => folder.receive(leader, whole)?.snapshot ?? null],
@@ -246,11 +246,11 @@ describe('a history file', () => {
 
   it('that was deleted is not offered again', () => {
     const folder = new Folder(leader.disk.copy());
-    expect(folder.opened.snapshots.offer(taken, true)).toEqual(whole);
+    expect(folder.opened.snapshots.offer(taken)).toEqual(whole);
     folder.disk.unlink(folder.historyPath, () => {});
     folder.disk.run();
     expect(folder.read(whole, alone.sizeBytes - 1, 2)).toBeNull();
-    expect(folder.opened.snapshots.offer(taken, true)).toEqual(alone);
+    expect(folder.opened.snapshots.offer(taken)).toEqual(alone);
   });
 
   it('is deleted with its snapshot', () => {

@@ -87,11 +87,7 @@ describe('a store that never used transactions, leases or binary values', () => 
 
   it('opens what release c33900a wrote, and may use them from then on', () => {
     const machine = open(SNAPSHOT);
-    expect([machine.hash(), machine.recomputedHash(), machine.usesTransactions]).toEqual([
-      STATE_HASH,
-      STATE_HASH,
-      false,
-    ]);
+    expect([machine.hash(), machine.recomputedHash()]).toEqual([STATE_HASH, STATE_HASH]);
 
     expect(snapshotOf(machine).equals(SNAPSHOT)).toBe(true);
     const success = [{ type: 'put' as const, key: 'new', value: '\udcff', lease: null }];
@@ -105,10 +101,6 @@ describe('a store that never used transactions, leases or binary values', () => 
 
     machine.apply(asLogIndex(13), transaction);
     const copy = open(snapshotOf(machine));
-    expect([copy.hash(), copy.usesTransactions, copy.get('new')?.value]).toEqual([
-      machine.hash(),
-      true,
-      '\udcff',
-    ]);
+    expect([copy.hash(), copy.get('new')?.value]).toEqual([machine.hash(), '\udcff']);
   });
 });

@@ -59,7 +59,6 @@ function storeOn(disk: CrashableMemoryDisk): SnapshotFileStore {
     disk,
     dir: DIR,
     clusterId: CLUSTER,
-    formatMark: { raise: (_format, done) => done(null) },
     names: filterSnapshotFileNames(namesIn(disk)),
     newest: null,
   });

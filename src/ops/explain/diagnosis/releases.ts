@@ -1,0 +1,60 @@
+/** Finds the nodes whose release is too old, or differs from that of the others. */
+
+import { LAST_RELEASE } from '../../../base/last-release.ts';
+import { joinWithConjunction } from '../../../base/text/wording.ts';
+import type { ClusterStatus } from '../../cluster/driver.ts';
+import { byHand, type Finding, type RemedyStep } from '../finding.ts';
+import type { FailedConnection } from './failed-connections.ts';
+import { foreignEngineOf } from './foreign-engine.ts';
+import type { ReportingNode } from './reports.ts';
+
+const isUnsupported = (version: string): boolean =>
+  version.localeCompare(LAST_RELEASE, 'en', { numeric: true }) < 0;
+
+const upgrade = (ids: readonly string[]): RemedyStep =>
+  byHand(`upgrade ${joinWithConjunction(ids)} to this release, which keeps the data`);
+
+export function findRefusedReleases(
+  { nodes }: ClusterStatus,
+  failed: readonly FailedConnection[],
+): readonly Finding[] {
+  // The old node may report the refusal too, so only the word of a supported node counts.
+  const isSupported = (id: string): boolean =>
+    nodes.some((node) => node.id === id && !isUnsupported(node.status?.version ?? ''));
+  const ids = new Set(
+    failed
+      .filter(({ from, refusalKind }) => refusalKind === 'old-release' && isSupported(from))
+      .map(({ to }) => to),
+  );
+
+  return [...ids].map((id) => ({
+    kind: 'versions',
+    severity: 'error',
+    nodes: [id],
+    text: `${id} runs a release before ${LAST_RELEASE}, so the upgraded nodes refuse it.`,
+    evidence: [],
+    remedy: [upgrade([id])],
+  }));
+}
+
+export function findUnevenVersions(
+  { status: cluster }: { readonly status: ClusterStatus },
+  nodes: readonly ReportingNode[],
+): readonly Finding[] {
+  const describe = (some: readonly ReportingNode[]): string =>
+    some.map(({ id, status }) => `${id} ${status.version ?? 'of an unknown release'}`).join(', ');
+  const warning = { kind: 'versions', severity: 'warn', evidence: [] } as const;
+
+  const old = nodes.filter(({ status: { version } }) => version && isUnsupported(version));
+  if (old.length > 0 && foreignEngineOf(cluster) === null) {
+    const ids = old.map(({ id }) => id);
+    const text = `Releases before ${LAST_RELEASE} are not supported beside this one: ${describe(old)}.`;
+    return [{ ...warning, nodes: ids, text, remedy: [upgrade(ids)] }];
+  }
+
+  if (new Set(nodes.map(({ status }) => status.version)).size < 2) return [];
+  const text = `The nodes run different versions: ${describe(nodes)}.`;
+  return [
+    { ...warning, nodes: [], text, remedy: [byHand('update the older nodes one at a time')] },
+  ];
+}
