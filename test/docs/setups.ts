@@ -61,18 +61,6 @@ export const SETUPS: Readonly<Record<string, readonly Setup[]>> = {
         "raftkv-tui can-stop n1 --wait 1m --cluster ./prod && { raftkv-tui transfer n3 --cluster ./prod; raftkv-tui status --cluster ./prod | grep 'n3 leads  version 0.13.0'; }",
       ],
     },
-    // Store batches, which the older release must read too.
-    {
-      before: 'for i in 1 2 3; do sh upgrade.sh n$i host$i',
-      lines: [
-        "raftkv-tui can-stop n1 --wait 1m --cluster ./prod && seq 200 | sed 's/.*/batch:&\\t1/' > keys.tsv && raftkv-tui import keys.tsv --cluster ./prod && raftkv-tui del --prefix batch: --yes --cluster ./prod && ssh host1 sudo test -e /var/lib/raftkv/data/format.json",
-      ],
-    },
-    // The later pages need the current release.
-    {
-      before: null,
-      lines: ['raftkv-tui can-stop n1 --wait 1m --cluster ./prod', switchAllTo('0.14.0')],
-    },
   ],
   'docs/operate/members.md': [
     // The folder comes from a computer that has Node in another place.
