@@ -59,6 +59,7 @@ export class SimDisk {
   readonly unfinished = new Set<PendingSimDiskOperation>();
   #stuck: PendingSimDiskOperation[] = [];
   #slowMs: MillisecondRange | null = null;
+  #preloaded: string | null = null;
   #hung = false;
   #full: DiskFullness | null = null;
   #isDetached = false;
@@ -128,6 +129,12 @@ export class SimDisk {
       this.failed ||
       [...this.unfinished].some(({ path }) => path.includes(name) || path === DATA_DIR)
     );
+  }
+
+  /** Puts a file on the disk that the node can read without any delay. */
+  preload(path: string, bytes: Buffer): void {
+    this.#memory.put(path, bytes);
+    this.#preloaded = path;
   }
 
   slow(span: MillisecondRange | null): void {
@@ -239,7 +246,8 @@ export class SimDisk {
   #schedule(step: PendingSimDiskOperation): void {
     const memory = this.#memory;
     this.unfinished.add(step);
-    this.#options.queue.after(this.#duration(step.operation), () => {
+    const durationMs = step.path === this.#preloaded ? 0 : this.#duration(step.operation);
+    this.#options.queue.after(durationMs, () => {
       if (memory === this.#memory) this.#options.enter(() => this.#due(memory, step));
     });
   }
