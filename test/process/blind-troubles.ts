@@ -565,7 +565,7 @@ const WORK: readonly (readonly [RegExp, Work])[] = [
     (site, ids) => ids.map((id) => [site.signal(id, 'SIGCONT'), site.unblock(id)]),
   ],
   [
-    /^replace .* needs SIGHUP/,
+    /^replace .*by themselves/,
     (site, ids, text) =>
       ids.map((id) => copyAndReload(site, id, text.match(/\w+\.(?:token|crt|key)/g) ?? [])),
   ],

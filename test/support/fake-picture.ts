@@ -2,6 +2,7 @@
  * Builders for pictures of a cluster: every field has a plausible value, tests name only what they
  * are about.
  */
+
 import {
   asLogIndex,
   asMillis,
@@ -12,6 +13,7 @@ import {
   type NodeId,
   type Term,
 } from '../../src/base/brand.ts';
+import { addEventFacts, addStatusFacts } from '../../src/ops/cluster/add-facts.ts';
 import type {
   ActiveFault,
   ClusterEvent,
@@ -166,7 +168,10 @@ export function withNode(
     return {
       ...node,
       ...changes,
-      status: status === null || node.status === null ? null : { ...node.status, ...status },
+      status:
+        status === null || node.status === null
+          ? null
+          : addStatusFacts({ ...node.status, ...status }),
     };
   });
   return { ...cluster, nodes };
@@ -198,7 +203,7 @@ export function fakeEvent(
   text: string,
   changes: Partial<ClusterEvent> = {},
 ): ClusterEvent {
-  return {
+  return addEventFacts({
     seq,
     time: FAKE_NOW + seq * 100,
     node: asNodeId('n1'),
@@ -207,7 +212,7 @@ export function fakeEvent(
     text,
     fault: null,
     ...changes,
-  };
+  });
 }
 
 /** Rows as `logRows` answers them: a no-op at the start of each term, puts after it. */

@@ -10,6 +10,7 @@ import { brotliDecompressSync } from 'node:zlib';
 import { lazyValue } from '../../src/base/once.ts';
 import type { Size } from '../../src/console/drawing/layout.ts';
 import type { LessonPage } from '../../src/lab/lesson/shown.ts';
+import { addEventFacts } from '../../src/ops/cluster/add-facts.ts';
 import type { ClusterEvent, ClusterStatus } from '../../src/ops/cluster/driver.ts';
 import type { SafetyChecks } from '../../src/ops/cluster/safety-checks.ts';
 import { EMPTY_MESSAGE_TRACE, type TraceRow } from '../../src/ops/cluster/trace/message-log.ts';
@@ -85,7 +86,8 @@ function serializeScene(name: string): string {
     if (field === 'seenAt') return value - last.time;
     return WALL_TIMES.has(field) ? Math.floor(value - last.time) + FAKE_NOW : value;
   };
-  return JSON.stringify({ ...scene, frames, status: last.status }, shift);
+  const loaded = frames.map((frame) => ({ ...frame, events: frame.events.map(addEventFacts) }));
+  return JSON.stringify({ ...scene, frames: loaded, status: last.status }, shift);
 }
 
 /** A cluster that stands still in the scene, and repeats its events to a new listener. */

@@ -10,6 +10,7 @@ import type {
   TimeStep,
 } from '../../src/console/state/recording-navigator.ts';
 import { VirtualEnvironment } from '../../src/lab/scenario/virtual-environment.ts';
+import { addEventFacts } from '../../src/ops/cluster/add-facts.ts';
 import type { ClusterEvent, ClusterStatus } from '../../src/ops/cluster/driver.ts';
 import { ClusterRecording } from '../../src/ops/cluster/recording/recording.ts';
 import { MessageLog } from '../../src/ops/cluster/trace/message-log.ts';
@@ -166,7 +167,7 @@ export class WatchedSimulation {
 
   #report(event: Omit<ClusterEvent, 'seq'>): void {
     const seq = this.truths.size + 1;
-    this.#newEvents.push({ ...event, seq });
+    this.#newEvents.push(addEventFacts({ ...event, seq }));
     this.truths.set(seq, this.env.driver.status());
   }
 

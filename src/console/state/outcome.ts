@@ -9,7 +9,6 @@ import { formatRoundedTime } from '../../base/text/measured-time.ts';
 import type { ActiveFault, ClusterEvent } from '../../ops/cluster/driver.ts';
 import { isRaftEventOfType } from '../../ops/explain/explanation-context.ts';
 import { formatFaultForecast } from '../../ops/explain/forecast.ts';
-import { actionTypeOf } from '../../ops/explain/node-texts.ts';
 import { formatOutageLength, listOutages, type Outage, type Phase } from './phases.ts';
 import { type CommitSample, FAULT_OBSERVATION_MS, type Prediction } from './predictions.ts';
 
@@ -184,7 +183,7 @@ function interferes(event: ClusterEvent, { fault }: Prediction): boolean {
   return (
     event.kind === 'command' &&
     event.fault === null &&
-    INTERFERING_ACTIONS.includes(actionTypeOf(event) ?? '')
+    INTERFERING_ACTIONS.includes(event.action ?? '')
   );
 }
 

@@ -8,6 +8,7 @@ import type { NodeId } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { clamp } from '../../base/numbers.ts';
 import { UsageError } from '../../base/usage-error.ts';
+import { addEventFacts } from '../../ops/cluster/add-facts.ts';
 import type { ClusterEvent } from '../../ops/cluster/driver.ts';
 import { MessageLog } from '../../ops/cluster/trace/message-log.ts';
 import { EventFormatter } from '../../ops/cluster/watch/event-formatter.ts';
@@ -196,15 +197,19 @@ export class DebugRun {
     const fault = result === null ? null : injectedFaultId(result);
 
     // The command comes before the events that it caused.
-    this.events.splice(at, 0, {
-      seq: ++this.#seq,
-      time,
-      kind: fault === null ? 'command' : 'fault',
-      severity: 'info',
-      text,
-      node: null,
-      fault,
-    });
+    this.events.splice(
+      at,
+      0,
+      addEventFacts({
+        seq: ++this.#seq,
+        time,
+        kind: fault === null ? 'command' : 'fault',
+        severity: 'info',
+        text,
+        node: null,
+        fault,
+      }),
+    );
   }
 
   #noteAnswers(): void {

@@ -8,7 +8,7 @@ import { asLogIndex, type LogIndex, logIndexAfter, type NodeId } from '../../bas
 import type { KvClient } from '../../client/kv-client.ts';
 import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import { parseNodeSet, parseSingleNodeId } from '../../ops/commands/node-set.ts';
-import { listLoggedCommands } from '../../ops/explain/node-texts.ts';
+import { listLoggedCommands } from '../../ops/explain/node-facts.ts';
 import type { FrameListener } from '../../store/net/frame-tap.ts';
 import type { LogRow } from '../../store/replica/status.ts';
 import type { ScenarioEnvironment } from './environment.ts';

@@ -2,6 +2,7 @@
  * Collects what only `doctor` reads: each node's own check, the credentials that it accepts, and
  * what the operator's folder expects.
  */
+
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { NodeId } from '../../base/brand.ts';
@@ -16,6 +17,7 @@ import { checkNextStart } from '../../store/node/check/start-check.ts';
 import { fingerprintAuthorities, fingerprintTokens } from '../../store/node/config/fingerprints.ts';
 import { readRuns } from '../../store/node/health/run-history.ts';
 import type { NodeCheck } from '../../store/replica/status.ts';
+import { addLogLineFacts } from './add-facts.ts';
 import type { BlockedPort, ClusterAudit, LogReadOptions } from './audit-report.ts';
 import { describeTcpReachability, parseUrlHostAndPort } from './connection-steps.ts';
 import type { ClusterStatus, ObservedNode, OwnNode } from './driver.ts';
@@ -65,7 +67,8 @@ export async function auditCluster(
       credentials.set(id, [...response.credentials, ...limited]);
       if (response.hostNames !== undefined) hostNames.set(id, response.hostNames);
       const check = await ask(admin, id, 'node.check', timeoutMs);
-      if (!(check instanceof RpcError)) checks.set(id, check);
+      if (check instanceof RpcError) return;
+      checks.set(id, { ...check, errors: check.errors.map(addLogLineFacts) });
     }),
   );
 

@@ -251,6 +251,9 @@ export type ClusterEventKind =
  * An event of the cluster, described as text. `text` may contain characters from peers and keys:
  * escape it before drawing.
  */
+export type ProcessStop = 'killed' | 'paused' | 'unreachable' | 'ended';
+export type ProcessReturn = 'started' | 'resumed' | 'connected';
+
 export interface ClusterEvent {
   readonly seq: number;
   /** When the event happened, in wall-clock milliseconds since 1970. */
@@ -264,11 +267,10 @@ export interface ClusterEvent {
    * events.
    */
   readonly fault: number | null;
-  /**
-   * The type of the `ClusterAction` that a fault or a command stands for. Older recordings have
-   * only the text.
-   */
+  /** The type of the `ClusterAction` that a fault or a command stands for. */
   readonly action?: string | undefined;
+  /** What has happened to the process or the fault that the event is about. */
+  readonly change?: ProcessStop | ProcessReturn | 'healed' | undefined;
   /**
    * The Raft event that `text` describes, if a node reported one. Longer explanations for the user
    * are derived from it.
@@ -277,7 +279,11 @@ export interface ClusterEvent {
 }
 
 /** An event as it is printed for programs, in the shape that releases have fixed. */
-export const toPublishedEvent = ({ action: _, ...event }: ClusterEvent): ClusterEvent => event;
+export const toPublishedEvent = ({
+  action: _action,
+  change: _change,
+  ...event
+}: ClusterEvent): ClusterEvent => event;
 
 export interface SavedCopy {
   readonly node: NodeId;

@@ -213,6 +213,7 @@ function presenceEvents(old: ObservedNode, now: ObservedNode): readonly Unnumber
     {
       ...base,
       severity: 'warn',
+      change: 'ended',
       text: `does not answer: ${now.silence ?? (now.state === 'paused' ? 'its process is paused' : 'its process is not running')}`,
     },
   ];

@@ -9,7 +9,7 @@ import type { NodeId } from '../../base/brand.ts';
 import { findLeaderLoss } from '../../base/text/election-reason.ts';
 import type { ClusterEvent } from '../cluster/driver.ts';
 import { isCandidacy, isRaftEventOfType, isVictory } from './explanation-context.ts';
-import { parseProcessReturn, parseProcessStop } from './node-texts.ts';
+import { processReturnOf, processStopOf } from './node-facts.ts';
 import { endsLeadership } from './why-election.ts';
 
 export interface TimedEvent {
@@ -171,7 +171,7 @@ function findLateReturn(
   const previous = changes.findLast(({ time }) => time < actedAt);
   const next = changes.find(({ time }) => time >= actedAt);
   if (previous === undefined || next === undefined) return null;
-  if (parseProcessStop(previous) === null || parseProcessReturn(next) === null) return null;
+  if (processStopOf(previous) === null || processReturnOf(next) === null) return null;
   // What happens closer to the stop may be the last work of the old process.
   const maxDelayMs = Math.min(CLOCK_TOLERANCE_MS, actedAt - previous.time);
   return next.time - actedAt <= maxDelayMs ? next : null;

@@ -4,8 +4,8 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import type { VoteRefusalReason } from '../../store/raft/messages.ts';
+import type { ProcessReturn, ProcessStop } from '../cluster/driver.ts';
 import type { Leadership } from './elections.ts';
-import type { ProcessReturn, ProcessStop } from './node-texts.ts';
 
 /** The votes or pre-votes that have reached a candidate. More may have been cast. */
 export interface Tally {

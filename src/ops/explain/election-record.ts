@@ -4,14 +4,14 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import { majority } from '../../base/majority.ts';
-import type { ClusterEvent } from '../cluster/driver.ts';
+import type { ClusterEvent, ProcessStop } from '../cluster/driver.ts';
 import type { Election } from './elections.ts';
 import {
   type ClusterEventOfRaftType,
   isCandidacy,
   isRaftEventOfType,
 } from './explanation-context.ts';
-import { type ProcessStop, parseProcessStop } from './node-texts.ts';
+import { processStopOf } from './node-facts.ts';
 
 /** A node asks for pre-votes or votes. */
 export type Request = ClusterEventOfRaftType<'election'>;
@@ -96,7 +96,7 @@ export class ElectionRecord {
     const newest = this.#processEvents.findLast(
       (event) => event.node === node && this.isBefore(event, end),
     );
-    return newest === undefined ? null : parseProcessStop(newest);
+    return newest === undefined ? null : processStopOf(newest);
   }
 
   /**
@@ -107,7 +107,7 @@ export class ElectionRecord {
     const known = this.#processEvents.filter((event) => this.isBefore(event, end));
     const newestByNode = new Map(known.map((event) => [event.node, event]));
     return [...newestByNode.values()].flatMap((event) => {
-      const stop = parseProcessStop(event);
+      const stop = processStopOf(event);
       const isAbsent = stop !== null && stop !== 'unreachable' && this.isBefore(event, start);
       return isAbsent && event.node !== null ? [event.node] : [];
     });

@@ -3,6 +3,7 @@ import type { NodeId } from '../../base/brand.ts';
 import { formatElectionReason, parseElectionReason } from '../../base/text/election-reason.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';
 import type { VoteRefusalReason } from '../../store/raft/messages.ts';
+import type { ProcessReturn, ProcessStop } from '../cluster/driver.ts';
 import {
   type Claim,
   type ClaimKind,
@@ -10,7 +11,6 @@ import {
   type PreVoteCause,
   type Tally,
 } from './election-claim.ts';
-import type { ProcessReturn, ProcessStop } from './node-texts.ts';
 
 export interface StepDescription {
   /** The nodes that the step is about. The first one acts. */

@@ -16,7 +16,7 @@ import {
 import { ElectionRecord, type Reply, type Request, type RoleChange } from './election-record.ts';
 import { describeClaim, type StepDescription } from './election-sentences.ts';
 import { type Election, findResult, listElections } from './elections.ts';
-import { parseHealedFault, parseProcessReturn, parseProcessStop } from './node-texts.ts';
+import { parseHealedFault, processReturnOf, processStopOf } from './node-facts.ts';
 
 interface Step {
   /** Null for the first commit, which no event reports. */
@@ -99,7 +99,7 @@ function findCause({ election: { loss, former } }: ElectionRecord): readonly Ste
   return [
     {
       event: loss,
-      claim: { kind: 'leader-stop', leader: node, how: parseProcessStop(loss) ?? 'ended' },
+      claim: { kind: 'leader-stop', leader: node, how: processStopOf(loss) ?? 'ended' },
     },
   ];
 }
@@ -117,10 +117,10 @@ function claimProcessChange(record: ElectionRecord, event: ClusterEvent): Claim 
   const { node } = event;
   if (node === null) return null;
 
-  const stop = parseProcessStop(event);
+  const stop = processStopOf(event);
   if (stop !== null) return { kind: 'stop', node, how: stop };
 
-  const how = parseProcessReturn(event);
+  const how = processReturnOf(event);
   if (how === null) return null;
 
   const hasStoppedMeanwhile = record.findStop(node, event) !== null;
@@ -173,7 +173,7 @@ function findStepDown(record: ElectionRecord): readonly Step[] {
   // A leader that has restarted, or that has campaigned since, is not the leader any longer.
   const earlier = record.listEventsOf(event.node, event);
   if (
-    earlier.some((each) => parseProcessReturn(each) === 'started' || each.raft?.type === 'election')
+    earlier.some((each) => processReturnOf(each) === 'started' || each.raft?.type === 'election')
   ) {
     return [];
   }

@@ -16,7 +16,7 @@ import {
   isRaftEventOfType,
   isVictory,
 } from './explanation-context.ts';
-import { parseHealedFault } from './node-texts.ts';
+import { parseHealedFault } from './node-facts.ts';
 import { listEventsWithoutLeader } from './why-election.ts';
 
 type Victory = ClusterEventOfRaftType<'role'>;

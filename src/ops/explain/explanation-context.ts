@@ -68,5 +68,5 @@ export interface LastFailure {
   readonly message: string;
 }
 
-export const isHealEvent = ({ action, kind, text }: ClusterEvent): boolean =>
-  kind === 'fault' ? text.startsWith('healed: ') : action === 'heal' || action === 'undo';
+export const isHealEvent = ({ action, change, kind }: ClusterEvent): boolean =>
+  kind === 'fault' ? change === 'healed' : action === 'heal' || action === 'undo';

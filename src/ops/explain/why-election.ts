@@ -14,7 +14,7 @@ import {
   formatEventTime,
   isRaftEventOfType,
 } from './explanation-context.ts';
-import { isClientFaultEvent } from './node-texts.ts';
+import { isClientFaultEvent } from './node-facts.ts';
 
 /** Why a node refused its vote, as the rest of a sentence that begins with `it` or `each`. */
 export const VOTE_REFUSAL_EXPLANATIONS: Readonly<Record<VoteRefusalReason, string>> = {

@@ -4,7 +4,7 @@ import { formatRoundedTime } from '../../base/text/measured-time.ts';
 import type { ClusterEvent } from '../cluster/driver.ts';
 import { type ExplanationContext, isRaftEventOfType } from './explanation-context.ts';
 import { findLeaderNode } from './log-cells.ts';
-import { isClientFaultEvent } from './node-texts.ts';
+import { isClientFaultEvent } from './node-facts.ts';
 import { explainElectionWin, VOTE_REFUSAL_EXPLANATIONS } from './why-election.ts';
 import { explainBlockedLink, explainUnheardLeader } from './why-silent.ts';
 

@@ -12,7 +12,7 @@ const n2 = asNodeId('n2');
 const n3 = asNodeId('n3');
 
 function status(role: MemberStatus['role'], inTerm: number): MemberStatus {
-  return { role, term: asTerm(inTerm) } as unknown as MemberStatus;
+  return { role, term: asTerm(inTerm), links: [] } as unknown as MemberStatus;
 }
 
 function keeperOf(): ClusterStatusStore {

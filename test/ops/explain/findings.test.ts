@@ -88,7 +88,7 @@ describe('the doctor', () => {
       'certificate',
       withNode(fakeClusterStatus(5), 'n2', {}, { certificateEndsAt: FAKE_NOW + 9.5 * day }),
       /of n2 expires in 9 days/,
-      /SIGHUP/,
+      /by themselves/,
     ],
     [
       'clock',

@@ -17,6 +17,7 @@ import type { ClusterFaultKind } from '../../../store/fault/cluster-faults.ts';
 import { addressAnswerSchema } from '../../../store/wire/link-schema.ts';
 import { memberStatusSchema, raftEventSchema } from '../../../store/wire/status-schema.ts';
 import { traceRecordsSchema } from '../../../store/wire/trace-methods.ts';
+import { addEventFacts, addStatusFacts } from '../add-facts.ts';
 import type { ClusterEvent, ClusterStatus, ObservedNode } from '../driver.ts';
 import { parseStoredFault } from '../faults/active-fault.ts';
 import { recordedChecksSchema } from './checks-recorder.ts';
@@ -66,10 +67,23 @@ const event = lazyValue(() =>
       text: words,
       fault: nonNegativeIntSchema.nullable(),
       action: shortTextSchema.optional(),
+      change: z
+        .enum([
+          'killed',
+          'paused',
+          'unreachable',
+          'ended',
+          'started',
+          'resumed',
+          'connected',
+          'healed',
+        ])
+        .optional(),
       raft: raftEventSchema().optional(),
     })
     .transform(
-      ({ raft, ...event }): ClusterEvent => (raft === undefined ? event : { ...event, raft }),
+      ({ raft, ...event }): ClusterEvent =>
+        addEventFacts(raft === undefined ? event : { ...event, raft }),
     ),
 );
 
@@ -212,11 +226,15 @@ function applyChange(old: ObservedNode | null, change: RecordedNodeChange): Obse
     gone = [],
   } = change;
 
+  // `awaitedPeers` may have been read from `waitsFor`, and must not outlast it.
+  const isNewWait = gone.includes('waitsFor') || status?.['waitsFor'] !== undefined;
+  const outdated = isNewWait ? [...gone, 'awaitedPeers'] : gone;
   const unchanged = Object.fromEntries(
-    Object.entries(old?.status ?? {}).filter(([name]) => !gone.includes(name)),
+    Object.entries(old?.status ?? {}).filter(([name]) => !outdated.includes(name)),
   );
 
-  const parsed = status == null ? null : memberStatusSchema().parse({ ...unchanged, ...status });
+  const parsed =
+    status == null ? null : addStatusFacts(memberStatusSchema().parse({ ...unchanged, ...status }));
   return {
     id,
     url: url ?? old?.url ?? '',

@@ -14,7 +14,7 @@ import type {
 } from '../driver.ts';
 import { createBriefFault } from '../faults/ended-faults.ts';
 
-export type ChangeEvent = Pick<ClusterEvent, 'severity' | 'text' | 'time' | 'action'>;
+export type ChangeEvent = Pick<ClusterEvent, 'severity' | 'text' | 'time' | 'action' | 'change'>;
 
 export interface ChangeContext {
   /** With the faults that were read together with the change. */
@@ -41,6 +41,7 @@ export function describeRunChange(
           text: `started (pid ${pid})`,
           time: dateRun(old, context),
           action: 'restart',
+          change: 'started',
         },
       ]
     : [];
@@ -51,6 +52,7 @@ export function describeRunChange(
       text: `paused (pid ${pid})`,
       time: isNew ? context.wall : datePause(old, context),
       action: 'pause',
+      change: 'paused',
     });
   }
 
@@ -65,6 +67,7 @@ export function describeRunChange(
     text: `resumed (pid ${pid})`,
     time,
     action: 'resume',
+    change: 'resumed',
   } as const;
   if (healed !== undefined) return { events: [resumed] };
 

@@ -4,6 +4,7 @@ import type { NodeId } from '../../../base/brand.ts';
 import { findLeaderLoss } from '../../../base/text/election-reason.ts';
 import { describeMemberChange } from '../../../base/text/member-text.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
+import { isClientFaultAction } from '../../../store/fault/client-faults.ts';
 import { AddressProbes } from '../../../store/net/address-probes.ts';
 import { classifyConnectFailure, isSilentFailure } from '../../../store/net/connect-problem.ts';
 import {
@@ -328,7 +329,9 @@ export class ClusterWatch {
       if (now.some(({ id }) => id === fault.id)) continue;
       const word = now.some((each) => replaces(each, fault)) ? 'replaced' : 'healed';
       this.#emit(null, 'fault', 'info', `${word}: ${fault.label}`, {
+        ...(isClientFaultAction({ type: fault.kind }) && { action: fault.kind }),
         fault: fault.id,
+        ...(word === 'healed' && { change: word }),
         time: dateHeal(fault, ended, Date.now()),
       });
     }
@@ -373,6 +376,7 @@ export class ClusterWatch {
     if (killed !== undefined || dir === null) {
       return this.#emit(id, 'process', 'warn', `killed (pid ${pid})`, {
         time: killed?.since ?? time,
+        change: 'killed',
       });
     }
 
@@ -385,11 +389,12 @@ export class ClusterWatch {
     const startedAt = (status?.wallTime ?? Date.now()) - (status?.uptimeMs ?? 0);
     const isOrderly =
       statuses.node(id)?.isStopped === true || (await hasNodeStoppedInOrder(dir, id, startedAt));
-    if (isOrderly) return this.#emit(id, 'process', 'warn', `stopped (pid ${pid})`, { time });
+    const details = { time, change: 'ended' } as const;
+    if (isOrderly) return this.#emit(id, 'process', 'warn', `stopped (pid ${pid})`, details);
 
     const last = await findNodeExitError(dir, id);
     const cause = last === undefined ? '' : `; its log says: ${last.slice(0, 200)}`;
-    this.#emit(id, 'process', 'error', `ended (pid ${pid})${cause}`, { time });
+    this.#emit(id, 'process', 'error', `ended (pid ${pid})${cause}`, details);
   }
 
   #onConnection(id: NodeId, connected: boolean): void {
@@ -417,9 +422,10 @@ export class ClusterWatch {
         'process',
         'info',
         via === undefined ? 'connected' : `connected through ${via}`,
+        { change: 'connected' },
       );
     } else {
-      this.#emit(id, 'process', 'warn', 'not reachable');
+      this.#emit(id, 'process', 'warn', 'not reachable', { change: 'unreachable' });
     }
   }
 
@@ -517,7 +523,7 @@ export class ClusterWatch {
     kind: ClusterEvent['kind'],
     severity: ClusterEvent['severity'],
     text: string,
-    details: Partial<Pick<ClusterEvent, 'fault' | 'time' | 'action' | 'raft'>> = {},
+    details: Partial<Pick<ClusterEvent, 'fault' | 'time' | 'action' | 'change' | 'raft'>> = {},
   ): void {
     this.#seq += 1;
     const event: ClusterEvent = {

@@ -4,6 +4,7 @@
  */
 import { asTerm, type NodeId, type Term } from '../../../base/brand.ts';
 import type { NamedRules } from '../../../store/net/access/key-rights.ts';
+import { addStatusFacts } from '../add-facts.ts';
 import type {
   ActiveFault,
   ClusterStatus,
@@ -75,7 +76,12 @@ export class ClusterStatusStore {
   updateNode(id: NodeId, change: Partial<ObservedNode>): void {
     const old = this.node(id);
     if (old === null || isSame(old, change)) return;
-    const nodes = this.#status.nodes.map((node) => (node === old ? { ...node, ...change } : node));
+    const updated = {
+      ...old,
+      ...change,
+      ...(change.status && { status: addStatusFacts(change.status) }),
+    };
+    const nodes = this.#status.nodes.map((node) => (node === old ? updated : node));
     const leader = leaderOf(nodes);
     this.#status = { ...this.#status, nodes, leader, term: termOf(nodes, leader) };
     this.#announce();

@@ -9,7 +9,7 @@ import { joinWithConjunction as list } from '../../../base/text/wording.ts';
 import { type AddressAnswer, isPeerHeard } from '../../../store/replica/status.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { byHand, type Finding } from '../finding.ts';
-import { reachesOtherMember } from '../node-texts.ts';
+import { reachesOtherMember } from '../node-facts.ts';
 import {
   addressOf,
   CERTIFICATE_FILES,

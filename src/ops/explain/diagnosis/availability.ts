@@ -16,7 +16,7 @@ import {
   maxVotersReachableByLeader,
 } from '../connectivity.ts';
 import { byHand, type Finding, type FindingKind, type RemedyStep, runCommand } from '../finding.ts';
-import { listAwaited } from '../node-texts.ts';
+import { listAwaited } from '../node-facts.ts';
 import { findHungMajority } from './hung-disks.ts';
 import { isLocal, mountMissingVolumes, recoverFromLostDisks, startNodes } from './remedies.ts';
 import {

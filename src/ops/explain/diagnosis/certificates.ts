@@ -6,7 +6,7 @@
 import { joinWithConjunction as list } from '../../../base/text/wording.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { byHand, type Finding } from '../finding.ts';
-import { hasRefusal } from '../node-texts.ts';
+import { hasRefusal } from '../node-facts.ts';
 import { describeAnswers, listAnswers } from './answers.ts';
 import {
   blameEnds,

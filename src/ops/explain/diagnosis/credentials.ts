@@ -7,7 +7,7 @@ import { joinWithConjunction as list } from '../../../base/text/wording.ts';
 import type { ClusterAudit } from '../../cluster/audit-report.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
-import { hasRefusal } from '../node-texts.ts';
+import { hasRefusal } from '../node-facts.ts';
 import {
   findInvalidDates,
   findMisnamedCertificates,

@@ -9,7 +9,7 @@ import {
 } from '../../../store/net/connect-problem.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { isDetached } from '../connectivity.ts';
-import { isHandshakeRefused, type Refusal } from '../node-texts.ts';
+import { isHandshakeRefused, type Refusal } from '../node-facts.ts';
 import { describeAnswers, isDisplaced, listAnswers, listMisled } from './answers.ts';
 import { blameNodes } from './blame.ts';
 import { isInOldCluster, isReporting } from './reports.ts';

@@ -15,7 +15,7 @@ import {
 import { withoutLossAdvice } from '../../../store/storage/storage-error.ts';
 import type { ClusterAudit } from '../../cluster/audit-report.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
-import { reachesHaltedPeer } from '../node-texts.ts';
+import { reachesHaltedPeer } from '../node-facts.ts';
 import { describeName } from './names.ts';
 import { addressOf } from './remedies.ts';
 import { isReporting } from './reports.ts';
@@ -127,13 +127,12 @@ export function listRecentErrors(
 ): readonly string[] {
   return cluster.nodes.flatMap(({ id }) => {
     // The links to the members work, so what was logged about them is over.
-    const isCurrent = (text: string): boolean =>
-      !cluster.nodes.some((peer) => /peer: ([^,)]+)/.exec(text)?.[1] === peer.id);
+    const isCurrent = (peer?: string): boolean => !cluster.nodes.some((node) => node.id === peer);
     // The last line is often only the consequence of an earlier one.
     const recent =
       audit?.checks
         ?.get(id)
-        ?.errors.filter(({ agoMs, text }) => agoMs < RECENT_MS && isCurrent(text)) ?? [];
+        ?.errors.filter(({ agoMs, peer }) => agoMs < RECENT_MS && isCurrent(peer)) ?? [];
     return recent.map(
       ({ agoMs, text }) => `${id} logged ${formatAge(agoMs)} ago: ${withoutLossAdvice(text)}`,
     );

@@ -3,11 +3,7 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
-import {
-  classifyConnectFailure,
-  isSilentFailure,
-  withoutTlsHint,
-} from '../../../store/net/connect-problem.ts';
+import { isSilentFailure, withoutTlsHint } from '../../../store/net/connect-problem.ts';
 import { isPeerHeard, isPeerSilent } from '../../../store/replica/status.ts';
 import { offersDataLoss } from '../../../store/storage/storage-error.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
@@ -15,7 +11,7 @@ import { ETCD_DATA_LOST } from '../../cluster/launch/etcd-data-lost.ts';
 import { isServing, listVoters } from '../connectivity.ts';
 import { byHand, type Cut, type Finding, type RemedyStep, runCommand } from '../finding.ts';
 import { countLaggingEntries, findLeaderNode } from '../log-cells.ts';
-import { reachesHaltedPeer } from '../node-texts.ts';
+import { reachesHaltedPeer } from '../node-facts.ts';
 import {
   findFailedOperation,
   hasJustSeenHeal,
@@ -378,10 +374,9 @@ function checkLinks(
   }
 
   const failures = broken.flatMap(([from, to]) => {
-    const failure = cluster.nodes
-      .filter(({ id }) => id === from)
-      .map((node) => reportOn(node, to)?.failure)[0];
-    return failure === undefined || isSilentFailure(failure) ? [] : [{ from, to, failure }];
+    const link = cluster.nodes.filter(({ id }) => id === from).map((node) => reportOn(node, to))[0];
+    const { failure, failureCause: cause } = link ?? {};
+    return failure === undefined || cause === 'silent' ? [] : [{ from, to, failure, cause }];
   });
 
   const dialer = findFailingDialer(cluster, failures);
@@ -416,13 +411,11 @@ function checkLinks(
  */
 function findFailingDialer(
   cluster: ClusterStatus,
-  failures: readonly { readonly from: NodeId; readonly failure: string }[],
+  failures: readonly { readonly from: NodeId; readonly cause: string | undefined }[],
 ): NodeId | null {
   const dialer = failures[0]?.from;
   // The step for an unknown host name already points to the dialer's machine.
-  const needsOtherStep = failures.every(
-    ({ failure }) => classifyConnectFailure(failure) === 'no-such-host',
-  );
+  const needsOtherStep = failures.every(({ cause }) => cause === 'no-such-host');
   if (dialer === undefined || needsOtherStep || failures.some(({ from }) => from !== dialer)) {
     return null;
   }

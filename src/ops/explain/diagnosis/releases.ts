@@ -2,6 +2,7 @@
 
 import { LAST_RELEASE } from '../../../base/last-release.ts';
 import { joinWithConjunction } from '../../../base/text/wording.ts';
+import type { ClusterAudit } from '../../cluster/audit-report.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { byHand, type Finding, type RemedyStep } from '../finding.ts';
 import type { FailedConnection } from './failed-connections.ts';
@@ -38,7 +39,10 @@ export function findRefusedReleases(
 }
 
 export function findUnevenVersions(
-  { status: cluster }: { readonly status: ClusterStatus },
+  {
+    audit,
+    status: cluster,
+  }: { readonly status: ClusterStatus; readonly audit?: ClusterAudit | undefined },
   nodes: readonly ReportingNode[],
 ): readonly Finding[] {
   const describe = (some: readonly ReportingNode[]): string =>
@@ -46,7 +50,8 @@ export function findUnevenVersions(
   const warning = { kind: 'versions', severity: 'warn', evidence: [] } as const;
 
   const old = nodes.filter(({ status: { version } }) => version && isUnsupported(version));
-  if (old.length > 0 && foreignEngineOf(cluster) === null) {
+  // Only `doctor` has an audit. A recording of an old release needs no upgrade.
+  if (audit !== undefined && old.length > 0 && foreignEngineOf(cluster) === null) {
     const ids = old.map(({ id }) => id);
     const text = `Releases before ${LAST_RELEASE} are not supported beside this one: ${describe(old)}.`;
     return [{ ...warning, nodes: ids, text, remedy: [upgrade(ids)] }];

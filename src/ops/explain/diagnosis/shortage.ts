@@ -4,7 +4,7 @@ import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { joinWithConjunction as list } from '../../../base/text/wording.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
-import { shortageKind } from '../node-texts.ts';
+import { shortageKind } from '../node-facts.ts';
 import { describePlannedRestart, onMachines } from './remedies.ts';
 import type { ReportingNode } from './reports.ts';
 

@@ -3,7 +3,7 @@ import { asNodeId } from '../../../../src/base/brand.ts';
 import type { DriverCapability } from '../../../../src/ops/cluster/driver.ts';
 import { parseStoredFault } from '../../../../src/ops/cluster/faults/active-fault.ts';
 import { predictActionConsequence } from '../../../../src/ops/explain/consequence.ts';
-import { isClientFaultEvent } from '../../../../src/ops/explain/node-texts.ts';
+import { isClientFaultEvent } from '../../../../src/ops/explain/node-facts.ts';
 import { runShellLine } from '../../../../src/ops/shell/run-line.ts';
 import { isClientFaultAction } from '../../../../src/store/fault/client-faults.ts';
 import {

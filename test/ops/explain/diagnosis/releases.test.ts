@@ -5,6 +5,8 @@ import { describeOldPeer } from '../../../../src/store/net/peers/protocol.ts';
 import { fakeClusterStatus, withNode } from '../../../support/fake-picture.ts';
 import { examine } from '../../../support/findings.ts';
 
+const AUDIT = { credentials: new Map(), errors: new Map() };
+
 const running = (...versions: string[]): ClusterStatus =>
   versions.reduce(
     (cluster, version, at) => withNode(cluster, `n${at + 1}`, {}, { version }),
@@ -12,13 +14,13 @@ const running = (...versions: string[]): ClusterStatus =>
   );
 
 it.each(['0.8.0', '0.13.0'])('names a node of %s as unsupported', (version) => {
-  expect(examine(running('0.15.0', '0.15.0', version))).toMatchObject([
+  expect(examine(running('0.15.0', '0.15.0', version), [], AUDIT)).toMatchObject([
     { kind: 'versions', nodes: ['n3'], fix: expect.stringContaining('upgrade n3') },
   ]);
 });
 
 it('only notes a node of the last release', () => {
-  expect(examine(running('0.15.0', '0.15.0', '0.14.0'))).toMatchObject([
+  expect(examine(running('0.15.0', '0.15.0', '0.14.0'), [], AUDIT)).toMatchObject([
     { kind: 'versions', nodes: [], text: expect.stringContaining('different versions') },
   ]);
 });

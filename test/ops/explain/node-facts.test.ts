@@ -1,16 +1,20 @@
 import { expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
 import { realClock } from '../../../src/base/clock.ts';
+import {
+  addEventFacts,
+  addLogLineFacts,
+  addStatusFacts,
+} from '../../../src/ops/cluster/add-facts.ts';
 import { toPublishedEvent } from '../../../src/ops/cluster/driver.ts';
 import {
-  actionTypeOf,
   hasRefusal,
   isHandshakeRefused,
   listAwaited,
   listLoggedCommands,
   reachesHaltedPeer,
   shortageKind,
-} from '../../../src/ops/explain/node-texts.ts';
+} from '../../../src/ops/explain/node-facts.ts';
 import { encodeBatch } from '../../../src/store/kv/batch-text.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type { KvCommand } from '../../../src/store/kv/commands.ts';
@@ -21,9 +25,10 @@ import {
   REFUSAL_KIND_HEADER,
 } from '../../../src/store/net/handshake-authenticator.ts';
 import { MEMBER_LIST_HTTP_HEADER } from '../../../src/store/net/peers/member-list-header.ts';
+import { PROTOCOL_HEADERS } from '../../../src/store/net/peers/protocol.ts';
 import { GrowthGuard } from '../../../src/store/replica/growth-guard.ts';
 import { formatRaftLogRow } from '../../../src/store/replica/log-row.ts';
-import type { LogRow } from '../../../src/store/replica/status.ts';
+import type { LogRow, PeerConnectionStatus } from '../../../src/store/replica/status.ts';
 import { raftLogRowSchema } from '../../../src/store/wire/status-schema.ts';
 import { fakeEvent, fakeIds, fakeStatus } from '../../support/fake-picture.ts';
 
@@ -35,6 +40,11 @@ const rowOf = (data: string): LogRow =>
     kind: 'command',
     data,
   });
+function loadLink(fields: Partial<PeerConnectionStatus>): PeerConnectionStatus {
+  const link = { peer: asNodeId('n2'), connected: false, rttMs: null, queuedBytes: 0, ...fields };
+  return addStatusFacts({ ...fakeStatus('n1'), links: [link] }).links[0] ?? expect.unreachable();
+}
+
 const encode = (command: object): string =>
   encodeKvCommand({ ...command, request: null } as KvCommand);
 const only = (step: object): object => ({
@@ -125,13 +135,15 @@ it.each([
 
 it('takes the field beside a sentence, and reads the sentence only without it', () => {
   const waitsFor = 'n3 has an empty disk and waits for n2, n4 to answer';
-  expect(listAwaited({ ...fakeStatus('n3'), waitsFor })).toEqual(['n2', 'n4']);
-  expect(listAwaited({ ...fakeStatus('n3'), waitsFor, awaitedPeers: fakeIds(1) })).toEqual(['n1']);
+  expect(listAwaited(addStatusFacts({ ...fakeStatus('n3'), waitsFor }))).toEqual(['n2', 'n4']);
+  expect(
+    listAwaited(addStatusFacts({ ...fakeStatus('n3'), waitsFor, awaitedPeers: fakeIds(1) })),
+  ).toEqual(['n1']);
   expect(
     shortageKind({ refusesWrites: true, detail: 'quota-1 uses 1 GiB of 1 GiB', kind: 'memory' }),
   ).toBe('memory');
-  expect(actionTypeOf(fakeEvent(1, 'elect n2'))).toBe('campaign');
-  expect(actionTypeOf(fakeEvent(1, 'kill clients', { action: 'kill' }))).toBe('kill');
+  expect(addEventFacts(fakeEvent(1, 'elect n2')).action).toBe('campaign');
+  expect(addEventFacts(fakeEvent(1, 'kill clients', { action: 'kill' })).action).toBe('kill');
 });
 
 it('leaves the type of the action out of the events that programs read', () => {
@@ -165,6 +177,7 @@ it.each([
     );
 
     const peer = {
+      ...PROTOCOL_HEADERS,
       [HEADERS.cluster]: 'own',
       [HEADERS.node]: 'n2',
       [HEADERS.target]: 'n1',
@@ -193,8 +206,8 @@ it.each([
       hasRefusal({ refusal: 'reworded', refusalKind: verdict.headers[REFUSAL_KIND_HEADER] }, kind),
     ).toBe(true);
 
-    expect(hasRefusal({ refusal: verdict.hint }, kind)).toBe(true);
-    expect(hasRefusal({ refusal: verdict.hint, refusalKind: 'other' }, kind)).toBe(false);
+    expect(hasRefusal(loadLink({ refusal: verdict.hint }), kind)).toBe(true);
+    expect(hasRefusal(loadLink({ refusal: verdict.hint, refusalKind: 'other' }), kind)).toBe(false);
   },
 );
 
@@ -204,9 +217,23 @@ it.each([
 ] as const)(
   'knows the failure %s by its kind, and by its sentence only without one',
   (failureKind, matches, failure) => {
-    const link = { peer: asNodeId('n2'), connected: false, rttMs: null, queuedBytes: 0, failure };
-    expect(matches({ ...link, failure: 'reworded', failureKind })).toBe(true);
-    expect(matches(link)).toBe(true);
-    expect(matches({ ...link, failureKind: 'other' })).toBe(false);
+    expect(matches(loadLink({ failure: 'reworded', failureKind }))).toBe(true);
+    expect(matches(loadLink({ failure }))).toBe(true);
+    expect(matches(loadLink({ failure, failureKind: 'other' }))).toBe(false);
   },
 );
+
+it('adds the facts that the last release states only in a sentence', () => {
+  const status = addStatusFacts({
+    ...fakeStatus('n1'),
+    shortage: { refusesWrites: true, kind: 'memory', detail: 'the size of a file (ulimit -f)' },
+    snapshotFailure: { error: 'ENOSPC: no space left on device', count: 1 },
+  });
+
+  expect(status).toMatchObject({
+    shortage: { isFileSize: true },
+    snapshotFailure: { isDiskFull: true },
+  });
+  expect(loadLink({ failure: 'no answer within 5 ms' }).failureCause).toBe('silent');
+  expect(addLogLineFacts({ agoMs: 0, text: 'refused (peer: n2, a: b)' }).peer).toBe('n2');
+});
