@@ -97,7 +97,7 @@ it.each([
   ['--prefix app/ --max-deletes=', 'A=9\n', 2, '--max-deletes'],
   ['--prefix app/ --flatten', '{"app":{"A":9}}', 2, 'already begins with the prefix'],
   ['--quiet', 'A=9\n', 2, 'needs a --prefix'],
-  ['--prefix=', 'A=9\n', 2, 'needs a --prefix'],
+  ['--prefix=', 'A=9\n', 2, '--prefix is empty'],
   ['--prefix app', 'A=9\n', 2, 'would delete "apple"'],
   ['--prefix app --full-keys', 'app/A\t9\n', 2, 'would delete "apple"'],
   ['--prefix appl', 'A=9\n', 2, 'would delete "apple"'],
