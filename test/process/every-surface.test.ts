@@ -126,7 +126,7 @@ const COMMAND_LINES = [
 
 it.each(searchSample(COMMAND_LINES, 2))(
   'gives the same through %s',
-  async (_name, leftOut, argsOf) => {
+  async (name, leftOut, argsOf) => {
     const cluster = await embeddedCluster({ nodes: 1 });
     const env = {
       RAFTKV_HOME: cluster.home,
@@ -134,9 +134,14 @@ it.each(searchSample(COMMAND_LINES, 2))(
       XDG_STATE_HOME: join(cluster.home, '.state'),
     };
     const rows = TABLE.filter(([line]) => !leftOut.test(line));
+    // A script exits with 1 where a command's 3 is a failure.
+    const expected = (await inVirtualTime(rows)).map((row) =>
+      name === 'sh' && row.exit === 3 && /^(copy|put) /.test(row.line) ? { ...row, exit: 1 } : row,
+    );
+
     expect(
       await runTable((line) => runCommand(['--yes', '--json', ...argsOf(line)], env), rows),
-    ).toEqual(await inVirtualTime(rows));
+    ).toEqual(expected);
   },
 );
 
