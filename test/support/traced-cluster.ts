@@ -16,7 +16,6 @@ import { parseShellLineToCommand, runShellLine } from '../../src/ops/shell/run-l
 import type { NotificationChannel } from '../../src/store/net/rpc/rpc-handler.ts';
 import { type TraceClock, TracePublisher } from '../../src/store/node/trace/trace-publisher.ts';
 import type { TraceRecord } from '../../src/store/replica/trace.ts';
-import { TraceSample } from '../../src/store/replica/trace-sample.ts';
 import type { RpcMethodParams } from '../../src/store/wire/methods.ts';
 
 type Listener = Parameters<ClusterClient['trace']>[2];
@@ -24,19 +23,12 @@ type Listener = Parameters<ClusterClient['trace']>[2];
 interface Options {
   readonly nodes?: number;
   readonly seed?: number;
-  /**
-   * The nodes trace like release 0.10.0: without an opening burst, and without saying whether a
-   * notification is complete.
-   */
-  readonly isOld?: boolean;
   readonly isForbidden?: boolean;
 }
 
 interface TracedNode {
   readonly publisher: TracePublisher;
   readonly channel: NotificationChannel;
-  readonly oldSample: TraceSample;
-  oldOmitted: number;
 }
 
 export class TracedCluster {
@@ -139,9 +131,7 @@ export class TracedCluster {
   #connect(id: NodeId, listener: Listener): TracedNode {
     const notify = (_: string, params: unknown): boolean => {
       const { records, omitted, isComplete } = params as RpcMethodParams<'trace.records'>;
-      if (this.#options.isOld) listener.onRecords(records, node.oldOmitted);
-      else listener.onRecords(records, omitted, isComplete);
-      node.oldOmitted = 0;
+      listener.onRecords(records, omitted, isComplete);
       return true;
     };
 
@@ -149,8 +139,6 @@ export class TracedCluster {
     const node: TracedNode = {
       publisher: new TracePublisher(id, this.clock),
       channel,
-      oldSample: new TraceSample(),
-      oldOmitted: 0,
     };
 
     this.#nodes.set(id, node);
@@ -168,14 +156,7 @@ export class TracedCluster {
     const node = this.#nodes.get(id);
     if (node === undefined) return;
 
-    const isSampledOut =
-      this.#options.isOld &&
-      !record.isElection &&
-      this.detailed.has(id) &&
-      !node.oldSample.take(peer, record.time);
-
-    if (isSampledOut) node.oldOmitted += Number(isSent);
-    else if (record.isElection || node.publisher.wants(peer, isSent)) node.publisher.add(record);
+    if (record.isElection || node.publisher.wants(peer, isSent)) node.publisher.add(record);
   }
 }
 

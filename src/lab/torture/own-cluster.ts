@@ -11,7 +11,6 @@ import type { KvClient } from '../../client/kv-client.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import { readAccessToken } from '../../ops/cluster/files/directory.ts';
 import { type StartClusterOptions, startCluster } from '../../ops/cluster/launch/lifecycle.ts';
-import { nodeProgramFile, programFile } from '../../ops/cluster/processes/program.ts';
 import { deliverNewToken } from '../../ops/manage/token.ts';
 import { openAnyLocalCluster } from '../../ops/terminal/open-local.ts';
 import { addLimitedToken } from './limited-token.ts';
@@ -64,9 +63,7 @@ export async function startTortureCluster(
   const token = await readAccessToken(dir, 'client');
   const connect = (): ClusterClient => new ClusterClient({ endpoints: file.nodes, token });
 
-  // Nodes up to release 0.6.0 refuse the cancellations of a limited token.
-  const isMixed = file.nodes.some(({ id }) => nodeProgramFile(id) !== programFile());
-  const limitedToken = isEtcd || isMixed ? token : await addLimitedToken(dir);
+  const limitedToken = isEtcd ? token : await addLimitedToken(dir);
   if (limitedToken !== token) await deliverNewToken({ dir, file }, limitedToken);
 
   // Each client of the torture test has its own connection, like a separate program, so that a

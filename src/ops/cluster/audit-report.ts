@@ -12,12 +12,9 @@ export interface ClusterAudit {
   readonly credentials: ReadonlyMap<NodeId, readonly CredentialFingerprint[]>;
   /** Why a running node did not list its credentials. */
   readonly errors: ReadonlyMap<NodeId, ErrorKind>;
-  /** The `hostNames` that each node runs with. Releases up to 0.4.0 do not report them. */
+  /** The `hostNames` that each node runs with. */
   readonly hostNames?: ReadonlyMap<NodeId, readonly string[]>;
-  /**
-   * The checks that running nodes report, since release 0.6.0. This program checks a silent node on
-   * this machine itself.
-   */
+  /** The checks that running nodes report. This program checks a silent local node itself. */
   readonly checks?: ReadonlyMap<NodeId, NodeCheck>;
   /** The members' host names, as this machine resolves them; absent for a local cluster. */
   readonly names?: readonly ResolvedName[] | undefined;

@@ -80,7 +80,6 @@ export const clientFaultSchema = lazyValue(() => {
   const direction = z.enum(['requests', 'replies']);
   const count = z.int().min(1).max(MAX_LOST_REPLIES).nullable();
 
-  // Release 0.4.0 rejects a plan with any of these fields.
   const seed = z.int().min(0).max(MAX_FAULT_SEED).optional();
   const selection = {
     prefix: z.string().max(MAX_FAULT_PREFIX_LENGTH).optional(),
@@ -92,8 +91,7 @@ export const clientFaultSchema = lazyValue(() => {
     nth: z.int().min(1).max(MAX_WRITE_NUMBER).optional(),
   };
 
-  // Release 0.5.0 rejects this field and the effect `hold`. Only `explore` sets them, on its own
-  // nodes, and never in a file.
+  // Only `explore` sets this field and the effect `hold`, on its own nodes and never in a file.
   const connection = nonNegativeIntSchema.optional();
   return z.discriminatedUnion('effect', [
     z.strictObject({ ...scope, effect: z.literal('cut'), direction, connection }),
@@ -164,9 +162,7 @@ export const activeFaultRulesSchema = lazyValue(() =>
       links: z.array(linkFaultSchema()).max(MAX_LINK_FAULT_RULES).default([]),
       disks: z.array(diskFaultSchema()).max(MAX_NODE_FAULT_RULES).default([]),
       clocks: z.array(clockFaultSchema()).max(MAX_NODE_FAULT_RULES).default([]),
-      /**
-       * Absent if there are none, since nodes before release 0.4.0 reject a plan with this field.
-       */
+      /** Absent if there are none. */
       clients: z.array(clientFaultSchema()).max(MAX_CLIENT_FAULT_RULES).optional(),
     })
     .describe(

@@ -4,8 +4,7 @@
  *
  *     b <length> <command><length> <command>...
  *
- * Each command is a put, a delete or a transaction as command-text.ts encodes it. Releases up to
- * 0.4.0 cannot read a batch.
+ * Each command is a put, a delete or a transaction as command-text.ts encodes it.
  */
 import { CommandFields } from './command-fields.ts';
 

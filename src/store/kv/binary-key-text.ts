@@ -5,8 +5,7 @@
  *     x <count> <gap>... <command>
  *
  * In the command, each of these bytes is the character with its number. A gap counts the units
- * since the byte before. The values thus keep their size. Releases up to 0.5.0 cannot read this
- * form.
+ * since the byte before. The values thus keep their size.
  */
 import { ESCAPE_BASE, isEscapedByteAt } from '../../base/byte-text.ts';
 import { CommandFields } from './command-fields.ts';

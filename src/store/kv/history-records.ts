@@ -13,8 +13,7 @@
  * values are not in the record: the written and the replaced value then follow, each as bytes u32
  * and those bytes.
  *
- * A `deleted` record stands between two starts, and has the shape of a change. Releases 0.4.0 and
- * 0.5.0 take it for a void change, and so can still read the file.
+ * A `deleted` record stands between two starts, and has the shape of a change.
  */
 import { asRevision, type Revision } from '../../base/brand.ts';
 import { bytesToText, isUtf8, textToBytes } from '../../base/byte-text.ts';

@@ -8,25 +8,23 @@
  *    reply     4, sequence u48, bytes u32, the reply as JSON: belongs to the session before it
  *
  * The state comes first, then the sessions from the least to the most recently used, then the keys
- * in ascending order. The records below occur only if the store has applied an extended command;
- * release 0.1.0 refuses them. The last two come after the keys.
+ * in ascending order. The records below occur only if the store has applied an extended command.
+ * The last two come after the keys.
  *
  *    other key      5, lease u48 or 0, then the fields of a key: for a lease, or a value that is not UTF-8
  *    transactions   6, compacted below u48
  *    lease          7, id u48, ttl in ms u48; in the order in which they were granted
  *
- * These occur only if it has applied a command of etcd's API; release 0.2.0 refuses them.
+ * These occur only if it has applied a command of etcd's API.
  *
  *    etcd    8; after the transactions record
  *    alias   9, id u48, alias i64; after its lease
  *
- * Releases up to 0.5.0 would sort keys that are not UTF-8 wrongly. They refuse this record, and a
- * backup with such keys.
+ * This occurs only if it has had keys that are not UTF-8.
  *
  *    binary keys   10; after the state, and not in backups
  *
  * A record with a counter above 48 bits has 128 added to its kind, and all its counters are u64.
- * Release 0.2.0 refuses it.
  */
 import { isAscii } from '../../base/ascii.ts';
 import {

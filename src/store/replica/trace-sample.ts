@@ -1,6 +1,5 @@
 import type { NodeId } from '../../base/brand.ts';
 
-/** Consoles rely on these two values to find the gaps in the traces of releases up to 0.10.0. */
 const WINDOW_MS = 200;
 const RECORDS_PER_WINDOW = 16;
 
@@ -23,10 +22,5 @@ export class TraceSample {
 
   hasTakenLast(peer: NodeId): boolean {
     return (this.#counts.get(peer) ?? 0) <= RECORDS_PER_WINDOW;
-  }
-
-  /** Whether some peer has used up its share of the newest window. */
-  get isFull(): boolean {
-    return [...this.#counts.values()].some((count) => count >= RECORDS_PER_WINDOW);
   }
 }

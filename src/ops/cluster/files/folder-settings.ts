@@ -51,10 +51,9 @@ export async function readFolderSettings(
 
   const members = statuses.filter(({ id }) => access.members.some((member) => member.id === id));
   const running = new Map(
-    members.map((status) => [
-      status.id,
-      status.settings ?? guessSettings(status, folders.get(status.id)),
-    ]),
+    members.flatMap(({ id, settings }) =>
+      settings === undefined ? [] : [[id, settings] as const],
+    ),
   );
 
   const record = await read(
@@ -85,18 +84,6 @@ export async function readFolderSettings(
     hostNames,
     notes: describeResolution(resolved, running, { cluster: isPath(dir) ? dir : `./${dir}` }),
   };
-}
-
-/**
- * A node before release 0.4.0 reports only its quota and the URL of its etcd port. For the rest,
- * its folder is used.
- */
-function guessSettings(
-  { etcdApi, quotaBytes }: MemberStatus,
-  folder: ClusterSettings = {},
-): ClusterSettings {
-  const port = Number(URL.parse(etcdApi?.url ?? '')?.port) || DEFAULT_ETCD_PORT;
-  return { ...folder, quotaBytes, etcdApi: etcdApi && (folder.etcdApi ?? { port }) };
 }
 
 /**

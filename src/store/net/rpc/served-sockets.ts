@@ -4,7 +4,7 @@
  * After `announceStop`, new calls are refused with SHUTTING_DOWN, so clients turn to other nodes.
  * The port is drained when the earlier calls are answered and no further one has arrived for a
  * moment. `close` then tells each client that the calls which are still on their way have not run.
- * Clients and nodes up to release 0.4.0 do not understand that, and rely on the quiet moment.
+ * A client that does not understand that relies on the quiet moment.
  */
 import type { Clock } from '../../../base/clock.ts';
 import { LIMITS } from '../../../base/limits.ts';

@@ -95,8 +95,7 @@ it.each(SEEDS)(
   'claims only what happened, with slow disks, lossy links and gaps: seed %i',
   async (seed) => {
     const random = createSeededRandom(seed);
-    const isOld = seed % 2 === 0;
-    const cluster = await TracedCluster.open({ nodes: [5, 3, 4][seed % 3] ?? 5, seed, isOld });
+    const cluster = await TracedCluster.open({ nodes: [5, 3, 4][seed % 3] ?? 5, seed });
     const truths = await recordTruth(cluster);
     for (const { id } of cluster.driver.status().nodes) {
       if (random.next() < 0.5) await cluster.run(`disk ${id} --slow 1ms..15ms`);
@@ -114,7 +113,7 @@ it.each(SEEDS)(
       journeys += 1;
     }
 
-    expect(journeys).toBeGreaterThanOrEqual(isOld ? 1 : 6);
+    expect(journeys).toBeGreaterThanOrEqual(6);
   },
 );
 
@@ -168,21 +167,4 @@ it('does not count a learner, and needs both majorities while it is promoted', a
   expect(describeJourney(joint)[2]).toMatch(
     /both majorities, 2 of 3 old voters \(.*\) and 3 of 4 new voters \(.*n4\)/,
   );
-});
-
-it('ends at a gap in the trace of release 0.10.0, which would make a slow follower look slower', async () => {
-  const cluster = await TracedCluster.open({ nodes: 3, isOld: true });
-  const truths = await recordTruth(cluster);
-  await cluster.run(`disk ${cluster.followers[0]} --slow 60ms`);
-
-  // The write begins with a window of the sample, which the traffic fills before the slow answer
-  // comes.
-  await cluster.env.pass(200 - (cluster.env.now % 200));
-  cluster.startTraffic(6);
-  const journey = expectJourney(await cluster.type('put x 1', 400));
-  checkClaims(journey, truths);
-  expect(journey).toMatchObject({
-    isCut: true,
-    legs: [{ answeredMs: null }, { answeredMs: expect.any(Number) }],
-  });
 });
