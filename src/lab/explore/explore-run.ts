@@ -180,6 +180,7 @@ export class ExploreRun {
   async run(checksTest: boolean): Promise<RunResult> {
     const cluster = this.#cluster;
     const { queue } = cluster;
+    for (const { disk } of cluster.nodes.values()) disk.preloadFormatMark();
     cluster.start({ ...SIM_IMMEDIATE_FIRST_START, campaigns: true });
     await cluster.until(() => cluster.hasLeader() && cluster.isFilled(), START_TIMEOUT_MS);
     this.#startedAt = queue.now;

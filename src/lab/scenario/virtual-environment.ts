@@ -19,14 +19,12 @@ import type { FrameListener } from '../../store/net/frame-tap.ts';
 import type { Replica } from '../../store/replica/replica.ts';
 import { frequentSnapshotPolicy } from '../../store/replica/snapshotter.ts';
 import type { TraceRecord } from '../../store/replica/trace.ts';
-import { encodeFormatMark, FORMAT_FILE, STORED_FORMAT } from '../../store/storage/format-mark.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
 import { CallMonitor } from '../sim/clients/call-monitor.ts';
 import { ClientMachine, type RequestTap } from '../sim/clients/client-machine.ts';
 import { SIM_IMMEDIATE_FIRST_START } from '../sim/faults/first-start.ts';
 import type { SimInvariantMonitor } from '../sim/invariant-monitor.ts';
 import { SimCluster } from '../sim/machine/cluster.ts';
-import { DATA_DIR } from '../sim/machine/disk.ts';
 import type { FlightGate, SimFlights } from '../sim/machine/flights.ts';
 import { SIM_TOKENS } from '../sim/machine/host.ts';
 import { type SimNode, TURN_MS } from '../sim/machine/node.ts';
@@ -154,11 +152,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
   }
 
   async start(): Promise<void> {
-    // Saved runs depend on the timing of the start, which writing the format marks would shift.
-    for (const { disk } of this.#cluster.nodes.values()) {
-      disk.preload(`${DATA_DIR}/${FORMAT_FILE}`, encodeFormatMark(STORED_FORMAT));
-    }
-
+    for (const { disk } of this.#cluster.nodes.values()) disk.preloadFormatMark();
     this.#cluster.start({ ...SIM_IMMEDIATE_FIRST_START, campaigns: !this.hasSessions });
     await this.until(() => Promise.resolve(this.driver.leader() !== null), START_TIMEOUT_MS);
     if (!this.hasSessions) return;

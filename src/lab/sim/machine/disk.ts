@@ -6,6 +6,11 @@ import type { RandomSource } from '../../../base/random.ts';
 import type { FileReader } from '../../../store/node/data/file-reader.ts';
 import type { Disk } from '../../../store/storage/disk.ts';
 import {
+  encodeFormatMark,
+  FORMAT_FILE,
+  STORED_FORMAT,
+} from '../../../store/storage/format-mark.ts';
+import {
   bytesInFullSectors,
   CrashableMemoryDisk,
   createSimFileSystemError,
@@ -131,10 +136,13 @@ export class SimDisk {
     );
   }
 
-  /** Puts a file on the disk that the node can read without any delay. */
-  preload(path: string, bytes: Buffer): void {
-    this.#memory.put(path, bytes);
-    this.#preloaded = path;
+  /**
+   * Gives the folder a format mark that is read without delay. Saved runs and replay texts depend
+   * on the timing of the first start, which writing the mark would shift.
+   */
+  preloadFormatMark(): void {
+    this.#preloaded = `${DATA_DIR}/${FORMAT_FILE}`;
+    this.#memory.put(this.#preloaded, encodeFormatMark(STORED_FORMAT));
   }
 
   slow(span: MillisecondRange | null): void {
