@@ -118,6 +118,11 @@ function keys(what: string, ...others: readonly string[]): Check {
   return all(fields, isEtcdEnd);
 }
 
+const selectsKeys: Check = (range) =>
+  ['prefix', 'start', 'end'].some((name) => name in propertiesOf(range))
+    ? null
+    : 'The range selects no keys: give prefix, start or end (an empty prefix means all keys)';
+
 /** `{ key: undefined }` would watch all keys. */
 const hasKeys: Check = (value) => {
   const { key, prefix, start, end } = propertiesOf(value);
@@ -176,7 +181,7 @@ export const CLIENT_SIGNATURES = {
   ),
   deleteRange: call(
     'await deleteRange({ prefix }) or deleteRange({ start, end })',
-    keys('The range'),
+    all(keys('The range'), selectsKeys),
     WRITE,
   ),
   cas: call(

@@ -8,7 +8,7 @@ import type { KvClient } from '../kv-client.ts';
 import type { CallOptions, PutOrDeleteEvent, WatchOptions } from '../kv-types.ts';
 import { isRecoverable } from '../lock/claim.ts';
 import { readRangePages, retryReadWhenCompacted } from '../range-pages.ts';
-import { onAbort } from '../waiting/deadline.ts';
+import { hasTimedOut, onAbort } from '../waiting/deadline.ts';
 import { warnOfOutage } from '../watch/outage.ts';
 import { Watch, type WatchBatch } from '../watch/watch.ts';
 
@@ -32,7 +32,7 @@ export interface MirrorOptions extends CallOptions {
  * A copy in memory of the keys with a prefix. It reads them at one revision and watches from the
  * next. If the nodes have compacted changes that it has missed, it reads the keys again and reports
  * the differences. It changes by whole revisions, so it always shows a state that the store once
- * had. Once an error has ended it, reading its keys throws a `ClusterError`.
+ * had. Once an error or a timeout has ended it, reading its keys throws a `ClusterError`.
  */
 export class Mirror implements Iterable<KeyValue> {
   readonly #kv: KvClient;
@@ -53,7 +53,10 @@ export class Mirror implements Iterable<KeyValue> {
   static async open(kv: KvClient, prefix: string, options: MirrorOptions): Promise<Mirror> {
     const mirror = new Mirror(kv, prefix, options);
     await mirror.#load(options.signal);
-    const stopListening = onAbort(options.signal, () => mirror.close());
+    const stopListening = onAbort(options.signal, () => {
+      if (hasTimedOut(options.signal)) mirror.#fail(options.signal?.reason);
+      else mirror.close();
+    });
     void mirror
       .#follow()
       .catch((error: unknown) => mirror.#fail(error))

@@ -96,9 +96,9 @@ export class ClientDeadline {
   }
 
   /** Whether a call that has timed out in `queue` did so because the queue is long, not stuck. */
-  sawProgressOf(queue: QueueProgress): boolean {
+  sawProgressOf({ advancedAt, keyAdvancedAt = advancedAt }: QueueProgress): boolean {
     const endedAt = Math.min(this.#at, this.#clock.now());
-    return endedAt - queue.advancedAt < this.totalMs / 2;
+    return endedAt - Math.max(advancedAt, keyAdvancedAt) < this.totalMs / 2;
   }
 
   /**
@@ -218,6 +218,10 @@ export function onAbort(signal: AbortSignal | undefined, run: () => void): () =>
   if (signal?.aborted) run();
   return () => void all?.delete(run);
 }
+
+/** Whether `signal` has aborted as `AbortSignal.timeout` does, and not by a step of the program. */
+export const hasTimedOut = (signal: AbortSignal | null | undefined): boolean =>
+  signal?.reason?.name === 'TimeoutError';
 
 const signalsSeenAt = new WeakMap<AbortSignal, number>();
 const waiting = new WeakMap<AbortSignal, Set<() => void>>();

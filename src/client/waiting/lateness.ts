@@ -1,5 +1,10 @@
 import type { Clock } from '../../base/clock.ts';
-import { type ClientDeadline, type DeadlineSource, TIMER_TOLERANCE_MS } from './deadline.ts';
+import {
+  type ClientDeadline,
+  type DeadlineSource,
+  hasTimedOut,
+  TIMER_TOLERANCE_MS,
+} from './deadline.ts';
 
 /** Fewer may be health checks among calls that have more time. */
 export const TIMEOUTS_IN_A_ROW = 8;
@@ -29,7 +34,7 @@ export class Lateness {
   }
 
   noteFailure(deadline: ClientDeadline): void {
-    const hasSignalTimedOut = deadline.signal?.reason?.name === 'TimeoutError';
+    const hasSignalTimedOut = hasTimedOut(deadline.signal);
     const hasDeadlinePassed = !deadline.cancelled && deadline.remainingMs <= TIMER_TOLERANCE_MS;
     if (!hasSignalTimedOut && !hasDeadlinePassed) return;
 

@@ -96,3 +96,18 @@ it.each(['onChange', 'onTrouble'])('ends when an async %s rejects', (name) =>
     expect(mirror.signal.reason).toMatchObject({ message: 'a bug' });
   }),
 );
+
+it('cannot be read once a timeout has ended it, but can after any other abort', async () => {
+  const kv = (await startStore()).connect();
+  await kv.put('a', 'kept');
+  const timeout = new AbortController();
+  const stop = new AbortController();
+  const timedOut = await kv.mirror('', { signal: AbortSignal.any([timeout.signal]) });
+  const stopped = await kv.mirror('', { signal: stop.signal });
+  timeout.abort(new DOMException('Time is up', 'TimeoutError'));
+  stop.abort(new Error('shutting down'));
+
+  expect(() => timedOut.get('a')).toThrow(/has ended.*Time is up/);
+  expect(timedOut.signal.reason).toBe(timeout.signal.reason);
+  expect(stopped.get('a')?.value).toBe('kept');
+});

@@ -79,6 +79,28 @@ describe('a server', () => {
     expect(secondHalf.filter((each) => each === 'applied').length).toBeGreaterThan(75);
   });
 
+  it.each(['update', 'put'])('does not report an outage as overload to %s', async (method) => {
+    const hang = Promise.withResolvers<void>();
+    const hung: Network = (serve, params) => hang.promise.then(() => slow(2)(serve, params));
+    const { kv } = connect(hung, { maxRunningCalls: 8, sessionWindow: 4 }, hung);
+    const options = { deadlineMs: 800 };
+    const calls = await offer(80, 50, 1, () =>
+      kindOf(method === 'put' ? kv.put('n', '', options) : kv.update('n', increment, options)),
+    );
+
+    const kinds = await settle(calls);
+    hang.resolve();
+    expect(kinds).toContain('NO_QUORUM');
+    expect(kinds).not.toContain('OVERLOADED');
+  });
+
+  it('reports overload to updates that wait behind others which succeed', async () => {
+    const { kv } = connect(slow(50), {}, slow(50));
+    const calls = times(40, () => kindOf(kv.update('n', increment, { deadlineMs: 1_000 })));
+
+    expect((await settle(calls)).at(-1)).toBe('OVERLOADED');
+  });
+
   it('says so if a write to a busy key gives way long before its signal fires', async () => {
     const { kv } = connect(slow(50), { maxRunningCalls: 8, sessionWindow: 4 });
     const put = (ms: number) => kv.put('hot', '', { signal: timeoutSignal(ms) });
