@@ -24,14 +24,18 @@ export async function runProcess(argv: readonly string[]): Promise<number> {
   const code = await runArguments(argv, io);
   await io.out.settle();
 
-  // A reader that leaves, such as `head`, has all that it wants from a command that has succeeded.
+  // A reader that leaves, such as `head`, has all that it wants. Beside a verdict, a message about
+  // it would look like the cause.
   const loss = io.out.unreportedLoss;
-  if (loss === null || (loss.kind === 'closed' && code === 0)) return code;
+  if (loss === null || (loss.kind === 'closed' && !isInterruptionCode(code))) return code;
 
   io.err.write(`raftkv-tui: ${loss.message}\n`);
   if (code !== 0) return code;
   return interruption.signal === null ? 1 : exitCodeOfSignal(interruption.signal);
 }
+
+/** A cancelled call exits with 4, and other interrupted commands with 128 plus a signal's number. */
+const isInterruptionCode = (code: number): boolean => code === 4 || code > 128;
 
 interface Interruption {
   /** The first signal that a command has handled. */

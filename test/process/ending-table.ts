@@ -1,6 +1,8 @@
 /** The lines with which endings.test.ts takes each command through a lost output and a signal. */
 
 export interface Ending {
+  /** Whether a lost reader keeps it from finishing, so that its error names the reader. */
+  readonly isCutShort?: boolean;
   /** Words of bash after the program's name. They run in a folder of their own. */
   readonly line: string;
   /** The nodes of the running cluster that it needs. Without them, it gets an empty home. */
@@ -87,11 +89,16 @@ export const ENDINGS: readonly Ending[] = [
   }),
   onKeys('compact'),
   onKeys("sh -c 'get a'"),
-  onKeys("sh -c 'get a' -c 'put a 2'", { exit: 1, cancelledExit: 4, isSample: true }),
+  onKeys("sh -c 'get a' -c 'put a 2'", {
+    exit: 1,
+    isCutShort: true,
+    cancelledExit: 4,
+    isSample: true,
+  }),
   onKeys('import keys.env', { before: 'echo A=1 >keys.env' }),
-  onKeys('export -', { exit: 1 }),
+  onKeys('export -', { exit: 1, isCutShort: true }),
   onKeys('export keys.ndjson', { writesFile: true }),
-  onKeys('backup -', { exit: 1, isSample: true }),
+  onKeys('backup -', { exit: 1, isCutShort: true, isSample: true }),
   onKeys('backup keys.backup', { writesFile: true, isSample: true }),
   onKeys('bench --seconds 1 --clients 1 --rate 20 --warm-up 0 --out run.json', {
     writesFile: true,
@@ -129,7 +136,7 @@ export const ENDINGS: readonly Ending[] = [
   onThree('fault rot n3', '{ rk transfer n2 || true; }'),
   onThree('trust n1 --json', 'true', { exit: 1 }),
 
-  onEtcd('snapshot save -', { exit: 1 }),
+  onEtcd('snapshot save -', { exit: 1, isCutShort: true }),
   onEtcd('snapshot save etcd.db', { writesFile: true }),
   onEtcd('defragment all --yes'),
   onEtcd('disarm --yes'),
@@ -156,8 +163,8 @@ export const ENDINGS: readonly Ending[] = [
 
   { line: 'replay recording', before: RECORDING },
   { line: 'learn ls' },
-  { line: 'learn skip-list --plain --answers b,a', exit: 130 },
-  { line: 'scenario short.txt', before: SCENARIO, exit: 130 },
+  { line: 'learn skip-list --plain --answers b,a', exit: 130, isCutShort: true },
+  { line: 'scenario short.txt', before: SCENARIO, exit: 130, isCutShort: true },
   { line: 'scenario short.txt --update --json', before: SCENARIO, writesFile: true },
   { line: 'simulate --seed 1 --seconds 1 --trace trace --json', writesFile: true },
   { line: 'explore --only 1 -- true', exit: 1 },

@@ -146,7 +146,7 @@ describe.runIf(process.platform === 'linux').each(searchCases(ENDINGS, SAMPLE))(
     const place = await setUp(row);
     const { exit, err } = await place.run(`rk ${line}`, place.openPipe('closed'));
     expect(exit, err).toBe(own);
-    expect(err.split('the reader of standard output').length - 1, err).toBe(own === 0 ? 0 : 1);
+    expect(err.split('the reader of standard output').length - 1, err).toBe(row.isCutShort ? 1 : 0);
     expect(place.listTemporaryPaths()).toEqual([]);
   });
 
@@ -251,4 +251,41 @@ describe.runIf(process.platform === 'linux' && RUNS_FULL_SEARCHES)('a command', 
       expect(err).toMatch(/(at most|more than) \d+ bytes/);
     },
   );
+});
+
+describe.runIf(process.platform === 'linux')('the message of a command that did not finish', () => {
+  it.each([
+    ['put x 1', 'after line 1'],
+    ['watch x --rev 1', 'at line 1'],
+  ])('says where a signal has interrupted a script with %s', async (command, where) => {
+    const place = await setUp({ nodes: 1, before: 'rk put x 0; : >out; mkfifo in' });
+    const child = place.start(`exec 7<>in; echo '${command}' >&7; exec "$NODE" "$RK" sh <in >out`);
+    await until(() => place.read('out') !== '');
+    child.kill('SIGTERM');
+    expect(await outcomeOf(child)).toEqual({
+      exit: 1,
+      err: expect.stringContaining(`the script was interrupted ${where} by SIGTERM`),
+    });
+  });
+
+  it.each(['backup', 'export'])('names the leftovers when %s has no room', async (command) => {
+    const leftover = 'keys.raftkv-0123456789ab.tmp';
+    const before = `rk put a 1; head -c 2048 /dev/zero >${leftover}`;
+    const place = await setUp({ nodes: 1, before });
+    const { exit, err } = await place.run(`ulimit -f 0; rk ${command} keys`);
+    expect(exit).toBe(1);
+    expect(err).toMatch(new RegExp(`EFBIG.* 2(.0)? KiB.*${leftover}`));
+    expect(place.listTemporaryPaths()).toEqual([leftover]);
+  });
+
+  it.each([0, 16])('says that nothing was restored in %i KiB', async (size) => {
+    const before = 'seq 50000 | rk put big -; rk backup keys.backup';
+    const place = await setUp({ nodes: 1, before });
+    const { exit, err } = await place.run(
+      `ulimit -f ${size}; rk restore keys.backup --cluster copy`,
+    );
+    expect(exit).toBe(1);
+    expect(err).toMatch(/Nothing was restored.*EFBIG.*repeat the command/);
+    expect(err).not.toMatch(/\.tmp|start the node/);
+  });
 });

@@ -99,6 +99,7 @@ class Session {
   #isAway = false;
   #away: Promise<void> = Promise.resolve();
   #exited: Promise<void> = Promise.resolve();
+  #editing: Promise<EditorOutcome> | null = null;
   readonly #cleanups: (() => void)[] = [];
   /**
    * These remove signal handlers last: if Ink's handler were the only one, it would kill the
@@ -479,7 +480,8 @@ class Session {
       this.#stdout.write(
         'raftkv-tui is waiting for your editor to close the file. Keys typed here are ignored.\n',
       );
-      outcome = await editInExternalEditor(text, process.env, closing.signal, key);
+      this.#editing = editInExternalEditor(text, process.env, closing.signal, key);
+      outcome = await this.#editing;
       if (!this.#ended) await discardInput(this.#stdin);
     });
 
@@ -524,7 +526,7 @@ class Session {
 
     // Waits until Ink has written the control sequences that restore the terminal, because they
     // must come before any other output.
-    void Promise.all([this.#exited, this.#effects.traffic.stop()]).then(() => {
+    void Promise.all([this.#exited, this.#editing, this.#effects.traffic.stop()]).then(() => {
       for (const cleanup of this.#lastCleanups) cleanup();
       this.#resolve(end);
     });

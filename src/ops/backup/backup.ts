@@ -29,6 +29,7 @@ import {
   type ExportTarget,
   isStandardOutputPath,
   openExportTarget,
+  toTargetError,
 } from '../transfer/export-target.ts';
 import { describeMissingCompression } from '../transfer/misleading-name.ts';
 import { verifyBackupFile } from './backup-file.ts';
@@ -225,8 +226,7 @@ async function writeBackup(
         detail: `${error.message.replace(/\.$/, '')}. ${advice}`,
       });
     }
-    const isOfSystem = error instanceof Error && 'syscall' in error;
-    throw isOfSystem ? new Error(`cannot write ${args[0] ?? '-'}: ${error.message}`) : error;
+    throw toTargetError(error, args[0] ?? '-', work);
   } finally {
     progress.end();
   }

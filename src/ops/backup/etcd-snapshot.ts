@@ -17,6 +17,7 @@ import {
   type ExportTarget,
   isStandardOutputPath,
   openExportTarget,
+  toTargetError,
 } from '../transfer/export-target.ts';
 
 export async function runSnapshotCommand(
@@ -56,7 +57,9 @@ export async function runSnapshotCommand(
       driver.snapshots.stream(interrupt.signal),
       target,
       progress,
-    );
+    ).catch((error: unknown) => {
+      throw toTargetError(error, path, { target, signal: interrupt.signal });
+    });
     const elapsedMs = performance.now() - startedAt;
     const summary = `saved the snapshot of ${node}, ${formatByteSize(bytes)}, checksum verified, in ${formatPreciseTime(elapsedMs)}`;
     const lines = [

@@ -3,6 +3,7 @@
  */
 
 import { isNonUtf8ByteText } from '../../base/byte-text.ts';
+import { OutputError } from '../../base/output-error.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { formatLine, type TypedFlags } from '../../base/text/advised-line.ts';
 import { UsageError } from '../../base/usage-error.ts';
@@ -97,12 +98,21 @@ async function runScript(
   let lastFailure: LastFailure | null = null;
   let journal: Journal = [];
   let exit = 0;
+  let position = 'before its first command';
+  let count = 0;
+  const failUnfinished = async (): Promise<number> => {
+    const cause = await describeInterruption(interrupt);
+    io.err.write(`raftkv-tui: the script was interrupted ${position}${cause}\n`);
+    return exit === 0 || exit === 3 ? 1 : exit;
+  };
+
   try {
     for await (const command of commands) {
       const { text, line, refusal } = command;
+      count += 1;
       if (['quit', 'exit'].includes(text.trim())) break;
       if (refusal === null && (text.trim() === '' || isComment(text))) continue;
-      if (interrupt.signal.aborted) return failUnfinished(exit);
+      if (interrupt.signal.aborted) return await failUnfinished();
 
       const context: CommandContext = {
         driver,
@@ -120,6 +130,7 @@ async function runScript(
       const result =
         refusal === null ? await runShellLine(text, context) : errorResult(text, refusal, line);
 
+      position = describePosition(line, count, interrupt.signal);
       journal = updateJournal(journal, labelOfLine(text), result);
       lastFailure = toLastFailure(text, result, Date.now()) ?? lastFailure;
       if (result.lines.length > 0 || result.json !== null) {
@@ -133,7 +144,7 @@ async function runScript(
       if (given.length !== 1) io.err.write(`raftkv-tui: ${stop}\n`);
       return exit;
     }
-    return stopsReading.aborted ? failUnfinished(exit) : exit;
+    return stopsReading.aborted ? await failUnfinished() : exit;
   } finally {
     interrupt.done();
   }
@@ -152,7 +163,18 @@ function whenToStopReading({ interrupted }: InterruptHandler): AbortSignal {
   return reading.signal;
 }
 
-const failUnfinished = (soFar: number): number => (soFar === 0 || soFar === 3 ? 1 : soFar);
+/** Where a script stands when its command number `count` has returned. */
+function describePosition(line: number | null, count: number, signal: AbortSignal): string {
+  const place = line === null ? `command ${count}` : `line ${line}`;
+  return `${signal.aborted ? 'at' : 'after'} ${place}`;
+}
+
+/** Other losses of the output are reported when the process ends. */
+async function describeInterruption({ interrupted, signal }: InterruptHandler): Promise<string> {
+  const { reason } = signal;
+  if (!(reason instanceof OutputError)) return ` by ${await interrupted}`;
+  return reason.kind === 'closed' ? `; ${reason.message}` : '';
+}
 
 /** A caller takes 3 for an answer, so a script with a failure never exits with it. */
 function combineExitCodes(soFar: number, result: CommandResult): number {

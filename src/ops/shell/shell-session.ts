@@ -107,6 +107,7 @@ export class ShellSession {
   #line: LineEditorState = EMPTY_LINE_EDITOR_STATE;
   #running: AbortController | null = null;
   #lastFailure: LastFailure | null = null;
+  #editing: Promise<EditorOutcome> | null = null;
   readonly #editor: ValueEditor = {
     open: (text, key) => this.#openEditor(text, key),
     drafts: new Map(),
@@ -178,6 +179,7 @@ export class ShellSession {
       input.off('end', onEnd);
       out.off?.('resize', onResize);
       process.off('SIGCONT', onContinue);
+      await this.#editing;
       this.#setRawMode(false);
       input.pause();
     }
@@ -575,7 +577,8 @@ export class ShellSession {
   async #openEditor(text: string, key: string): Promise<EditorOutcome> {
     this.#setRawMode(false);
     this.#io.input.pause();
-    const outcome = await editInExternalEditor(text, this.#io.env, this.#running?.signal, key);
+    this.#editing = editInExternalEditor(text, this.#io.env, this.#running?.signal, key);
+    const outcome = await this.#editing;
     if (!this.#open) return outcome;
     this.#setRawMode(true);
     this.#io.input.resume();

@@ -3,8 +3,8 @@
  * releases the terminal meanwhile.
  */
 
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { type ChildProcess, spawn } from 'node:child_process';
+import { addAbortListener, once } from 'node:events';
 import { readFile, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,10 +13,13 @@ import { errorMessageOf } from '../../base/cluster-error.ts';
 import { POSIX_SHELL } from '../../base/platform.ts';
 import { decodeUtf8 } from '../../base/text/decoding.ts';
 import { createTemporaryFolder } from '../cluster/files/temporary.ts';
+import { listProcesses, trySignal } from '../cluster/processes/process-table.ts';
 import type { EditorOutcome } from '../commands/keys/value-edit.ts';
 import { lendKeyboard } from './interrupt.ts';
 
 const NOT_FOUND = 127;
+/** A shell runs a trap only when its current command has ended. */
+const EXIT_AFTER_EDITOR = "trap 'exit 1' TERM HUP";
 /**
  * An editor that returns sooner than a person could close it has probably opened a window and not
  * waited for it.
@@ -35,7 +38,21 @@ function nameFile(text: string, key: string): string {
   return `value${ending ?? (/^\s*[[{]/.test(text) ? '.json' : '.txt')}`;
 }
 
-/** Never rejects. The file is private, and is deleted afterwards: values may be secrets. */
+/** The shell passes no signal on, and its process group is that of this program. */
+async function endEditor(shell: ChildProcess): Promise<void> {
+  shell.kill();
+  if (POSIX_SHELL === null) return;
+
+  const processes = await listProcesses().catch(() => []);
+  for (const { pid, parent } of processes) {
+    if (parent === shell.pid) trySignal(pid, 'SIGTERM');
+  }
+}
+
+/**
+ * Never rejects. The file is private, and is deleted afterwards: values may be secrets. `signal`
+ * ends the editor, and the result waits for that, so that the editor can restore the terminal.
+ */
 export async function editInExternalEditor(
   text: string,
   env: NodeJS.ProcessEnv,
@@ -48,14 +65,17 @@ export async function editInExternalEditor(
     using folder = createTemporaryFolder(join(tmpdir(), 'raftkv-edit'));
     const file = join(folder.path, nameFile(text, key));
     await writeFile(file, text, { mode: 0o600 });
+    signal?.throwIfAborted();
     // As in git, the variable is a shell command, so it may have arguments: `code --wait`.
     const startedAt = performance.now();
-    const options = { stdio: 'inherit', env: withCallerValues(env), signal } as const;
+    const options = { stdio: 'inherit', env: withCallerValues(env) } as const;
     const child =
       POSIX_SHELL === null
         ? spawn(`${editor} "${file}"`, { ...options, shell: true })
-        : spawn(POSIX_SHELL, ['-c', `${editor} "$@"`, 'sh', file], options);
+        : spawn(POSIX_SHELL, ['-c', `${EXIT_AFTER_EDITOR}; ${editor} "$@"`, 'sh', file], options);
+    using _listener = signal && addAbortListener(signal, () => void endEditor(child));
     const [code, killedBy] = await once(child, 'exit');
+    signal?.throwIfAborted();
     if (code === NOT_FOUND) {
       return { problem: `The editor "${editor}" was not found: set VISUAL or EDITOR.` };
     }
@@ -72,6 +92,7 @@ export async function editInExternalEditor(
     // Editors end the last line, which must not change a value without a final newline.
     return { text: text.endsWith('\n') ? edited : edited.replace(/\r?\n$/, '') };
   } catch (error) {
+    if (signal?.aborted) return { problem: 'The edit was interrupted.' };
     return { problem: `The value cannot be edited: ${errorMessageOf(error)}.` };
   }
 }

@@ -8,11 +8,19 @@ import { type FileHandle, open } from 'node:fs/promises';
 import { Socket } from 'node:net';
 import { dirname, resolve } from 'node:path';
 import { errorMessageOf, systemErrorCodeOf } from '../../base/cluster-error.ts';
+import { RpcError } from '../../base/errors.ts';
 import { assertValidFileName, removeFile, rename } from '../../base/file-system.ts';
 import { POSIX_SHELL } from '../../base/platform.ts';
+import { formatByteSize } from '../../base/text/byte-size.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { pause } from '../../base/wait.ts';
-import { reserveTemporaryPath, vanishedDraftError } from '../cluster/files/temporary.ts';
+import { toAbortError } from '../../client/call-errors.ts';
+import { isOutOfRoom } from '../../store/storage/storage-error.ts';
+import {
+  listLeftovers,
+  reserveTemporaryPath,
+  vanishedDraftError,
+} from '../cluster/files/temporary.ts';
 import { describeWriteError } from '../commands/typed-path.ts';
 import type { CliIo } from '../terminal/io.ts';
 import { LAST_WRITE_MS } from '../terminal/standard-output.ts';
@@ -95,6 +103,21 @@ export async function writeWholeFile(
   }
 }
 
+/** Makes the error of a backup or an export say what has become of its file. */
+export function toTargetError(
+  error: unknown,
+  path: string,
+  { target, signal }: { readonly target: ExportTarget; readonly signal: AbortSignal },
+): unknown {
+  if (signal.aborted && error instanceof RpcError) {
+    const result = target.restart === null ? 'the output is incomplete' : `${path} was not written`;
+    const detail = `Interrupted; ${result}.`;
+    return toAbortError(new RpcError(error.kind, { ...error.data, detail }));
+  }
+  const isOfSystem = error instanceof Error && 'syscall' in error;
+  return isOfSystem ? new Error(`cannot write ${path}: ${error.message}`) : error;
+}
+
 export const openExportFile = (path: string): Promise<ExportTarget> => fileTarget(path, null);
 
 async function done(): Promise<void> {}
@@ -123,7 +146,10 @@ function resolveLinks(path: string): string {
 async function fileTarget(path: string, old: Stats | null): Promise<ExportTarget> {
   assertValidFileName(path);
   const draft = reserveTemporaryPath(path);
-  const create = (): Promise<FileHandle> => open(draft.path, 'ax', 0o600);
+  const fail = (error: unknown): never => {
+    throw withLeftovers(error, path);
+  };
+  const create = (): Promise<FileHandle> => open(draft.path, 'ax', 0o600).catch(fail);
   let file = await create().catch((error: unknown) => {
     draft[Symbol.dispose]();
     throw error;
@@ -131,7 +157,7 @@ async function fileTarget(path: string, old: Stats | null): Promise<ExportTarget
   const close = (): Promise<void> => file.close().catch(() => {});
 
   return {
-    write: (data) => file.appendFile(data),
+    write: (data) => file.appendFile(data).catch(fail),
     // Windows cannot truncate a file that is open for appending.
     restart: async () => {
       await close();
@@ -140,8 +166,8 @@ async function fileTarget(path: string, old: Stats | null): Promise<ExportTarget
     },
     finish: async () => {
       if (old !== null) await keepAccess(file, old);
-      await file.sync();
-      await file.close();
+      await file.sync().catch(fail);
+      await file.close().catch(fail);
       await rename(draft.path, path).catch((error: unknown) => {
         throw systemErrorCodeOf(error) === 'ENOENT' ? vanishedDraftError(path, draft.path) : error;
       });
@@ -152,6 +178,19 @@ async function fileTarget(path: string, old: Stats | null): Promise<ExportTarget
       draft[Symbol.dispose]();
     },
   };
+}
+
+/** The drafts of killed commands stay for an hour, and may be what has filled the disk. */
+function withLeftovers(error: unknown, path: string): unknown {
+  const leftovers = isOutOfRoom(error) ? listLeftovers(path) : [];
+  if (leftovers.length === 0) return error;
+
+  const size = formatByteSize(leftovers.reduce((sum, { stats }) => sum + stats.size, 0));
+  const paths = leftovers.map((each) => each.path).join(', ');
+  return new Error(
+    `${path} was not written: ${errorMessageOf(error)}. Drafts of other runs take ${size}. Unless those still run, delete the drafts and repeat the command: ${paths}`,
+    { cause: error },
+  );
 }
 
 /** Copies mode and owner of the file that an export replaces to the new file. */

@@ -41,6 +41,7 @@ import {
   isStandardOutputPath,
   openExportFile,
   openExportTarget,
+  toTargetError,
 } from './export-target.ts';
 import { FAILED_EXPORT_LINE } from './formats/failed-export.ts';
 import { LeaseLookup } from './lease-lookup.ts';
@@ -243,10 +244,7 @@ async function copy(
     if (lost !== null) {
       throw new Error(`the output is incomplete: ${lost}; export to a file, or add --any-revision`);
     }
-    const isOfSystem = error instanceof Error && 'syscall' in error;
-    throw isOfSystem
-      ? new Error(`cannot write ${invocation.args[0] ?? '-'}: ${error.message}`)
-      : error;
+    throw toTargetError(error, invocation.args[0] ?? '-', work);
   } finally {
     progress.end();
   }

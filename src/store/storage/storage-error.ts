@@ -86,10 +86,13 @@ export class StorageError extends Error {
 /** Disk full, user quota exceeded, or maximum file size reached. */
 const NO_ROOM: readonly string[] = ['ENOSPC', 'EDQUOT', 'EFBIG'];
 
+export const isOutOfRoom = (error: unknown): boolean =>
+  NO_ROOM.includes(systemErrorCodeOf(error) ?? '');
+
 export function toStorageError(error: Error, file: string): StorageError {
   if (error instanceof StorageError) return error;
   const code = systemErrorCodeOf(error) ?? '';
-  const kind = NO_ROOM.includes(code) ? 'full' : 'io';
+  const kind = isOutOfRoom(error) ? 'full' : 'io';
   const detail = code === 'ELOOP' ? 'it is a symbolic link, which is refused' : error.message;
   return new StorageError({ kind, file, offset: null, detail });
 }

@@ -119,7 +119,10 @@ describe('backup', () => {
       });
       fill(write, 1_500);
       const run = await cli([command, join(dir, 'keys'), '--quiet'], { cluster });
-      expect(run).toMatchObject({ exit: 4, err: 'raftkv-tui: Cancelled; nothing was changed.\n' });
+      expect(run).toMatchObject({
+        exit: 4,
+        err: `raftkv-tui: Interrupted; ${join(dir, 'keys')} was not written.\n`,
+      });
       expect(readdirSync(dir)).toEqual([]);
     },
   );

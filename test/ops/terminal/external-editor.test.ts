@@ -1,4 +1,6 @@
-import { existsSync } from 'node:fs';
+import { existsSync, mkdtempDisposableSync, readFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { editInExternalEditor } from '../../../src/ops/terminal/external-editor.ts';
 
@@ -15,6 +17,23 @@ describe('the external editor', () => {
     expect(await edit('a', 'echo b >> "$1"')).toEqual({ text: 'ab' });
     expect(await edit('a\n', 'echo b >> "$1"')).toEqual({ text: 'a\nb\n' });
   });
+
+  it.each(['', 'cd / && A=1 '])(
+    'ends the editor, and waits for it (prefix: "%s")',
+    async (prefix) => {
+      using folder = mkdtempDisposableSync(join(tmpdir(), 'raftkv-editor-'));
+      const log = join(folder.path, 'log');
+      const script = `trap "cat $1 >${log}; exit" TERM; : >${log}; sleep 5 & wait`;
+      const env = { PATH: process.env['PATH'], VISUAL: `${prefix}sh -c '${script}' editor` };
+      const closing = new AbortController();
+      const outcome = editInExternalEditor('still there', env, closing.signal);
+      await expect.poll(() => existsSync(log)).toBe(true);
+      closing.abort();
+
+      expect(await outcome).toEqual({ problem: 'The edit was interrupted.' });
+      expect(readFileSync(log, 'utf8')).toBe('still there');
+    },
+  );
 
   it('keeps a byte-order mark and the line ends of a value', async () => {
     expect(await edit('\ufeffa\r\n', 'echo b >> "$1"')).toEqual({ text: '\ufeffa\r\nb\n' });

@@ -7,7 +7,15 @@
  * (cli/run-process.ts).
  */
 import { randomBytes } from 'node:crypto';
-import { existsSync, lstatSync, lutimesSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
+import {
+  existsSync,
+  lstatSync,
+  lutimesSync,
+  mkdirSync,
+  readdirSync,
+  rmSync,
+  type Stats,
+} from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 
 /** A leftover that is unchanged for this long belongs to no running process. */
@@ -40,11 +48,12 @@ export function onTemporaryPath(listener: () => void): void {
  * private file there, or moves something there. To keep it, the caller renames it.
  */
 export function reserveTemporaryPath(stem: string): TemporaryPath {
-  const folder = dirname(stem);
-  const name = [...basename(stem)].slice(0, MAX_STEM_CHARACTERS).join('');
-  removeLeftovers(folder, name);
+  removeLeftovers(stem);
 
-  const path = join(folder, `${name}.raftkv-${randomBytes(6).toString('hex')}.tmp`);
+  const path = join(
+    dirname(stem),
+    `${shortNameOf(stem)}.raftkv-${randomBytes(6).toString('hex')}.tmp`,
+  );
   const touching = setInterval(() => touch(path), TOUCH_MS).unref();
   const temporary: TemporaryPath = {
     path,
@@ -104,20 +113,38 @@ export function removeTemporaryPaths(): void {
   for (const temporary of inUse) temporary[Symbol.dispose]();
 }
 
-function removeLeftovers(folder: string, name: string): void {
+export interface Leftover {
+  readonly path: string;
+  readonly stats: Stats;
+}
+
+/** The temporary paths of other processes for `stem`. Those processes may still be running. */
+export function listLeftovers(stem: string): readonly Leftover[] {
+  const folder = dirname(stem);
+  const name = shortNameOf(stem);
+  const own = new Set(inUse.values().map(({ path }) => path));
   try {
-    const leftovers = readdirSync(folder)
+    return readdirSync(folder)
       .filter((each) => SUFFIX.test(each) && each.replace(SUFFIX, '') === name)
-      .map((each) => join(folder, each));
-    for (const path of leftovers.filter(isStaleAndOurs)) remove(path);
+      .map((each) => join(folder, each))
+      .flatMap((path) => {
+        const stats = lstatSync(path, { throwIfNoEntry: false });
+        return stats === undefined || own.has(path) ? [] : [{ path, stats }];
+      });
   } catch {
     // A folder may be writable without being readable. The caller reports one that is missing.
+    return [];
   }
 }
 
-function isStaleAndOurs(path: string): boolean {
-  const stats = lstatSync(path, { throwIfNoEntry: false });
-  if (stats === undefined) return false;
+const shortNameOf = (stem: string): string =>
+  [...basename(stem)].slice(0, MAX_STEM_CHARACTERS).join('');
+
+function removeLeftovers(stem: string): void {
+  for (const { path } of listLeftovers(stem).filter(isStaleAndOurs)) remove(path);
+}
+
+function isStaleAndOurs({ stats }: Leftover): boolean {
   return stats.uid === (process.getuid?.() ?? stats.uid) && Date.now() - stats.mtimeMs > STALE_MS;
 }
 

@@ -1,10 +1,11 @@
 /** Creates a new local cluster from the state in a backup. */
 
 import { basename, join } from 'node:path';
-import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
+import { ClusterError, errorMessageOf, systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import { fsyncDir, rename } from '../../../base/file-system.ts';
 import { FIRST_START_FILE } from '../../../store/node/data/first-start-mark.ts';
 import type { RestoredClusterInitialData } from '../../../store/node/recovery/seed.ts';
+import { isOutOfRoom, StorageError } from '../../../store/storage/storage-error.ts';
 import {
   clusterFilePaths,
   fsyncClusterDir,
@@ -76,9 +77,31 @@ export async function createClusterFromBackup(
   const home = resolveClustersHome(which);
   const dir = resolveClusterDir(which);
   if (ifExists === 'refuse') await assertClusterNameFree(which);
+
+  const fail = (error: unknown): never => {
+    throw toRestoreError(error, home);
+  };
   await ensureClustersHome(home);
-  using draftHome = reserveDraftFolder(dir);
-  const draft = await createClusterFolder({ ...which, home: draftHome.path });
+  using draftHome = await Promise.try(reserveDraftFolder, dir).catch(fail);
+  const draft = await createClusterFolder({ ...which, home: draftHome.path }).catch(fail);
+  await fillDraft(draft, seed).catch(fail);
+  draftHome.assertIntact();
+
+  using _ = onReplace?.();
+  const former = await makeRoom(which, ifExists);
+  await rename(draft.dir, dir).catch(() => {
+    throw new ClusterError(
+      `${dir} was created by another program in the meantime. Check it with: ${cliCommandForCluster(dir, 'status')}`,
+    );
+  });
+  await fsyncDir(home);
+  return { dir, file: draft.file, former };
+}
+
+async function fillDraft(
+  draft: Pick<RestoredCluster, 'dir' | 'file'>,
+  seed: RestoredClusterInitialData,
+): Promise<void> {
   const ids = draft.file.nodes.map(({ id }) => id);
   for (const id of ids) {
     await writeInitialNodeData(
@@ -95,17 +118,20 @@ export async function createClusterFromBackup(
   }
   await writeNodeConfigs(draft.dir, draft.file, ids);
   await fsyncClusterDir(draft.dir, ids);
-  draftHome.assertIntact();
+}
 
-  using _ = onReplace?.();
-  const former = await makeRoom(which, ifExists);
-  await rename(draft.dir, dir).catch(() => {
-    throw new ClusterError(
-      `${dir} was created by another program in the meantime. Check it with: ${cliCommandForCluster(dir, 'status')}`,
-    );
-  });
-  await fsyncDir(home);
-  return { dir, file: draft.file, former };
+/** The paths in the error of a disk are gone with the draft, and its advice is for a node. */
+function toRestoreError(error: unknown, home: string): unknown {
+  const isOfStorage = error instanceof StorageError;
+  if (!isOfStorage && systemErrorCodeOf(error) === null) return error;
+
+  // Node's messages have the form "ENOSPC: no space left on device, open 'PATH'".
+  const [problem] = (isOfStorage ? error.detail : errorMessageOf(error)).split(', ');
+  const isFull = isOfStorage ? error.kind === 'full' : isOutOfRoom(error);
+  return new ClusterError(
+    `Nothing was restored: cannot write in ${home} (${problem}). ${isFull ? 'Free some space' : 'Check the disk'}, then repeat the command.`,
+    { cause: error },
+  );
 }
 
 async function makeRoom(
