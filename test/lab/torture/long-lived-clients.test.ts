@@ -35,7 +35,17 @@ it('reports a repeated event', async () => {
 });
 
 it('reports silent watches, and locks that are not handed on', async () => {
-  const clients = await start(repeating(0), 200);
+  const taken = new Set<string>();
+  const flaw = (client: ClusterClient): Partial<ClusterClient> => ({
+    ...repeating(0)(client),
+    async lock(name, options) {
+      if (taken.has(name)) throw new Error('The lock is never handed on.');
+      taken.add(name);
+      return client.lock(name, options);
+    },
+  });
+
+  const clients = await start(flaw, 200);
   await expect
     .poll(async () => (await clients.check()).join())
     .toMatch(/watches have not delivered.*did not pass to the next client/);

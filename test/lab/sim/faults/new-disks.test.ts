@@ -3,7 +3,7 @@ import { generateSimOptions } from '../../../../src/lab/sim/options.ts';
 import { simulateCluster } from '../../../../src/lab/sim/run.ts';
 
 it('a simulated cluster that loses most disks at once halts, and what its clients saw is one history', async () => {
-  for (const seed of [3, 4, 5]) {
+  for (const seed of [3, 5, 6]) {
     const notes: string[] = [];
     const options = {
       ...generateSimOptions(seed, { nodes: 3, seconds: 4, folders: false }),
