@@ -1,3 +1,5 @@
+import type { ConnectFailureCause } from './errors.ts';
+
 /** An error whose JSON has its message, which that of a plain `Error` lacks. */
 export class SerializableError extends Error {
   /** @internal */
@@ -39,4 +41,11 @@ export function toError(thrown: unknown): Error {
 }
 
 /** No node of a cluster could be asked. */
-export class NoAnswerError extends ClusterError {}
+export class NoAnswerError extends ClusterError {
+  readonly failureCause: ConnectFailureCause;
+
+  constructor(message: string, failureCause: ConnectFailureCause = 'other') {
+    super(message);
+    this.failureCause = failureCause;
+  }
+}

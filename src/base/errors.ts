@@ -91,6 +91,27 @@ export const RPC_ERRORS = {
 export type ErrorKind = keyof typeof RPC_ERRORS;
 export type Outcome = 'definite' | 'unknown';
 
+/**
+ * Why a connection could not be opened. `silent`: nothing came back. `replaced`: the node belongs to
+ * a cluster that a restore or a recovery has replaced. `untried`: the token must not go there.
+ * Of several failures, the cause that is listed first stands for all.
+ */
+export const CONNECT_FAILURE_CAUSES = [
+  'not-listening',
+  'no-such-host',
+  'expired',
+  'not-yet-valid',
+  'misnamed',
+  'untrusted',
+  'token',
+  'replaced',
+  'untried',
+  'silent',
+  'reset',
+  'other',
+] as const;
+export type ConnectFailureCause = (typeof CONNECT_FAILURE_CAUSES)[number];
+
 /** Optional fields that an RPC error carries beside its message. All are safe to show. */
 export interface ErrorData {
   readonly leader?: string | null;
@@ -104,6 +125,8 @@ export interface ErrorData {
    * (store/raft/members/change.ts).
    */
   readonly reason?: string;
+  /** @internal Set if a connection could not be opened. */
+  readonly failureCause?: ConnectFailureCause;
 }
 
 /**

@@ -4,14 +4,20 @@
  */
 
 import { NoAnswerError } from '../base/cluster-error.ts';
+import type { ConnectFailureCause } from '../base/errors.ts';
 import { pause } from '../base/wait.ts';
 import type { ClusterDriver } from '../ops/cluster/driver.ts';
 import { isStopped } from '../ops/terminal/stopped-cluster.ts';
-import { type ConnectFailureCause, classifyConnectFailure } from '../store/net/connect-problem.ts';
 
 const RETRY_MS = 250;
 /** Waiting does not help with a wrong token or certificate. */
-const TEMPORARY_CAUSES: readonly ConnectFailureCause[] = ['not-listening', 'no-such-host', 'other'];
+const LASTING_CAUSES: readonly ConnectFailureCause[] = [
+  'expired',
+  'not-yet-valid',
+  'misnamed',
+  'untrusted',
+  'token',
+];
 
 /**
  * Repeats `open` until a node runs. After the deadline, the last attempt decides. `leftMs` is what
@@ -33,7 +39,7 @@ export async function awaitCluster(
       await driver.close();
     } catch (error) {
       if (performance.now() >= until || !(error instanceof NoAnswerError)) throw error;
-      if (!TEMPORARY_CAUSES.includes(classifyConnectFailure(error.message))) throw error;
+      if (LASTING_CAUSES.includes(error.failureCause)) throw error;
       cause = error.message;
     }
     if (isFirst) onWait(cause);

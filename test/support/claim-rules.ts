@@ -172,7 +172,7 @@ const RULES: { readonly [Kind in ClaimKind]: (claim: Claim<Kind>, truth: Truth) 
     const first = trace
       .filter((event) => event.type === 'role')
       .find(({ node }) => node === leader);
-    return leader === initial.leader && first?.reason === reason;
+    return leader === initial.leader && first?.reason === reason.reason;
   },
   'pre-vote-request': ({ candidate }, truth) =>
     statusOf(truth, candidate)?.role === 'pre-candidate',

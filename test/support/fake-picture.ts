@@ -13,7 +13,7 @@ import {
   type NodeId,
   type Term,
 } from '../../src/base/brand.ts';
-import { addEventFacts, addStatusFacts } from '../../src/ops/cluster/add-facts.ts';
+import { addEventFacts, addNodeFacts, addStatusFacts } from '../../src/ops/cluster/add-facts.ts';
 import type {
   ActiveFault,
   ClusterEvent,
@@ -165,14 +165,15 @@ export function withNode(
 ): ClusterStatus {
   const nodes = cluster.nodes.map((node) => {
     if (node.id !== id) return node;
-    return {
+    return addNodeFacts({
       ...node,
+      ...(('silence' in changes || 'unknown' in changes) && { failureCause: undefined }),
       ...changes,
       status:
         status === null || node.status === null
           ? null
           : addStatusFacts({ ...node.status, ...status }),
-    };
+    });
   });
   return { ...cluster, nodes };
 }

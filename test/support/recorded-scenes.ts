@@ -11,6 +11,7 @@ import { lazyValue } from '../../src/base/once.ts';
 import type { Size } from '../../src/console/drawing/layout.ts';
 import type { LessonPage } from '../../src/lab/lesson/shown.ts';
 import { addEventFacts } from '../../src/ops/cluster/add-facts.ts';
+import { addReasonFacts } from '../../src/ops/cluster/add-reason-facts.ts';
 import type { ClusterEvent, ClusterStatus } from '../../src/ops/cluster/driver.ts';
 import type { SafetyChecks } from '../../src/ops/cluster/safety-checks.ts';
 import { EMPTY_MESSAGE_TRACE, type TraceRow } from '../../src/ops/cluster/trace/message-log.ts';
@@ -20,6 +21,7 @@ import type { LogRow } from '../../src/store/replica/status.ts';
 import { ConsoleSession } from './console-session.ts';
 import { FakeDriver } from './fake-driver.ts';
 import { FAKE_NOW } from './fake-picture.ts';
+import { withCommands } from './logged-commands.ts';
 
 export const SCENES_FILE = join(import.meta.dirname, '../console/scenes/scenes.json.br');
 
@@ -80,14 +82,21 @@ function serializeScene(name: string): string {
   const scene = file().scenes[name];
   const frames = file().runs[scene?.run ?? -1]?.slice(0, scene?.frames) ?? [];
   const last = frames.at(-1);
-  if (last === undefined) throw new Error(`no scene "${name}" is recorded`);
+  if (scene === undefined || last === undefined) throw new Error(`no scene "${name}" is recorded`);
   const shift = (field: string, value: unknown): unknown => {
     if (typeof value !== 'number') return value;
     if (field === 'seenAt') return value - last.time;
     return WALL_TIMES.has(field) ? Math.floor(value - last.time) + FAKE_NOW : value;
   };
   const loaded = frames.map((frame) => ({ ...frame, events: frame.events.map(addEventFacts) }));
-  return JSON.stringify({ ...scene, frames: loaded, status: last.status }, shift);
+  const logs = Object.fromEntries(
+    Object.entries(scene.logs).map(([id, rows]) => [id, rows.map(withCommands)]),
+  );
+  const lesson = scene.lesson && {
+    ...scene.lesson,
+    messages: scene.lesson.messages.map((row) => (row.type === 'role' ? addReasonFacts(row) : row)),
+  };
+  return JSON.stringify({ ...scene, logs, lesson, frames: loaded, status: last.status }, shift);
 }
 
 /** A cluster that stands still in the scene, and repeats its events to a new listener. */

@@ -1,16 +1,14 @@
 /**
- * The reasons for an election or a role change. The Raft core names them by type, and reports them
- * as sentences.
+ * The reasons for an election or a role change. An event has its reason twice: as facts in `cause`,
+ * and as a sentence in `reason`.
  *
- * The sentences are fixed values of the protocol: nodes of all releases report them, and recordings
- * and `--json` keep them. `stringifyElectionReason` writes them, and `parseElectionReason` reads
- * those that arrive from nodes and recordings. `formatElectionReason` has the words for the screen,
- * which may change.
+ * The sentences are fixed values of the protocol: consoles of the last release read them, and
+ * `--json` keeps them. `formatElectionReason` has the words for the screen, which may change.
  */
 import type { NodeId } from '../brand.ts';
 
 /** The sentences of the reasons that name neither a node nor a number. */
-const PLAIN_SENTENCES = {
+export const PLAIN_SENTENCES = {
   requested: 'asked to',
   'only-voter': 'alone in the cluster',
   'no-leader': 'no leader in sight',
@@ -27,7 +25,7 @@ const PLAIN_SENTENCES = {
   diverged: 'its state differs from the majority',
 } as const;
 
-type PlainKind = keyof typeof PLAIN_SENTENCES;
+export type PlainKind = keyof typeof PLAIN_SENTENCES;
 
 /** Why a node with an empty disk does not take part in the cluster yet. */
 export type EmptyDiskReason =
@@ -65,10 +63,28 @@ export type CoreReason =
   | { readonly kind: 'removed'; readonly node: NodeId }
   | EmptyDiskReason;
 
-/** A sentence is `unknown` if it comes from another release, or is about etcd. */
-export type ElectionReason = CoreReason | { readonly kind: 'unknown' };
+/** A reason that this program infers for an election of etcd, from the state of its former leader. */
+type InferredReason =
+  | {
+      readonly kind: 'former-down' | 'former-unknown' | 'former-cut-off' | 'former-running';
+      readonly leader: NodeId;
+    }
+  | { readonly kind: 'former-slow'; readonly leader: NodeId; readonly syncMs: number };
 
-export function stringifyElectionReason(reason: CoreReason): string {
+export type ElectionReason = CoreReason | InferredReason;
+
+export interface StatedReason {
+  readonly reason: string;
+  /** Absent if the reason has no kind that this program knows. */
+  readonly cause?: ElectionReason | undefined;
+}
+
+export const stateReason = (cause: ElectionReason): StatedReason => ({
+  reason: stringifyElectionReason(cause),
+  cause,
+});
+
+export function stringifyElectionReason(reason: ElectionReason): string {
   switch (reason.kind) {
     case 'connection-closed':
       return `the connection to ${reason.leader} closed`;
@@ -118,98 +134,23 @@ export function stringifyElectionReason(reason: CoreReason): string {
         'Continue from the remaining data with raftkv-tui recover, or restore a backup; doctor shows the steps'
       );
 
+    case 'former-down':
+      return `${reason.leader} does not answer`;
+    case 'former-unknown':
+      return `the previous leader ${reason.leader} cannot be queried`;
+    case 'former-cut-off':
+      return `the previous leader ${reason.leader} seems to be cut off`;
+    case 'former-running':
+      return `the previous leader ${reason.leader} still runs, so its messages were lost or late, or it transferred leadership`;
+    case 'former-slow':
+      return `${reason.leader} led, and its disk takes ${reason.syncMs} ms for a sync`;
+
     default:
       return PLAIN_SENTENCES[reason.kind];
   }
 }
 
-const toNode = (name: string): NodeId => name as NodeId;
-const toNodes = (names: string): readonly NodeId[] => names.split(', ').map(toNode);
-
-const PATTERNS: readonly (readonly [RegExp, (first: string, second: string) => ElectionReason])[] =
-  [
-    [
-      /^the connection to (\S+) closed$/,
-      (leader) => ({ kind: 'connection-closed', leader: toNode(leader) }),
-    ],
-    [/^(\S+) seems to be gone$/, (leader) => ({ kind: 'leader-gone', leader: toNode(leader) })],
-    [/^(\S+) hands over$/, (leader) => ({ kind: 'transfer', leader: toNode(leader) })],
-    [/^(\S+) leads$/, (leader) => ({ kind: 'rival-won', leader: toNode(leader) })],
-    [
-      /^(\S+) leads term (\d+)$/,
-      (leader, term) => ({ kind: 'leader-heard', leader: toNode(leader), term: Number(term) }),
-    ],
-    [
-      /^no word from (\S+) for (\d+) ms$/,
-      (leader, ms) => ({ kind: 'leader-silent', leader: toNode(leader), silenceMs: Number(ms) }),
-    ],
-    [
-      /^no majority heard for ([\d.]+) ms$/,
-      (ms) => ({ kind: 'majority-silent', silenceMs: Number(ms) }),
-    ],
-    [
-      /^the disk has not answered for ([\d.]+) ms$/,
-      (ms) => ({ kind: 'disk-silent', silenceMs: Number(ms) }),
-    ],
-    [
-      /^(\S+) is in term (\d+)$/,
-      (peer, term) => ({ kind: 'newer-term', peer: toNode(peer), term: Number(term) }),
-    ],
-    [
-      /^(\S+) campaigns in term (\d+)$/,
-      (peer, term) => ({ kind: 'newer-candidate', peer: toNode(peer), term: Number(term) }),
-    ],
-    [/^encouraged by (.+)$/, (voters) => ({ kind: 'pre-vote-won', voters: toNodes(voters) })],
-    [/^elected by (.+)$/, (voters) => ({ kind: 'elected', voters: toNodes(voters) })],
-    [/^refused by (.+)$/, (voters) => ({ kind: 'refused', voters: toNodes(voters) })],
-    [/^(\S+) is no member any more$/, (node) => ({ kind: 'removed', node: toNode(node) })],
-    [
-      /^(\S+) waits until it is added to the cluster$/,
-      (node) => ({ kind: 'awaits-addition', node: toNode(node) }),
-    ],
-    [/^(\S+) waits for a leader$/, (node) => ({ kind: 'awaits-leader', node: toNode(node) })],
-    [
-      /^(\S+) is not a member of the cluster$/,
-      (node) => ({ kind: 'not-a-member', node: toNode(node) }),
-    ],
-    [
-      /^(\S+) has an empty disk and is asking the other nodes again$/,
-      (node) => ({ kind: 'asks-again', node: toNode(node) }),
-    ],
-    [
-      /^(\S+) has an empty disk and waits for (.+) to answer$/,
-      (node, peers) => ({ kind: 'awaits-answers', node: toNode(node), peers: toNodes(peers) }),
-    ],
-    [
-      /^(\S+) has an empty disk and waits until a leader has repaired the log of (.+)$/,
-      (node, peers) => ({ kind: 'awaits-repair', node: toNode(node), peers: toNodes(peers) }),
-    ],
-    [
-      // The advice at the end of this sentence differs between releases.
-      /^\d+ of (\d+) disks are empty \(([^)]+)\)/,
-      (count, empty) => ({
-        kind: 'majority-empty',
-        empty: toNodes(empty),
-        memberCount: Number(count),
-      }),
-    ],
-  ];
-
-const PLAIN_KINDS: ReadonlyMap<string, PlainKind> = new Map(
-  Object.entries(PLAIN_SENTENCES).map(([kind, sentence]) => [sentence, kind as PlainKind]),
-);
-
-export function parseElectionReason(sentence: string): ElectionReason {
-  const kind = PLAIN_KINDS.get(sentence);
-  if (kind !== undefined) return { kind };
-  for (const [pattern, create] of PATTERNS) {
-    const match = pattern.exec(sentence);
-    if (match !== null) return create(match[1] ?? '', match[2] ?? '');
-  }
-  return { kind: 'unknown' };
-}
-
-export const namesNewLeader = (kind: ElectionReason['kind']): boolean =>
+export const namesNewLeader = (kind: ElectionReason['kind'] | undefined): boolean =>
   kind === 'rival-won' || kind === 'leader-heard';
 
 const PLAIN_WORDINGS: Readonly<Partial<Record<ElectionReason['kind'], string>>> = {
@@ -226,8 +167,10 @@ const PLAIN_WORDINGS: Readonly<Partial<Record<ElectionReason['kind'], string>>> 
  * Returns the screen's words for a reason that `node` reported. A sentence that has no other
  * wording is shown as it is.
  */
-export function formatElectionReason(sentence: string, node: string | null): string {
-  const reason = parseElectionReason(sentence);
+export function formatElectionReason(stated: StatedReason, node: string | null): string {
+  const { reason: sentence, cause: reason } = stated;
+  if (reason === undefined) return sentence;
+
   switch (reason.kind) {
     case 'leader-gone':
       // A leader that has stepped down still counts itself as the last leader.
@@ -246,28 +189,22 @@ export function formatElectionReason(sentence: string, node: string | null): str
       return `it learned of term ${reason.term} from ${reason.peer}`;
     case 'newer-candidate':
       return `${reason.peer} asks for votes in term ${reason.term}`;
-    case 'unknown':
-      return toPastTense(sentence);
+
+    // An inferred cause may have ended by the time that it is explained.
+    case 'former-down':
+      return `${reason.leader} did not answer`;
+    case 'former-unknown':
+      return `the previous leader ${reason.leader} could not be queried`;
+    case 'former-cut-off':
+      return `the previous leader ${reason.leader} seemed to be cut off`;
+    case 'former-running':
+      return `the previous leader ${reason.leader} was still running, so its messages were lost or late, or it transferred leadership`;
+    case 'former-slow':
+      return `${reason.leader} led, and its disk took ${reason.syncMs} ms for a sync`;
+
     default:
       return PLAIN_WORDINGS[reason.kind] ?? sentence;
   }
-}
-
-/**
- * The causes that this program infers for an election of etcd. They may have ended by the time that
- * they are explained.
- */
-const ETCD_CAUSES: readonly (readonly [RegExp, string])[] = [
-  [/^(.+) does not answer$/, '$1 did not answer'],
-  [/^(.+) cannot be queried$/, '$1 could not be queried'],
-  [/^(.+) seems to be cut off$/, '$1 seemed to be cut off'],
-  [/^(.+) led, and its disk takes (.+)$/, '$1 led, and its disk took $2'],
-  [/^(.+) still runs, so (.+)$/, '$1 was still running, so $2'],
-];
-
-function toPastTense(sentence: string): string {
-  const cause = ETCD_CAUSES.find(([pattern]) => pattern.test(sentence));
-  return cause === undefined ? sentence : sentence.replace(...cause);
 }
 
 export interface LeaderLoss {
@@ -285,10 +222,10 @@ export function findLeaderLoss({
   raft,
 }: {
   readonly node: NodeId | null;
-  readonly raft?: object;
+  readonly raft?: { readonly type: string; readonly cause?: ElectionReason | undefined };
 }): LeaderLoss | null {
-  if (node === null || raft === undefined || !('reason' in raft)) return null;
-  const reason = parseElectionReason(String(raft.reason));
+  const reason = raft?.cause;
+  if (node === null || reason === undefined) return null;
   switch (reason.kind) {
     case 'connection-closed':
     case 'leader-gone':

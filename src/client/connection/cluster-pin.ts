@@ -5,7 +5,7 @@
 import type { Clock } from '../../base/clock.ts';
 import { RpcError } from '../../base/errors.ts';
 import { unreachableNode } from '../../store/net/connect.ts';
-import { classifyConnectFailure, describeReplacedNode } from '../../store/net/connect-problem.ts';
+import { describeReplacedNode } from '../../store/net/connect-problem.ts';
 import type { NodeConnection } from './connection.ts';
 
 /**
@@ -57,7 +57,7 @@ export class ClusterPin {
     if (clusterId === undefined) return;
     if (this.#passesOver(connection)) {
       connection.close();
-      throw unreachableNode(url, describeReplacedNode(clusterId));
+      throw unreachableNode(url, describeReplacedNode(clusterId), 'replaced');
     }
 
     if (this.#id === null) {
@@ -148,7 +148,7 @@ export const CLUSTER_GONE = 'cluster-gone';
  */
 export function refuseIfGone(error: RpcError): RpcError {
   if (error.data.reason === CLUSTER_GONE) return refuse(error.message);
-  if (error.kind !== 'NO_QUORUM' || classifyConnectFailure(error.message) !== 'untrusted') {
+  if (error.kind !== 'NO_QUORUM' || error.data.failureCause !== 'untrusted') {
     return error;
   }
   return refuse(

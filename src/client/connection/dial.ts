@@ -1,10 +1,9 @@
 /** Opens the connections of a client to the nodes over WebSocket. */
 
-import { errorMessageOf } from '../../base/cluster-error.ts';
 import { isClientLimit } from '../../base/errors.ts';
 import { CLIENT_NAME_HEADER, OPERATOR_HEADER } from '../../store/net/clients/client-name.ts';
 import { type DialHost, REAL_DIAL_HOST } from '../../store/net/connect.ts';
-import { isReplacedFailure } from '../../store/net/connect-problem.ts';
+import { causeOfConnectError } from '../../store/net/connect-problem.ts';
 import {
   type ConnectionFeatures,
   connectionFeatures,
@@ -85,7 +84,7 @@ export const asOperator = (dial: NodeDialer, adminToken: string): NodeDialer =>
 export function withAdminFallback(dial: NodeDialer, adminToken: string): NodeDialer {
   return (request) =>
     dial(request).catch((error: unknown) => {
-      const admitsAdmin = isClientLimit(error) || isReplacedFailure(errorMessageOf(error));
+      const admitsAdmin = isClientLimit(error) || causeOfConnectError(error) === 'replaced';
       if (!admitsAdmin || request.token === adminToken) throw error;
       return dial({ ...request, token: adminToken }).catch(() => Promise.reject(error));
     });

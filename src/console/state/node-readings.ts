@@ -11,8 +11,8 @@ import type { MemberStatus } from '../../store/replica/status.ts';
 import { LATE_WHEN_POLLED_MS, lateAfterMs } from './liveness.ts';
 
 /**
- * A figure, or the reason why there is none. `waits`: the sync has not ended. `p99`: the node is
- * etcd or of an older release, and reports only the 99th percentile of a longer time.
+ * A figure, or the reason why there is none. `waits`: the sync has not ended. `p99`: etcd and
+ * some recordings have only the 99th percentile of a longer time.
  */
 export type Reading =
   | { readonly value: number; readonly note?: 'waits' | 'p99' }

@@ -3,7 +3,7 @@
  * different machines, so those of an election are matched by term, sender and receiver.
  */
 
-import { namesNewLeader, parseElectionReason } from '../../base/text/election-reason.ts';
+import { namesNewLeader } from '../../base/text/election-reason.ts';
 import type { ClusterEvent } from '../../ops/cluster/driver.ts';
 import { rowsAt, type TraceRow } from '../../ops/cluster/trace/message-log.ts';
 import { awaitsFirstCommit } from './outage.ts';
@@ -35,7 +35,7 @@ function keysOfRow(row: TraceRow): {
         ended: [],
       };
     }
-    const isLed = role === 'leader' || namesNewLeader(parseElectionReason(reason).kind);
+    const isLed = role === 'leader' || namesNewLeader(row.cause?.kind);
     return { begun: [isLed ? `led ${term} ${node}` : `role ${term} ${node} ${reason}`], ended: [] };
   }
 

@@ -31,7 +31,10 @@ function labelCommand(command: LoggedCommand): string {
   // The log does not record whether a condition held, so such a write keeps the name of its
   // command.
   if (firstWrite !== undefined) {
-    return `txn ${labelCommand(listLoggedCommands({ text: firstWrite }).listed[0]).replace(/^delete /, 'del ')}`;
+    const put = command.firstWriteFields;
+    return put === undefined
+      ? `txn ${firstWrite.replace(/^delete /, 'del ')}`
+      : `txn ${labelCommand({ ...put, type: 'put', text: firstWrite })}`;
   }
   if (type === 'cas' && /^[^=\s]+$/.test(key)) {
     return `cas ${labelCommand({ ...command, type: 'put' })}`;

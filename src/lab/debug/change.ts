@@ -29,7 +29,7 @@ function describeNode(
   if (was === null) return `${id} has started as a ${role} in term ${term}.`;
   if (role !== was.role) {
     const row = log.trace.rows.findLast((each) => each.type === 'role' && each.node === id);
-    const reason = row?.type === 'role' ? ` (${formatElectionReason(row.reason, id)})` : '';
+    const reason = row?.type === 'role' ? ` (${formatElectionReason(row, id)})` : '';
     if (role === 'pre-candidate') {
       return `${id} timed out. It first asks whether it could win term ${term + 1}. This pre-vote is not in the paper; it keeps a node that cannot win from raising the term.`;
     }

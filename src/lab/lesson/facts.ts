@@ -3,7 +3,6 @@
  * times, and the node for each name that the lesson uses.
  */
 import type { NodeId } from '../../base/brand.ts';
-import { parseElectionReason } from '../../base/text/election-reason.ts';
 import type { ClusterEvent, ClusterStatus } from '../../ops/cluster/driver.ts';
 import type { TappedFrame } from '../../store/net/frame-tap.ts';
 import type { RaftEvent } from '../../store/raft/messages.ts';
@@ -156,7 +155,7 @@ export class LessonFacts {
     const [first] = this.#eventsOf('election')
       .filter(({ at }) => at >= from)
       .sort((a, b) => a.at - b.at);
-    return first !== undefined && parseElectionReason(first.event.reason).kind === 'leader-gone';
+    return first?.event.cause?.kind === 'leader-gone';
   }
 
   /**

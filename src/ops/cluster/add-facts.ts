@@ -1,18 +1,26 @@
 /**
  * Recordings and the nodes of the last release state some facts only in a sentence. This loader adds
- * the fields for them where a status, a log line or an event comes in. It adds none that the sentence
- * does not prove, and every pattern must keep matching the stored texts.
+ * the fields for them where a status, a log line, a log row or an event comes in. It adds none that
+ * the sentence does not prove, and every pattern must keep matching the stored texts. It also
+ * removes advice that does not apply to a member of a running cluster.
  */
 
 import { asNodeId } from '../../base/brand.ts';
 import { defined } from '../../base/defined.ts';
-import { causeOfLinkFailure } from '../../store/net/connect-problem.ts';
+import type { ConnectFailureCause } from '../../base/errors.ts';
+import { nodeIdSchema } from '../../base/field-schemas.ts';
+import { parseDuration } from '../../base/text/duration.ts';
+import { causeOfCode, chooseMainCause } from '../../store/net/connect-problem.ts';
 import type {
+  LoggedCommand,
   LoggedError,
+  LogRow,
   MemberStatus,
   PeerConnectionStatus,
 } from '../../store/replica/status.ts';
-import type { ClusterEvent } from './driver.ts';
+import { withoutLossAdvice } from '../../store/storage/storage-error.ts';
+import { addRaftEventFacts } from './add-reason-facts.ts';
+import type { ClusterEvent, NodeRoute, ObservedNode } from './driver.ts';
 
 const REFUSALS = Object.entries({
   'other-cluster': /^a peer of another cluster$/,
@@ -23,14 +31,24 @@ const REFUSALS = Object.entries({
 });
 
 export function addStatusFacts(status: MemberStatus): MemberStatus {
-  const { links, shortage, snapshotFailure, waitsFor = '' } = status;
+  const { links, restarts, shortage, snapshotFailure, waitsFor = '' } = status;
   return {
     ...defined({ awaitedPeers: listAwaited(waitsFor) }),
     ...status,
     links: links.map(addLinkFacts),
     ...(shortage && { shortage: addShortageFacts(shortage) }),
     ...(snapshotFailure && {
-      snapshotFailure: { isDiskFull: snapshotFailure.error.includes('ENOSPC'), ...snapshotFailure },
+      snapshotFailure: {
+        isDiskFull: snapshotFailure.error.includes('ENOSPC'),
+        ...snapshotFailure,
+        error: withoutLossAdvice(snapshotFailure.error),
+      },
+    }),
+    ...(restarts?.lastFatal && {
+      restarts: {
+        ...restarts,
+        lastFatal: { ...restarts.lastFatal, error: withoutLossAdvice(restarts.lastFatal.error) },
+      },
     }),
   };
 }
@@ -50,9 +68,57 @@ function addLinkFacts(link: PeerConnectionStatus): PeerConnectionStatus {
   const refusalKind = REFUSALS.find(([, pattern]) => pattern.test(refusal))?.[0];
   const ofFailure = failure !== undefined && {
     failureKind: kindOfFailure(peer, failure),
-    failureCause: causeOfLinkFailure(failure),
+    failureCause: causeOfFailure(failure),
   };
-  return { ...link, ...defined({ refusalKind }), ...ofFailure, ...defined(link) };
+  return {
+    ...link,
+    ...defined({ refusalKind }),
+    ...ofFailure,
+    ...defined(link),
+    ...(failure !== undefined && { failure: withoutTlsHint(failure) }),
+  };
+}
+
+export function addNodeFacts(node: ObservedNode): ObservedNode {
+  const { failureCause, ...others } = node;
+  const { route, silence, unknown } = node;
+  const failure = silence ?? unknown;
+  return {
+    ...others,
+    ...defined({
+      silence: silence && withoutTlsHint(silence),
+      unknown: unknown && withoutTlsHint(unknown),
+      failureCause: failure === undefined ? undefined : (failureCause ?? causeOfFailure(failure)),
+      route: route && addRouteFacts(route),
+    }),
+  };
+}
+
+function addRouteFacts(route: NodeRoute): NodeRoute {
+  if (route.directFailure === undefined) return route;
+  const { directCause = causeOfFailure(route.directFailure) } = route;
+  const directFailure = withoutTlsHint(route.directFailure);
+  const isComplete = directCause === route.directCause && directFailure === route.directFailure;
+  return isComplete ? route : { ...route, directFailure, directCause };
+}
+
+/** The scheme of an address that the cluster itself uses is right. */
+const withoutTlsHint = (failure: string): string =>
+  failure.replace(/: if it speaks (?:no )?TLS, write wss?:.*$/, '');
+
+const FAILURES: readonly (readonly [RegExp, ConnectFailureCause])[] = [
+  [/no certificate of that member/, 'untrusted'],
+  [/\bHTTP 401\b/, 'token'],
+  [/which a restore or a recovery has replaced/, 'replaced'],
+  [/its address is not tried from here/, 'untried'],
+  [/does not answer|no answer|in time|no sign of life|timed? ?out/i, 'silent'],
+];
+
+/** Also for the failures of etcd's connections, which quote the error code of the system. */
+export function causeOfFailure(text: string): ConnectFailureCause {
+  const codes = text.match(/\b[A-Z][A-Z_]{4,}\b/g) ?? [];
+  const stated = FAILURES.filter(([pattern]) => pattern.test(text)).map(([, cause]) => cause);
+  return chooseMainCause([...codes.map(causeOfCode), ...stated]);
 }
 
 function kindOfFailure(peer: string, failure: string): PeerConnectionStatus['failureKind'] {
@@ -63,11 +129,54 @@ function kindOfFailure(peer: string, failure: string): PeerConnectionStatus['fai
 export const addLogLineFacts = (line: LoggedError): LoggedError => ({
   ...defined({ peer: /peer: ([^,)]+)/.exec(line.text)?.[1] }),
   ...line,
+  text: withoutLossAdvice(line.text),
 });
 
+export function addLogRowFacts(row: LogRow): LogRow {
+  const [first, ...others] = row.commands ?? [];
+  if (first?.firstWrite === undefined || first.firstWriteFields !== undefined) return row;
+  return {
+    ...row,
+    commands: [{ ...first, firstWriteFields: parseWrite(first.firstWrite) }, ...others],
+  };
+}
+
+function parseWrite(text: string): LoggedCommand['firstWriteFields'] {
+  const [, key, value, bytes] =
+    /^put (\S+) (?:"(.*)"|\((\d+) bytes\))(?: with lease \d+)?$/s.exec(text) ?? [];
+  if (key !== undefined) {
+    return bytes === undefined ? { key, value } : { key, valueBytes: Number(bytes) };
+  }
+
+  const [, cutKey, start] = /^put (\S+) "(.*…)$/s.exec(text) ?? [];
+  return cutKey === undefined ? undefined : { key: cutKey, value: start, isCut: true };
+}
+
 export function addEventFacts(event: ClusterEvent): ClusterEvent {
-  const { action = actionOf(event.text), change = changeOf(event) } = event;
-  return { ...event, ...defined({ action, change }) };
+  const { action = actionOf(event.text), change = changeOf(event), raft } = event;
+  return {
+    ...(event.kind === 'fault' && parseFaultText(event, action)),
+    ...event,
+    ...defined({ action, change, raft: raft && addRaftEventFacts(raft) }),
+  };
+}
+
+function parseFaultText(
+  { severity, text }: ClusterEvent,
+  action: string | undefined,
+): Pick<ClusterEvent, 'healedFault' | 'lengthMs' | 'nodes'> {
+  const isInjected = severity === 'warn' || action === 'stall' || action === 'rot';
+  if (!isInjected) {
+    const healedFault = /^healed: (?!kill|pause|power-loss|lose-reply)(.+)$/.exec(text)?.[1];
+    return action === 'client-link' ? {} : defined({ healedFault });
+  }
+
+  const [, ...words] = text.replace(/ --.*| [\d.]+(?:ms|s|m)$/, '').split(/[^\w.-]+/);
+  const length = /^stall \S+ (\d{1,6}(?:ms|s|m))$/.exec(text)?.[1];
+  return {
+    nodes: words.filter((word) => nodeIdSchema.safeParse(word).success).map(asNodeId),
+    ...(length !== undefined && { lengthMs: parseDuration(length, Number.POSITIVE_INFINITY) }),
+  };
 }
 
 /** Finds only the types of action that explanations ask for. */

@@ -6,6 +6,7 @@
  */
 
 import type { LogIndex, NodeId, Term } from '../../base/brand.ts';
+import type { ConnectFailureCause } from '../../base/errors.ts';
 import type { KvClient, PutOrDeleteEvent, ReadOptions } from '../../client/kv-client.ts';
 import type { ClusterFaultKind, LastingFaultAction } from '../../store/fault/cluster-faults.ts';
 import type { NamedRules } from '../../store/net/access/key-rights.ts';
@@ -89,10 +90,9 @@ export interface StatusPollingLoad {
 export interface NodeRoute {
   /** The node that relays the connection, or that has reported why it failed. */
   readonly via: string;
-  /** Whether the node `via` runs a release that does not relay. */
-  readonly isUnsupported?: boolean | undefined;
   /** Why the node's own address does not work from here, although the user has named it. */
   readonly directFailure?: string | undefined;
+  readonly directCause?: ConnectFailureCause | undefined;
 }
 
 /**
@@ -135,6 +135,8 @@ export interface ObservedNode {
    * as neither up nor down.
    */
   readonly unknown?: string | undefined;
+  /** The cause of `silence`, or else of `unknown`. */
+  readonly failureCause?: ConnectFailureCause | undefined;
   /** The error with which the process of a node on this machine ended, from its log. */
   readonly exitReason?: string | undefined;
   /** How this program reaches the node; absent if it asks the node directly. */
@@ -247,13 +249,13 @@ export interface ClusterStatus {
 export type ClusterEventKind =
   'role' | 'election' | 'vote' | 'log' | 'process' | 'fault' | 'request' | 'command' | 'note';
 
+export type ProcessStop = 'killed' | 'paused' | 'unreachable' | 'ended';
+export type ProcessReturn = 'started' | 'resumed' | 'connected';
+
 /**
  * An event of the cluster, described as text. `text` may contain characters from peers and keys:
  * escape it before drawing.
  */
-export type ProcessStop = 'killed' | 'paused' | 'unreachable' | 'ended';
-export type ProcessReturn = 'started' | 'resumed' | 'connected';
-
 export interface ClusterEvent {
   readonly seq: number;
   /** When the event happened, in wall-clock milliseconds since 1970. */
@@ -271,6 +273,15 @@ export interface ClusterEvent {
   readonly action?: string | undefined;
   /** What has happened to the process or the fault that the event is about. */
   readonly change?: ProcessStop | ProcessReturn | 'healed' | undefined;
+  /** The nodes that an injected fault affects. */
+  readonly nodes?: readonly NodeId[] | undefined;
+  /** How long a stall lasts. */
+  readonly lengthMs?: number | undefined;
+  /**
+   * The label of the fault that was healed. Absent for the faults of clients, and of processes,
+   * which report their own return.
+   */
+  readonly healedFault?: string | undefined;
   /**
    * The Raft event that `text` describes, if a node reported one. Longer explanations for the user
    * are derived from it.
@@ -279,11 +290,12 @@ export interface ClusterEvent {
 }
 
 /** An event as it is printed for programs, in the shape that releases have fixed. */
-export const toPublishedEvent = ({
-  action: _action,
-  change: _change,
-  ...event
-}: ClusterEvent): ClusterEvent => event;
+export function toPublishedEvent(event: ClusterEvent): ClusterEvent {
+  const { action, change, nodes, lengthMs, healedFault, ...published } = event;
+  if (event.raft === undefined || !('reason' in event.raft)) return published;
+  const { cause, ...raft } = event.raft;
+  return { ...published, raft };
+}
 
 export interface SavedCopy {
   readonly node: NodeId;

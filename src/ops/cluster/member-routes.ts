@@ -1,7 +1,6 @@
 import type { NodeId } from '../../base/brand.ts';
 import { type Clock, realClock, sleep } from '../../base/clock.ts';
-import { errorMessageOf } from '../../base/cluster-error.ts';
-import { RpcError } from '../../base/errors.ts';
+import { type ConnectFailureCause, RpcError } from '../../base/errors.ts';
 import { sameUrl } from '../../base/same-url.ts';
 import type {
   NodeConnection,
@@ -11,12 +10,8 @@ import type {
 import { isSafeTokenDestination } from '../../client/routing/leader-finder.ts';
 import type { MemberAddress } from '../../store/net/api/service.ts';
 import { unreachableNode } from '../../store/net/connect.ts';
-import {
-  classifyConnectFailure,
-  describeDialFailure,
-  isSilentFailure,
-} from '../../store/net/connect-problem.ts';
-import { NO_RELAY, RELAY_FAILED, relayUrlOf } from '../../store/net/relay-protocol.ts';
+import { causeOfConnectError, describeDialFailure } from '../../store/net/connect-problem.ts';
+import { RELAY_FAILED, relayUrlOf } from '../../store/net/relay-protocol.ts';
 import type { NodeRoute } from './driver.ts';
 
 /**
@@ -28,8 +23,19 @@ const HEAD_START_MS = 400;
 const RELAY_HANDSHAKES = 2;
 const NOT_TRIED = 'its address is not tried from here';
 
-/** Whether a connection has failed because the token must not be sent to that address. */
-export const isUntried = (failure: string): boolean => failure.includes(NOT_TRIED);
+/** The causes for which nothing has answered at the address. */
+const PATH_FAILURES: readonly ConnectFailureCause[] = [
+  'untried',
+  'silent',
+  'not-listening',
+  'no-such-host',
+];
+
+export interface DialFailure {
+  readonly url: string;
+  readonly reason: string;
+  readonly cause: ConnectFailureCause;
+}
 
 /** A node that has answered at one of the URLs that the user named. */
 export interface EntryNode extends MemberAddress {
@@ -42,7 +48,7 @@ export interface MemberRoutesOptions {
   readonly dial: NodeDialer;
   readonly entries: readonly EntryNode[];
   /** The named URLs at which no node has answered, each with the reason. */
-  readonly failures: ReadonlyMap<string, string>;
+  readonly failures: ReadonlyMap<string, DialFailure>;
   readonly members: () => readonly MemberAddress[];
 }
 
@@ -94,17 +100,10 @@ export class MemberRoutes {
 
   /** A load balancer leads to any node, so the handshake names the one that is meant. */
   async #dialAlias(entry: EntryNode, request: NodeDialOptions): Promise<NodeConnection> {
-    try {
-      const connection = await this.#dialThrough(entry, entry.id, request);
-      this.#setRoute(
-        entry.id,
-        connection.relayedBy === undefined ? undefined : { via: connection.relayedBy },
-      );
-      return connection;
-    } catch (error) {
-      if (!lacksRelay(error)) throw error;
-      return this.#options.dial({ ...request, url: entry.url });
-    }
+    const connection = await this.#dialThrough(entry, entry.id, request);
+    const via = connection.relayedBy;
+    this.#setRoute(entry.id, via === undefined ? undefined : { via });
+    return connection;
   }
 
   #dialDirectly(request: NodeDialOptions): Promise<NodeConnection> {
@@ -112,7 +111,9 @@ export class MemberRoutes {
     const isSafe =
       failures.has(request.url) ||
       entries.some(({ url }) => isSafeTokenDestination(request.url, url));
-    return isSafe ? dial(request) : Promise.reject(unreachableNode(request.url, NOT_TRIED));
+    return isSafe
+      ? dial(request)
+      : Promise.reject(unreachableNode(request.url, NOT_TRIED, 'untried'));
   }
 
   /**
@@ -141,7 +142,7 @@ export class MemberRoutes {
     let isConnected = false;
     relayed.catch((error: unknown) => {
       if (!isConnected && !this.#options.failures.has(request.url)) {
-        this.#setRoute(id, routeAfter(error, relay.id));
+        this.#setRoute(id, isAnswerOfRelay(error) ? { via: relay.id } : undefined);
       }
     });
 
@@ -157,14 +158,15 @@ export class MemberRoutes {
 
     isConnected = true;
     const via = connection.relayedBy;
+    const failure = this.#options.failures.get(request.url);
     this.#setRoute(
       id,
       via === undefined
         ? undefined
-        : { via, directFailure: this.#options.failures.get(request.url) },
+        : { via, directFailure: failure?.reason, directCause: failure?.cause },
     );
 
-    if (via !== undefined && this.#options.failures.has(request.url)) {
+    if (via !== undefined && failure !== undefined) {
       void this.#confirmFailure(id, direct, request);
     }
 
@@ -181,13 +183,14 @@ export class MemberRoutes {
     request: NodeDialOptions,
   ): Promise<void> {
     let error = await errorOf(direct);
-    if (classifyConnectFailure(errorMessageOf(error)) === 'not-listening') {
+    if (causeOfConnectError(error) === 'not-listening') {
       const again = this.#options.dial({ ...request, onNotification: () => {}, onClose: () => {} });
       error = await errorOf(again.then((connection) => connection.close()));
     }
     const route = this.#routes.get(id);
     const directFailure = error === null ? undefined : describeDialFailure(request.url, error);
-    if (route !== undefined) this.#setRoute(id, { ...route, directFailure });
+    const directCause = error === null ? undefined : causeOfConnectError(error);
+    if (route !== undefined) this.#setRoute(id, { ...route, directFailure, directCause });
   }
 
   /**
@@ -206,12 +209,11 @@ export class MemberRoutes {
       this.#setRoute(id, undefined);
       return directError;
     }
-    if (lacksRelay(relayError)) return directError;
     if (isAnswerOfRelay(relayError)) return relayError;
-    const isTried = !isUntried(errorMessageOf(directError));
+    const isTried = causeOfConnectError(directError) !== 'untried';
     return isTried
       ? directError
-      : unreachableNode(url, `${NOT_TRIED}, and ${relay.id} does not answer`);
+      : unreachableNode(url, `${NOT_TRIED}, and ${relay.id} does not answer`, 'untried');
   }
 
   /** Errors name the member's URL, as those of a direct attempt do. */
@@ -269,11 +271,6 @@ async function needsRelay(direct: Promise<NodeConnection>, clock: Clock): Promis
   ]).finally(() => settled.abort());
 }
 
-function routeAfter(relayError: unknown, via: NodeId): NodeRoute | undefined {
-  if (lacksRelay(relayError)) return { via, isUnsupported: true };
-  return isAnswerOfRelay(relayError) ? { via } : undefined;
-}
-
 function errorOf(attempt: Promise<unknown>): Promise<unknown> {
   return attempt.then(
     () => null,
@@ -281,18 +278,8 @@ function errorOf(attempt: Promise<unknown>): Promise<unknown> {
   );
 }
 
-/** Whether nothing has answered at the address. */
-function isPathFailure(error: unknown): boolean {
-  const text = errorMessageOf(error);
-  return (
-    isUntried(text) ||
-    isSilentFailure(text) ||
-    ['not-listening', 'no-such-host'].includes(classifyConnectFailure(text))
-  );
-}
-
-const lacksRelay = (error: unknown): boolean =>
-  error instanceof RpcError && error.data.reason === NO_RELAY;
+const isPathFailure = (error: unknown): boolean =>
+  PATH_FAILURES.includes(causeOfConnectError(error));
 
 const isAnswerOfRelay = (error: unknown): boolean =>
   error instanceof RpcError && (error.data.reason === RELAY_FAILED || error.kind !== 'NO_QUORUM');

@@ -21,7 +21,11 @@ import { asOperator, dialNode, withAdminFallback } from '../../client/connection
 import { withOneLife } from '../../client/connection/life.ts';
 import type { NamedRules } from '../../store/net/access/key-rights.ts';
 import type { MemberAddress } from '../../store/net/api/service.ts';
-import { classifyConnectFailure, describeDialFailure } from '../../store/net/connect-problem.ts';
+import {
+  causeOfConnectError,
+  chooseMainCause,
+  describeDialFailure,
+} from '../../store/net/connect-problem.ts';
 import type { MemberStatus } from '../../store/replica/status.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
 import type { ReplacedNode } from './audit-report.ts';
@@ -41,6 +45,7 @@ import type { ClusterAccess, NodeFolderAccess } from './files/node-folder.ts';
 import { operatorFolderPaths, readConnectionConfig } from './files/operator-folder.ts';
 import { readTokenFile } from './files/token-file.ts';
 import { loadClientOptions } from './local-client.ts';
+import type { DialFailure } from './member-routes.ts';
 import { MemberRoutes } from './member-routes.ts';
 import { NativeDriver } from './native-driver.ts';
 import { askUntilJoined } from './recovery/emptied-nodes.ts';
@@ -247,7 +252,10 @@ async function connect(
   const [first] = found;
   const start =
     first === undefined ? options.ifSilent : { name: first.cluster, nodes: withOthers(found) };
-  if (start === undefined) throw new NoAnswerError(describeFailures(failures, options.caFile));
+  if (start === undefined) {
+    const cause = chooseMainCause(failures.map((failure) => failure.cause));
+    throw new NoAnswerError(describeFailures(failures, options.caFile), cause);
+  }
 
   const clusterId = agreedCluster(found, options.operatorDir);
   const { nodes } = start;
@@ -258,7 +266,7 @@ async function connect(
   const routes = new MemberRoutes({
     dial: direct,
     entries: found.map((node) => ({ id: node.id, url: node.url, isAlias: isAlias(node) })),
-    failures: new Map(failures.map(({ reason, url }) => [url, reason])),
+    failures: new Map(failures.map((failure) => [failure.url, failure])),
     members: () => driver?.status().nodes ?? nodes,
   });
 
@@ -378,15 +386,12 @@ async function findReplacedNodes(
 }
 
 /** States each reason once, with all URLs to which it applies. */
-function describeFailures(
-  failures: readonly { readonly url: string; readonly reason: string }[],
-  caFile?: string,
-): string {
+function describeFailures(failures: readonly DialFailure[], caFile?: string): string {
   const reasons = [...new Set(failures.map(({ reason }) => reason))];
   const urlsOf = (reason: string): string =>
     failures.flatMap((each) => (each.reason === reason ? each.url : [])).join(', ');
   const text = `Cannot connect to any of these nodes: ${reasons.map((reason) => `${urlsOf(reason)}: ${reason}`).join('; ')}`;
-  if (!reasons.some((reason) => classifyConnectFailure(reason) === 'untrusted')) return text;
+  if (!failures.some(({ cause }) => cause === 'untrusted')) return text;
   return caFile === undefined
     ? `${text} with --ca FILE`
     : `${text} instead of ${caFile}. A restored cluster has a new ca.crt.`;
@@ -469,7 +474,7 @@ async function identify(
     readonly ca: string | null;
     readonly timeoutMs: number;
   },
-): Promise<NodeIdentity | { readonly url: string; readonly reason: string }> {
+): Promise<NodeIdentity | DialFailure> {
   try {
     const connection = await dial({ ...to, onNotification: () => {}, onClose: () => {} });
     try {
@@ -497,6 +502,10 @@ async function identify(
       connection.close();
     }
   } catch (error) {
-    return { url: to.url, reason: describeDialFailure(to.url, error) };
+    return {
+      url: to.url,
+      reason: describeDialFailure(to.url, error),
+      cause: causeOfConnectError(error),
+    };
   }
 }

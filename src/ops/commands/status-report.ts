@@ -30,7 +30,7 @@ export function clusterStatusJson(status: ClusterStatus): Readonly<Record<string
       pid: node.pid,
       state: node.state,
       unknown: describeUnknown(node),
-      ...(node.route !== undefined && !node.route.isUnsupported && { via: node.route.via }),
+      ...(node.route !== undefined && { via: node.route.via }),
       ...nodeCounters(node),
     })),
     faults: status.faults.map(({ id, command, since, until, owner }) => ({

@@ -2,7 +2,9 @@
  * Derives events from two statuses of an etcd cluster, since etcd reports none: changed roles, lost
  * members, alarms, and the cause of an election.
  */
+
 import type { NodeId } from '../../base/brand.ts';
+import { type StatedReason, stateReason } from '../../base/text/election-reason.ts';
 import type { RaftEvent } from '../../store/raft/messages.ts';
 import type { MemberStatus } from '../../store/replica/status.ts';
 import type { ClusterEvent, ClusterStatus, ObservedNode } from '../cluster/driver.ts';
@@ -23,6 +25,7 @@ export const ETCD_QUOTA_WARNING_RATIO = 0.8;
 const CAUSE_TIMEOUT_MS = 3_000;
 /** An older restart of the former leader is not reported as an election's cause. */
 const YOUNG_MS = 60_000;
+const NO_REASON: StatedReason = { reason: '' };
 
 interface PendingElection {
   readonly leader: NodeId;
@@ -126,30 +129,30 @@ export class EtcdClusterEvents {
     { former, formerSince, leader, since }: PendingElection,
     node: ObservedNode | undefined,
     term: number,
-  ): string {
+  ): StatedReason {
     const isTransfer = this.#transferredTo === leader;
     this.#transferredTo = null;
-    if (isTransfer) return 'the leadership was transferred to it';
-    if (former === null) return '';
-    if (node === undefined) return `${former} has left the cluster`;
-    if (node.unknown !== undefined) return `the previous leader ${former} cannot be queried`;
-    if (node.state !== 'up') return `${former} does not answer`;
+    if (isTransfer) return { reason: 'the leadership was transferred to it' };
+    if (former === null) return NO_REASON;
+    if (node === undefined) return { reason: `${former} has left the cluster` };
+    if (node.unknown !== undefined) return stateReason({ kind: 'former-unknown', leader: former });
+    if (node.state !== 'up') return stateReason({ kind: 'former-down', leader: former });
 
     const syncMs = node.status?.sync.p99Ms ?? 0;
     if (syncMs > SLOW_SYNC_MS) {
-      return `${former} led, and its disk takes ${Math.round(syncMs)} ms for a sync`;
+      return stateReason({ kind: 'former-slow', leader: former, syncMs: Math.round(syncMs) });
     }
 
     const uptimeMs = node.status?.uptimeMs ?? 0;
     const startedAt = (node.seenAt ?? 0) - uptimeMs;
     if (uptimeMs > 0 && uptimeMs < YOUNG_MS && startedAt > formerSince) {
-      return `${former} was started again`;
+      return { reason: `${former} was started again` };
     }
 
     const hasMissedElection = (node.seenAt ?? 0) > since && (node.status?.term ?? term) < term;
-    if (hasMissedElection) return `the previous leader ${former} seems to be cut off`;
+    if (hasMissedElection) return stateReason({ kind: 'former-cut-off', leader: former });
 
-    return `the previous leader ${former} still runs, so its messages were lost or late, or it transferred leadership`;
+    return stateReason({ kind: 'former-running', leader: former });
   }
 
   #roleEvents(old: ObservedNode, now: ObservedNode): readonly UnnumberedClusterEvent[] {
@@ -159,7 +162,7 @@ export class EtcdClusterEvents {
     if (after === null || now.state !== 'up' || after.role === 'leader') return [];
     const isSame =
       before?.role === after.role && before.term === after.term && before.leader === after.leader;
-    return isSame ? [] : this.#describe(now, after, before === null ? null : '');
+    return isSame ? [] : this.#describe(now, after, before === null ? null : NO_REASON);
   }
 
   /**
@@ -169,9 +172,9 @@ export class EtcdClusterEvents {
   #describe(
     { id }: ObservedNode,
     { leader, role, term }: Pick<MemberStatus, 'leader' | 'role' | 'term'>,
-    reason: string | null,
+    reason: StatedReason | null,
   ): readonly UnnumberedClusterEvent[] {
-    const raft: RaftEvent = { type: 'role', role, term, leader, reason: reason ?? '' };
+    const raft: RaftEvent = { type: 'role', role, term, leader, ...(reason ?? NO_REASON) };
     const base = this.#words.describe(id, 0, raft, null);
     if (base === null) return [];
 

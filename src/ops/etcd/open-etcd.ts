@@ -4,6 +4,7 @@ import { ClusterError, NoAnswerError } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { ClientDeadline } from '../../client/waiting/deadline.ts';
 import type { Int64, MemberListResponse } from '../../store/etcd-proto/generated/messages.ts';
+import { causeOfFailure } from '../cluster/add-facts.ts';
 import { EtcdCaller } from './caller.ts';
 import { describeListedMembers } from './cluster-observer.ts';
 import { EtcdDriver } from './etcd-driver.ts';
@@ -85,7 +86,10 @@ async function listMembers(transport: EtcdTransport): Promise<MemberListResponse
     throw new RpcError('NO_QUORUM', { detail: reasons.join('; ') });
   }
 
-  throw new NoAnswerError(`No etcd member answers: ${reasons.join('; ')}. ${ADVICE}`);
+  throw new NoAnswerError(
+    `No etcd member answers: ${reasons.join('; ')}. ${ADVICE}`,
+    causeOfFailure(reasons.join('; ')),
+  );
 }
 
 const isOtherCluster = (error: unknown): boolean =>

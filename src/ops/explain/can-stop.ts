@@ -97,11 +97,6 @@ export function judgeStop(
       ? 'the change of members needs a majority of both the old and the new voters'
       : `the quorum is ${quorum} of ${now.voters.length}`;
 
-  const unasked = others.filter(isOnlyHeard).map(({ id }) => id);
-  if (!hasQuorum(after) && unasked.length > 0 && remaining.length + unasked.length >= quorum) {
-    const text = `Do not stop ${list(ids)}: it is unknown whether ${list(unasked)} could take writes, and ${needed}.`;
-    return { ...verdict, canStop: false, text };
-  }
   if (!hasQuorum(after) && hasQuorum(working)) {
     const text = `Do not stop ${list(ids)}: writes would depend on a node or a link that is in trouble, since ${needed}.`;
     return { ...verdict, canStop: false, text };
@@ -133,12 +128,8 @@ function listLacking({ leader, nodes }: ClusterStatus, index: number): readonly 
 const listCatchingUp = ({ nodes }: ClusterStatus): readonly NodeId[] =>
   nodes.filter((node) => isReporting(node) && !isReady(node)).map(({ id }) => id);
 
-const isOnlyHeard = ({ route, silence, state }: ObservedNode): boolean =>
-  state === 'up' && silence !== undefined && route?.isUnsupported === true;
-
 function describeUnfit(node: ObservedNode, cluster: ClusterStatus): string {
   if (node.state !== 'up' && node.unknown === undefined) return `is ${node.state}`;
-  if (isOnlyHeard(node)) return 'cannot be asked from here';
   if (!isReporting(node)) return 'does not answer';
   if (!isServing(node)) return 'does not serve';
   if (node.status.repairing) return 'cannot vote until the leader has restored its log';

@@ -2,7 +2,9 @@
  * What a step of an election states, as data. Its sentence is written from the claim alone, so a
  * test can compare all that the user reads with the true state of a simulated cluster.
  */
+
 import type { NodeId } from '../../base/brand.ts';
+import type { StatedReason } from '../../base/text/election-reason.ts';
 import type { VoteRefusalReason } from '../../store/raft/messages.ts';
 import type { ProcessReturn, ProcessStop } from '../cluster/driver.ts';
 import type { Leadership } from './elections.ts';
@@ -38,7 +40,7 @@ export type DefeatCause =
     }
   | { readonly kind: 'rival-won'; readonly winner: NodeId }
   | { readonly kind: 'timeout' }
-  | { readonly kind: 'other'; readonly reason: string };
+  | { readonly kind: 'other'; readonly reason: StatedReason };
 
 interface ClaimFields {
   fault: { command: string; former: Leadership | null };
@@ -49,7 +51,7 @@ interface ClaimFields {
   stop: { node: NodeId; how: ProcessStop };
   return: { node: NodeId; how: ProcessReturn };
   'connection-closed': { nodes: readonly NodeId[] };
-  'step-down': { leader: NodeId; reason: string };
+  'step-down': { leader: NodeId; reason: StatedReason };
   'pre-vote-request': { candidate: NodeId; cause: PreVoteCause };
   'pre-vote': Answer;
   'failed-pre-vote': Tally;

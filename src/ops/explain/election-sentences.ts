@@ -1,6 +1,6 @@
 /** Puts the claim of an election's step into words. */
 import type { NodeId } from '../../base/brand.ts';
-import { formatElectionReason, parseElectionReason } from '../../base/text/election-reason.ts';
+import { formatElectionReason } from '../../base/text/election-reason.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';
 import type { VoteRefusalReason } from '../../store/raft/messages.ts';
 import type { ProcessReturn, ProcessStop } from '../cluster/driver.ts';
@@ -160,7 +160,7 @@ function describeHeal({ commands }: Claim<'heal'>): StepDescription {
 }
 
 function explainStepDown({ leader, reason }: Claim<'step-down'>): string {
-  if (parseElectionReason(reason).kind === 'majority-silent') {
+  if (reason.cause?.kind === 'majority-silent') {
     return 'it no longer hears a majority';
   }
   return formatElectionReason(reason, leader);

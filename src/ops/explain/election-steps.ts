@@ -4,7 +4,7 @@
  * then puts the claims into words.
  */
 import type { NodeId } from '../../base/brand.ts';
-import { findLeaderLoss, parseElectionReason } from '../../base/text/election-reason.ts';
+import { findLeaderLoss } from '../../base/text/election-reason.ts';
 import type { ClusterEvent } from '../cluster/driver.ts';
 import {
   type Claim,
@@ -16,7 +16,7 @@ import {
 import { ElectionRecord, type Reply, type Request, type RoleChange } from './election-record.ts';
 import { describeClaim, type StepDescription } from './election-sentences.ts';
 import { type Election, findResult, listElections } from './elections.ts';
-import { parseHealedFault, processReturnOf, processStopOf } from './node-facts.ts';
+import { processReturnOf, processStopOf } from './node-facts.ts';
 
 interface Step {
   /** Null for the first commit, which no event reports. */
@@ -140,7 +140,7 @@ function findHeals(record: ElectionRecord): readonly Step[] {
     record.requests.find((request) => record.isBefore(heal, request)),
   );
   return [...byNextRequest.values()].flatMap((group) => {
-    const commands = group.flatMap((heal) => parseHealedFault(heal) ?? []);
+    const commands = group.flatMap((heal) => heal.healedFault ?? []);
     return group.slice(-1).map((event) => ({ event, claim: { kind: 'heal', commands } }));
   });
 }
@@ -148,7 +148,7 @@ function findHeals(record: ElectionRecord): readonly Step[] {
 function listHeals(record: ElectionRecord): readonly ClusterEvent[] {
   const end = listRejoins(record).at(-1) ?? findResult(record.election);
   return record.election.events.filter(
-    (event) => parseHealedFault(event) !== null && record.isBefore(event, end),
+    (event) => event.healedFault !== undefined && record.isBefore(event, end),
   );
 }
 
@@ -156,7 +156,7 @@ function listHeals(record: ElectionRecord): readonly ClusterEvent[] {
 function findClosedConnections(record: ElectionRecord): readonly Step[] {
   const reports = record.roleChanges
     .filter((event) => record.isBefore(event, record.requests[0]))
-    .filter(({ raft }) => parseElectionReason(raft.reason).kind === 'connection-closed');
+    .filter(({ raft }) => raft.cause?.kind === 'connection-closed');
   const event = reports.at(-1);
   if (event === undefined) return [];
   return [{ event, claim: { kind: 'connection-closed', nodes: listNodes(reports) } }];
@@ -178,7 +178,7 @@ function findStepDown(record: ElectionRecord): readonly Step[] {
     return [];
   }
 
-  return [{ event, claim: { kind: 'step-down', leader: event.node, reason: event.raft.reason } }];
+  return [{ event, claim: { kind: 'step-down', leader: event.node, reason: event.raft } }];
 }
 
 /** For each term that had a candidate, the first request for a later term. */
@@ -317,7 +317,7 @@ function findFirstPreVote({ election, requests, quorum }: ElectionRecord): reado
 
 function classifyPreVote(request: Request, { former }: Election): PreVoteCause {
   if (former === null && request.raft.term === 1) return { kind: 'new-cluster' };
-  if (parseElectionReason(request.raft.reason).kind === 'requested') return { kind: 'requested' };
+  if (request.raft.cause?.kind === 'requested') return { kind: 'requested' };
   const loss = findLeaderLoss(request);
   if (loss === null || loss.leader === request.node) return { kind: 'no-leader' };
   return loss.silenceMs > 0 ? { kind: 'silence', ...loss } : { kind: 'random-delay' };
@@ -336,7 +336,7 @@ function keepShownTerms<Event extends Request | Reply>(
 function findCandidacies(record: ElectionRecord): readonly Step[] {
   return keepShownTerms(record, record.candidacies).map((event) => {
     // A transfer of leadership needs no pre-vote.
-    const isTransfer = parseElectionReason(event.raft.reason).kind === 'transfer';
+    const isTransfer = event.raft.cause?.kind === 'transfer';
     const supporters = isTransfer ? [] : record.listSupporters(event.node, event);
     return {
       event,
@@ -432,16 +432,15 @@ function findEndOfCampaign(record: ElectionRecord, request: Request): readonly S
 
 function classifyDefeat(record: ElectionRecord, event: RoleChange): DefeatCause {
   const { node, raft } = event;
-  const reason = parseElectionReason(raft.reason);
-  if (reason.kind === 'refused') {
-    const { voters } = reason;
+  if (raft.cause?.kind === 'refused') {
+    const { voters } = raft.cause;
     const rules = record.listReplies(node, event).flatMap((reply) => reply.raft.refusal ?? []);
     const areAllKnown = rules.length === voters.length;
     return { kind: 'refused', voters, rules: areAllKnown ? [...new Set(rules)] : [] };
   }
 
   return raft.leader === null
-    ? { kind: 'other', reason: raft.reason }
+    ? { kind: 'other', reason: raft }
     : { kind: 'rival-won', winner: raft.leader };
 }
 

@@ -16,7 +16,6 @@ import {
   isRaftEventOfType,
   isVictory,
 } from './explanation-context.ts';
-import { parseHealedFault } from './node-facts.ts';
 import { listEventsWithoutLeader } from './why-election.ts';
 
 type Victory = ClusterEventOfRaftType<'role'>;
@@ -124,7 +123,7 @@ function listFailedElections(
     if (election !== null && isWorthPlaying(election)) {
       const ending = events
         .slice(end, index + 1)
-        .filter((each) => returns.includes(each) || parseHealedFault(each) !== null);
+        .filter((each) => returns.includes(each) || each.healedFault !== undefined);
       failed.push({ ...election, events: [...election.events, ...ending] });
     }
     if (follows) start = index + 1;

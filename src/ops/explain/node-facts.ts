@@ -53,21 +53,13 @@ export const processReturnOf = ({ change }: ClusterEvent): ProcessReturn | null 
 export const isClientFaultEvent = (event: ClusterEvent): boolean =>
   isClientFaultAction({ type: event.action ?? '' });
 
-/**
- * The command of the fault that an event heals. Null for the faults of clients, and of processes,
- * which report their own return.
- */
-export function parseHealedFault(event: ClusterEvent): string | null {
-  if (event.change !== 'healed' || isClientFaultEvent(event)) return null;
-  return /^healed: (?!kill|pause|power-loss|lose-reply)(.+)$/.exec(event.text)?.[1] ?? null;
-}
-
 export interface LoggedCommands {
   /** The number of commands in the entry. `listed` may have only the first of a batch. */
   readonly count: number;
   readonly listed: readonly [LoggedCommand, ...LoggedCommand[]];
 }
 
+/** A row that is not a command, or that a limited token may not read, has only its text. */
 export function listLoggedCommands({
   commands = [],
   sequences,
@@ -75,42 +67,6 @@ export function listLoggedCommands({
 }: Pick<LogRow, 'commands' | 'sequences' | 'text'>): LoggedCommands {
   const [first, ...others] = commands;
   return first === undefined
-    ? parseOlderRow(text)
+    ? { count: 1, listed: [{ type: 'other', text }] }
     : { count: sequences?.length ?? 1, listed: [first, ...others] };
-}
-
-/** For a row without its commands, and for the first write of a transaction, which is only a text. */
-function parseOlderRow(text: string): LoggedCommands {
-  const [, count = 1, list] = /^(\d+) writes: (.*)$/s.exec(text) ?? [];
-  const [first = text, ...others] = list?.split(/, (?=(?:put|delete|cas|if) )/) ?? [];
-  return {
-    count: Number(count),
-    listed: [parseOlderCommand(first), ...others.map(parseOlderCommand)],
-  };
-}
-
-function parseOlderCommand(text: string): LoggedCommand {
-  if (text === 'open session') return { type: 'open-session', text };
-  const [, key, value, bytes, lease] =
-    /^put (\S+) (?:"(.*)"|\((\d+) bytes\))( with lease \d+)?$/s.exec(text) ?? [];
-  if (key !== undefined) {
-    return {
-      type: 'put',
-      text,
-      key,
-      ...(bytes === undefined ? { value } : { valueBytes: Number(bytes) }),
-      ...(lease !== undefined && { hasLease: true }),
-    };
-  }
-
-  const [, cutKey, start] = /^put (\S+) "(.*…)$/s.exec(text) ?? [];
-  if (cutKey !== undefined) return { type: 'put', text, key: cutKey, value: start, isCut: true };
-
-  const [, deleted] = /^delete (\S+)$/.exec(text) ?? [];
-  if (deleted !== undefined) return { type: 'delete', text, key: deleted };
-
-  const [, swapped, expect, to] = /^cas (\S+) (?:absent|"(.*)") -> "(.*)"$/.exec(text) ?? [];
-  return swapped === undefined
-    ? { type: 'other', text }
-    : { type: 'cas', text, key: swapped, expect, value: to };
 }

@@ -5,7 +5,6 @@
  */
 import { asLogIndex, asRevision, asTerm, type NodeId, type Term } from '../../base/brand.ts';
 import { clamp } from '../../base/numbers.ts';
-import { parseElectionReason } from '../../base/text/election-reason.ts';
 import type { RaftEvent } from '../../store/raft/messages.ts';
 import { isPeerSilent, type MemberStatus } from '../../store/replica/status.ts';
 import type { ClusterEvent, ClusterStatus, EndedFault, ObservedNode } from '../cluster/driver.ts';
@@ -185,8 +184,8 @@ function applyTruncation(own: MemberStatus, { node, raft, time }: ClusterEvent):
 function findSender(raft: RaftEvent | undefined): NodeId | null {
   if (raft?.type === 'vote-received') return raft.from;
   if (raft?.type === 'truncated') return raft.leader;
-  if (raft?.type !== 'role') return null;
-  const reason = parseElectionReason(raft.reason);
+  if (raft?.type !== 'role' || raft.cause === undefined) return null;
+  const reason = raft.cause;
   if (reason.kind === 'newer-term' || reason.kind === 'newer-candidate') return reason.peer;
   return reason.kind === 'leader-heard' || reason.kind === 'rival-won' ? reason.leader : null;
 }

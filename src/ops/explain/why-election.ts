@@ -1,7 +1,7 @@
 /** Explains why an election started and how it ended. */
 
 import type { NodeId } from '../../base/brand.ts';
-import { formatElectionReason, parseElectionReason } from '../../base/text/election-reason.ts';
+import { formatElectionReason } from '../../base/text/election-reason.ts';
 import { formatRoundedTime } from '../../base/text/measured-time.ts';
 import { citeManualPage } from '../../base/text/package-paths.ts';
 import { formatPastTime, joinWithConjunction } from '../../base/text/wording.ts';
@@ -68,7 +68,7 @@ export function explainElectionWin(
       : `, ${formatRoundedTime(won.time - candidacy.time)} after it started the election`;
 
   const description =
-    won.raft.reason === '' ? [] : [`The cause: ${formatElectionReason(won.raft.reason, leader)}.`];
+    won.raft.reason === '' ? [] : [`The cause: ${formatElectionReason(won.raft, leader)}.`];
   const cause =
     candidacy === null
       ? description
@@ -125,11 +125,11 @@ function explainCandidacy(
 
   const reason =
     election !== undefined && isRaftEventOfType(election, 'election')
-      ? election.raft.reason
-      : candidacy.raft.reason;
+      ? election.raft
+      : candidacy.raft;
 
   const started = `${candidacy.node} started an election at ${formatPastTime(candidacy.time, context.wall)}`;
-  const { kind } = parseElectionReason(reason);
+  const kind = reason.cause?.kind;
   // Both `start` and `elect` ask a node to campaign, and the node reports the same reason.
   if (kind === 'requested' && candidacy.raft.term === 1) {
     return `${started}: the cluster was new, and had no leader yet.`;
@@ -183,7 +183,7 @@ export function endsLeadership(event: ClusterEvent, leader: NodeId): boolean {
     return (
       event.severity === 'warn' &&
       !isClientFaultEvent(event) &&
-      event.text.split(/[^\w.-]+/).includes(leader)
+      event.nodes?.includes(leader) === true
     );
   }
   if (event.node !== leader) return false;

@@ -1,7 +1,11 @@
 /** Explains the state of a node: stopped, lagging, a candidate, or healthy. */
 import type { NodeId } from '../../base/brand.ts';
 import { majority } from '../../base/majority.ts';
-import { findLeaderLoss, formatElectionReason } from '../../base/text/election-reason.ts';
+import {
+  findLeaderLoss,
+  formatElectionReason,
+  type StatedReason,
+} from '../../base/text/election-reason.ts';
 import { formatRoundedTime } from '../../base/text/measured-time.ts';
 import {
   formatCountWithNoun,
@@ -187,7 +191,7 @@ function whyCampaigning(
   const reason =
     election !== undefined && loss !== null && loss.silenceMs > 0
       ? `no heartbeat from ${loss.leader} for ${formatRoundedTime(context.wall - election.time + loss.silenceMs)}`
-      : reasonOf(election?.raft.reason, node.id);
+      : reasonOf(election?.raft, node.id);
 
   const leader = findLeaderNode(cluster);
   const blocked = leader === null ? null : explainBlockedLink(context, leader.id, node.id);
@@ -224,10 +228,10 @@ const because = (fact: string, cause: Cause): Cause => ({
   text: `${fact}: ${cause.text}.`,
 });
 
-const reasonOf = (reason: string | undefined, node: string): string =>
-  reason === undefined || reason === ''
+const reasonOf = (stated: StatedReason | undefined, node: string): string =>
+  stated === undefined || stated.reason === ''
     ? 'its election timeout expired'
-    : formatElectionReason(reason, node);
+    : formatElectionReason(stated, node);
 
 /** An attempt that the others refuse is over within milliseconds, so no status shows it. */
 function explainRefusedAttempt(

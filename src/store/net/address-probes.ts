@@ -1,6 +1,6 @@
 import type { NodeId } from '../../base/brand.ts';
+import type { ConnectFailureCause } from '../../base/errors.ts';
 import type { AddressAnswer } from '../replica/status.ts';
-import { classifyConnectFailure } from './connect-problem.ts';
 
 /** While an address keeps failing in the same way, it is probed again after this long. */
 const REPEAT_MS = 10_000;
@@ -9,10 +9,11 @@ const REPEAT_MS = 10_000;
  * Either end may give up first on a stalled handshake. These failures then alternate, so an answer
  * stays until the next one.
  */
-const isGivenUp = (failure: string): boolean => /no answer within|ECONNRESET/.test(failure);
+const isGivenUp = (cause: ConnectFailureCause): boolean => cause === 'silent' || cause === 'reset';
 
 interface Probe {
   readonly failure: string;
+  readonly cause: ConnectFailureCause;
   readonly startedAt: number;
   /** Null once the probe has ended. */
   running: Promise<void> | null;
@@ -33,14 +34,9 @@ export class AddressProbes {
     this.#onAnswer = onAnswer;
   }
 
-  noteFailure(node: NodeId, url: string, failure: string): void {
+  noteFailure(node: NodeId, url: string, failure: string, cause: ConnectFailureCause): void {
     const { signal } = this.#stopped;
-    if (
-      signal.aborted ||
-      ['not-listening', 'no-such-host'].includes(classifyConnectFailure(failure))
-    ) {
-      return;
-    }
+    if (signal.aborted || cause === 'not-listening' || cause === 'no-such-host') return;
 
     const known = this.#probes.get(node);
     if (
@@ -51,11 +47,11 @@ export class AddressProbes {
     }
 
     const isSame =
-      known !== undefined &&
-      (known.failure === failure || [known.failure, failure].every(isGivenUp));
+      known !== undefined && (known.failure === failure || [known.cause, cause].every(isGivenUp));
 
     const probe: Probe = {
       failure,
+      cause,
       startedAt: performance.now(),
       running: null,
       answer: isSame ? known.answer : undefined,
@@ -78,10 +74,10 @@ export class AddressProbes {
   }
 
   /** Resolves when the running probes have ended, as far as they are for a failure that matches. */
-  async settle(matches: (failure: string) => boolean = () => true): Promise<void> {
+  async settle(matches: (cause: ConnectFailureCause) => boolean = () => true): Promise<void> {
     await Promise.all(
       [...this.#probes.values()]
-        .filter(({ failure }) => matches(failure))
+        .filter(({ cause }) => matches(cause))
         .map(({ running }) => running),
     );
   }

@@ -5,7 +5,7 @@
 import type { PeerCertificate } from 'node:tls';
 import type { NodeId } from '../../base/brand.ts';
 import { errorMessageOf, isError, systemErrorCodeOf } from '../../base/cluster-error.ts';
-import { RpcError } from '../../base/errors.ts';
+import { CONNECT_FAILURE_CAUSES, type ConnectFailureCause, RpcError } from '../../base/errors.ts';
 
 const MAX_FAILURE_LENGTH = 400;
 const PROBLEMS: Readonly<Record<string, string>> = {
@@ -62,53 +62,39 @@ export function describeConnectError(url: string, error: unknown): string {
   return words === undefined ? code || error.message : `${words} (${code})`;
 }
 
-/**
- * Drops the hint of `describeConnectError` about TLS, which does not apply to an address that the
- * cluster itself uses.
- */
-export const withoutTlsHint = (failure: string): string =>
-  failure.replace(/: if it speaks (?:no )?TLS.*$/, '');
+const CAUSE_BY_CODE: ReadonlyMap<string, ConnectFailureCause> = new Map([
+  ['ECONNREFUSED', 'not-listening'],
+  ['ENOTFOUND', 'no-such-host'],
+  ['EAI_AGAIN', 'no-such-host'],
+  ['ETIMEDOUT', 'silent'],
+  ['ETIMEOUT', 'silent'],
+  ['ERR_SOCKET_CONNECTION_TIMEOUT', 'silent'],
+  ['ECONNRESET', 'reset'],
+  ['EHOSTUNREACH', 'silent'],
+  ['ENETUNREACH', 'silent'],
+  ['CERT_HAS_EXPIRED', 'expired'],
+  ['CERT_NOT_YET_VALID', 'not-yet-valid'],
+  ['ERR_TLS_CERT_ALTNAME_INVALID', 'misnamed'],
+]);
 
-const CAUSES = {
-  'not-listening': /\bECONNREFUSED\b/,
-  'no-such-host': /\b(?:ENOTFOUND|EAI_AGAIN)\b/,
-  expired: /\bCERT_HAS_EXPIRED\b/,
-  'not-yet-valid': /\bCERT_NOT_YET_VALID\b/,
-  misnamed: /\bERR_TLS_CERT_ALTNAME_INVALID\b/,
-  untrusted: new RegExp(`${[...UNKNOWN_AUTHORITY].join('|')}|no certificate of that member`),
-  token: /\bHTTP 401\b/,
-} as const;
-export type ConnectFailureCause = keyof typeof CAUSES | 'other';
+/** `code` is an error code of the system or of TLS. */
+export const causeOfCode = (code: string): ConnectFailureCause =>
+  UNKNOWN_AUTHORITY.has(code) ? 'untrusted' : (CAUSE_BY_CODE.get(code) ?? 'other');
 
-/** Finds the cause in the description of a failed connection, by the error code that it quotes. */
-export function classifyConnectFailure(text: string): ConnectFailureCause {
-  return (
-    (Object.keys(CAUSES) as (keyof typeof CAUSES)[]).find((cause) => CAUSES[cause].test(text)) ??
-    'other'
-  );
+export function causeOfConnectError(error: unknown): ConnectFailureCause {
+  if (error instanceof RpcError) return error.data.failureCause ?? 'other';
+  return causeOfCode(systemErrorCodeOf(error) ?? '');
 }
 
-const REPLACED = 'which a restore or a recovery has replaced';
+export const chooseMainCause = (causes: readonly ConnectFailureCause[]): ConnectFailureCause =>
+  CONNECT_FAILURE_CAUSES.find((cause) => causes.includes(cause)) ?? 'other';
+
+/** Undefined if another node has named no cause, or one that this release does not know. */
+export const toKnownCause = (name: unknown): ConnectFailureCause | undefined =>
+  CONNECT_FAILURE_CAUSES.find((cause) => cause === name);
 
 export const describeReplacedNode = (clusterId: string | undefined): string =>
-  `it is halted in the old cluster ${clusterId}, ${REPLACED}`;
-
-export const isReplacedFailure = (failure: string | undefined): boolean =>
-  failure?.includes(REPLACED) === true;
-
-const NO_RESPONSE =
-  /does not answer|no answer|in time|no sign of life|timed? ?out|\bE(?:HOST|NET)UNREACH\b/i;
-
-/**
- * Whether a connection failed because nothing came back, as opposed to a response that ended it.
- */
-export const isSilentFailure = (failure: string): boolean => NO_RESPONSE.test(failure);
-
-/** The value of `failureCause` in the status of a link. */
-export function causeOfLinkFailure(failure: string): ConnectFailureCause | 'silent' {
-  const cause = classifyConnectFailure(failure);
-  return cause === 'other' && isSilentFailure(failure) ? 'silent' : cause;
-}
+  `it is halted in the old cluster ${clusterId}, which a restore or a recovery has replaced`;
 
 /** Describes why a call to the node at `url` failed, as a clause without the URL. */
 export function describeDialFailure(url: string, error: unknown): string {

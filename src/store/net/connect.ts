@@ -4,16 +4,24 @@ import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { WebSocket } from 'ws';
 import type { NodeId } from '../../base/brand.ts';
 import { type Clock, realClock } from '../../base/clock.ts';
-import { type ErrorKind, RpcError } from '../../base/errors.ts';
+import { defined } from '../../base/defined.ts';
+import { type ConnectFailureCause, type ErrorKind, RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import {
+  causeOfConnectError,
   createCertificateVerifier,
   describeConnectError,
   describeReplacedNode,
+  toKnownCause,
 } from './connect-problem.ts';
 import { lookup } from './real-lookup.ts';
-import { NO_RELAY, parseRelayPath, RELAY_FAILED, RELAY_FAILURE_HEADER } from './relay-protocol.ts';
+import {
+  parseRelayPath,
+  RELAY_CAUSE_HEADER,
+  RELAY_FAILED,
+  RELAY_FAILURE_HEADER,
+} from './relay-protocol.ts';
 import {
   CLIENT_FEATURE_HEADERS,
   CLUSTER_HEADER,
@@ -28,7 +36,6 @@ import { webSocketLimitOptions, webSocketMaskOptions } from './ws-limits.ts';
 
 const MAX_REASON_LENGTH = 1_024;
 const FORBIDDEN = 403;
-const NOT_FOUND = 404;
 
 export interface WebSocketDialOptions {
   /** URL of the node to connect to: `ws://HOST:PORT/` or `wss://HOST:PORT/`. */
@@ -103,7 +110,7 @@ export function dialWebSocket<Taken>(
         minVersion: 'TLSv1.3',
       });
     } catch (error) {
-      reject(unreachableNode(url, describeConnectError(url, error)));
+      reject(connectError(url, error));
       return;
     }
 
@@ -111,7 +118,7 @@ export function dialWebSocket<Taken>(
     // One timeout covers the DNS lookup, the connection, TLS and the WebSocket upgrade.
     const limit = setTimeout(() => {
       settled();
-      reject(unreachableNode(url, `no answer within ${timeoutMs} ms`));
+      reject(unreachableNode(url, `no answer within ${timeoutMs} ms`, 'silent'));
       socket.terminate();
     }, timeoutMs);
 
@@ -133,7 +140,7 @@ export function dialWebSocket<Taken>(
         settled();
         const limit = response.headers[LIMIT_HEADER]?.toString();
         reject(
-          relayError(url, response) ??
+          relayError(url, response.headers) ??
             replacedError(url, response.headers) ??
             refusalError(url, status, limit, reason),
         );
@@ -157,11 +164,7 @@ export function dialWebSocket<Taken>(
       settled();
       // If the error comes after the connection has opened, this has no effect: the promise is
       // already resolved, and the socket's new owner listens for errors.
-      reject(
-        status === 0
-          ? unreachableNode(url, describeConnectError(url, error))
-          : refusalError(url, status),
-      );
+      reject(status === 0 ? connectError(url, error) : refusalError(url, status));
     });
 
     socket.once('open', () => {
@@ -191,29 +194,31 @@ function readReason(response: IncomingMessage, done: (reason: string) => void): 
   response.once('end', () => done(text.split('\n')[0] ?? ''));
 }
 
-export function unreachableNode(url: string, problem: string): RpcError {
-  return new RpcError('NO_QUORUM', { detail: `cannot reach ${url}: ${problem}` });
+export function unreachableNode(
+  url: string,
+  problem: string,
+  failureCause: ConnectFailureCause,
+): RpcError {
+  return new RpcError('NO_QUORUM', { detail: `cannot reach ${url}: ${problem}`, failureCause });
 }
+
+/** `error` is from the system, from TLS or from the HTTP parser. */
+export const connectError = (url: string, error: unknown): RpcError =>
+  unreachableNode(url, describeConnectError(url, error), causeOfConnectError(error));
 
 /**
  * The error for a handshake that a node was asked to relay, and could not; null for any other
  * refusal.
  */
-export function relayError(
-  url: string,
-  { headers, statusCode }: Pick<IncomingMessage, 'headers' | 'statusCode'>,
-): RpcError | null {
+export function relayError(url: string, headers: IncomingHttpHeaders): RpcError | null {
   if (parseRelayPath(/\/members\/[^/]*$/.exec(url)?.[0]) === null) return null;
   const failure = headers[RELAY_FAILURE_HEADER]?.toString().slice(0, MAX_REASON_LENGTH);
-  if (failure !== undefined) {
-    return new RpcError('NO_QUORUM', {
-      detail: `cannot reach ${url}: ${failure}`,
-      reason: RELAY_FAILED,
-    });
-  }
-  return statusCode === NOT_FOUND
-    ? new RpcError('NO_QUORUM', { detail: `${url} is not relayed`, reason: NO_RELAY })
-    : null;
+  if (failure === undefined) return null;
+  return new RpcError('NO_QUORUM', {
+    detail: `cannot reach ${url}: ${failure}`,
+    reason: RELAY_FAILED,
+    ...defined({ failureCause: toKnownCause(headers[RELAY_CAUSE_HEADER]) }),
+  });
 }
 
 /**
@@ -225,6 +230,7 @@ export function replacedError(url: string, headers: IncomingHttpHeaders): RpcErr
   return unreachableNode(
     url,
     describeReplacedNode(headers[CLUSTER_HEADER]?.toString().slice(0, MAX_REASON_LENGTH)),
+    'replaced',
   );
 }
 
@@ -248,5 +254,9 @@ export function refusalError(
   const kind = KIND_BY_STATUS.get(status) ?? 'NO_QUORUM';
   const reason = limit?.slice(0, MAX_REASON_LENGTH) ?? givenReason ?? REASON_BY_STATUS.get(status);
   const detail = `${url} refused the connection (HTTP ${status})${reason === undefined ? '' : `: ${reason}`}`;
-  return new RpcError(kind, limit === undefined ? { detail } : { detail, reason: 'client-limit' });
+  return new RpcError(kind, {
+    detail,
+    ...(limit !== undefined && { reason: 'client-limit' }),
+    ...(kind === 'UNAUTHENTICATED' && { failureCause: 'token' }),
+  });
 }

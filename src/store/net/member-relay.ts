@@ -1,11 +1,16 @@
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { NodeId } from '../../base/brand.ts';
-import { createCertificateVerifier, describeConnectError } from './connect-problem.ts';
+import type { ConnectFailureCause } from '../../base/errors.ts';
+import {
+  causeOfConnectError,
+  createCertificateVerifier,
+  describeConnectError,
+} from './connect-problem.ts';
 import type { ConnectionTable } from './connection-table.ts';
 import type { ClientIdentity } from './handshake-authenticator.ts';
 import { lookup } from './real-lookup.ts';
-import { RELAY_FAILURE_HEADER, RELAY_HEADER } from './relay-protocol.ts';
+import { RELAY_CAUSE_HEADER, RELAY_FAILURE_HEADER, RELAY_HEADER } from './relay-protocol.ts';
 import { LIMIT_HEADER } from './rpc/connection-features.ts';
 
 /**
@@ -86,7 +91,7 @@ export class MemberRelay {
     });
 
     const timer = setTimeout(
-      () => upstream.destroy(new Error(`no answer within ${UPSTREAM_TIMEOUT_MS} ms`)),
+      () => fail(`no answer within ${UPSTREAM_TIMEOUT_MS} ms`, 'silent'),
       UPSTREAM_TIMEOUT_MS,
     );
 
@@ -98,8 +103,11 @@ export class MemberRelay {
       upstream.destroy();
     };
 
-    const fail = (problem: string): void =>
-      refuseOnce(502, problem, { [RELAY_FAILURE_HEADER]: problem.replace(/[^ -~]/g, ' ') });
+    const fail = (problem: string, cause: ConnectFailureCause = 'other'): void =>
+      refuseOnce(502, problem, {
+        [RELAY_FAILURE_HEADER]: problem.replace(/[^ -~]/g, ' '),
+        [RELAY_CAUSE_HEADER]: cause,
+      });
     this.#open.set(socket, [headers.authorization, role]);
     socket.once('close', () => {
       this.#open.delete(socket);
@@ -107,7 +115,9 @@ export class MemberRelay {
       upstream.destroy();
     });
 
-    upstream.on('error', (error) => fail(describeConnectError(url, error)));
+    upstream.on('error', (error) =>
+      fail(describeConnectError(url, error), causeOfConnectError(error)),
+    );
     upstream.once('response', ({ headers: answered, statusCode = 0 }) => {
       if ([401, 403, 503].includes(statusCode)) {
         refuseOnce(statusCode, `${member} refuses`, passedHeadersOf(answered));

@@ -7,13 +7,11 @@
 export const RELAY_HEADER = 'x-raftkv-relay';
 /** In a response with status 502: why that node could not connect to the member, as a clause. */
 export const RELAY_FAILURE_HEADER = 'x-raftkv-relay-failure';
+/** Beside it: the `ConnectFailureCause`, if a connection was tried. */
+export const RELAY_CAUSE_HEADER = 'x-raftkv-relay-cause';
 
-/**
- * The `reason` of the error if the node could not connect to the member, and if it does not know
- * the path.
- */
+/** The `reason` of the error if the node could not connect to the member. */
 export const RELAY_FAILED = 'relay-failed';
-export const NO_RELAY = 'no-relay';
 
 export const relayUrlOf = (nodeUrl: string, member: string): string =>
   `${nodeUrl.replace(/\/$/, '')}/members/${member}`;

@@ -42,7 +42,11 @@ export function formatRaftLogRow({ index, term, kind, time, data }: LogEntry): L
   const row = { index, term, kind, time, request: requestOf(first) };
   if (commands.length === 1) {
     const only = summarize(first, ROW_TEXT, data);
-    return { ...row, text: only.text, commands: [only] };
+    return {
+      ...row,
+      text: only.text,
+      commands: [{ ...only, ...describeFirstPut(first, ROW_TEXT) }],
+    };
   }
 
   const sequences = commands.map((command) => requestOf(command)?.sequence ?? 0);
@@ -59,7 +63,11 @@ function summarizeBatch(commands: readonly (KvCommand | null)[]): LoggedCommand[
   let units = 0;
   for (const command of commands.slice(0, MAX_LISTED)) {
     const summary = summarize(command, ROW_TEXT / 2);
-    listed.push(summary);
+    // With these fields in every command, a full page would have too many JSON tokens.
+    listed.push({
+      ...summary,
+      ...(listed.length === 0 && describeFirstPut(command, ROW_TEXT / 2)),
+    });
     units += summary.text.length;
     if (units >= ROW_TEXT) break;
   }
@@ -68,15 +76,16 @@ function summarizeBatch(commands: readonly (KvCommand | null)[]): LoggedCommand[
 
 function summarize(command: KvCommand | null, max: number, data = ''): LoggedCommand {
   const text = describeKvCommand(data, max, command);
-  // A cut that would split a character leaves one unit less.
-  const isCut = text.length >= max - 1 && text.endsWith('…');
   return {
     type: command?.type ?? 'unreadable',
     text,
     ...(command && fieldsOf(command, max)),
-    ...(isCut && { isCut }),
+    ...(wasCut(text, max) && { isCut: true }),
   };
 }
+
+/** A cut that would split a character leaves one unit less. */
+const wasCut = (text: string, max: number): boolean => text.length >= max - 1 && text.endsWith('…');
 
 type Fields = Partial<LoggedCommand>;
 
@@ -113,6 +122,16 @@ function fieldsOfWrites(transaction: EtcdTransaction, max: number): Fields {
     : { firstWrite: cut(describeOperation(writes[0], max), max), writeCount: writes.length };
 }
 
+function describeFirstPut(command: KvCommand | null, max: number): Fields {
+  if (command === null || !('compares' in command)) return {};
+  if (fieldsOfOnlyWrite(command, max) !== null) return {};
+
+  const [write] = listWrites(command);
+  if (write?.type !== 'put' || write.keepsValue === true) return {};
+  const isCut = describeOperation(write, max).length > max;
+  return { firstWriteFields: { ...keyAndValue(write, max), ...(isCut && { isCut }) } };
+}
+
 /** The writes of the first branch that has any. */
 function listWrites({ success, failure }: EtcdTransaction): readonly EtcdStep[] {
   const writesOf = (steps: readonly EtcdStep[]): readonly EtcdStep[] =>
@@ -126,7 +145,7 @@ function listWrites({ success, failure }: EtcdTransaction): readonly EtcdStep[] 
 function keyAndValue(
   { key, value }: { readonly key: string; readonly value: StoredValue },
   max: number,
-): Fields {
+): Fields & { readonly key: string } {
   return {
     key: cut(key, max),
     ...(isBinary(value)

@@ -4,6 +4,7 @@
  */
 
 import type { NodeId } from '../../base/brand.ts';
+import type { StatedReason } from '../../base/text/election-reason.ts';
 import type { RaftEvent, RaftMessage, RaftStatus } from '../raft/messages.ts';
 import type { MessageVerdict } from '../raft/verdict.ts';
 import type { RaftTransport } from './ports.ts';
@@ -73,12 +74,11 @@ export interface ReceivedRecord extends Stamp {
   readonly receiver: ReceiverState;
 }
 
-export interface RoleRecord extends Stamp {
+export interface RoleRecord extends Stamp, StatedReason {
   readonly type: 'role';
   readonly node: NodeId;
   readonly role: string;
   readonly term: number;
-  readonly reason: string;
 }
 
 export type TraceRecord = SentRecord | DroppedRecord | ReceivedRecord | RoleRecord;

@@ -439,7 +439,7 @@ export const RPC_METHODS = {
     result: () =>
       z.object({
         self: nodeIdSchema,
-        clusterId: z.string().optional().describe('The id of the cluster.'),
+        clusterId: z.string().describe('The id of the cluster.'),
         configuredId: z
           .string()
           .optional()

@@ -16,6 +16,7 @@ import {
   wallClockTimeSchema,
 } from '../../base/field-schemas.ts';
 import { lazyValue } from '../../base/once.ts';
+import { PLAIN_SENTENCES, type PlainKind } from '../../base/text/election-reason.ts';
 import { VOTE_REFUSAL_REASONS } from '../raft/messages.ts';
 import { HALT_CAUSES, RECOVERY_HALTS } from '../replica/halt.ts';
 import {
@@ -353,6 +354,15 @@ const loggedCommand = lazyValue(() =>
     firstWrite: shortTextSchema
       .optional()
       .describe('The first write of a transaction, in the form of `text`.'),
+    firstWriteFields: z
+      .object({
+        key: shortTextSchema,
+        value: shortTextSchema.optional(),
+        valueBytes: nonNegativeIntSchema.optional(),
+        isCut: z.boolean().optional(),
+      })
+      .optional()
+      .describe('Only in the first command of a row, if `firstWrite` puts a value.'),
     writeCount: nonNegativeIntSchema
       .optional()
       .describe('The number of writes in the branch that has `firstWrite`.'),
@@ -405,6 +415,60 @@ const ballot = {
   refusal: refusalField.nullable(),
 };
 
+export const electionCauseSchema = lazyValue(() =>
+  z
+    .discriminatedUnion('kind', [
+      z.object({ kind: z.enum(Object.keys(PLAIN_SENTENCES) as PlainKind[]) }),
+      z.object({
+        kind: z.enum(['connection-closed', 'leader-gone', 'transfer', 'rival-won']),
+        leader: nodeIdSchema,
+      }),
+      z.object({ kind: z.literal('leader-heard'), leader: nodeIdSchema, term: finiteNumberSchema }),
+      z.object({
+        kind: z.literal('leader-silent'),
+        leader: nodeIdSchema,
+        silenceMs: finiteNumberSchema,
+      }),
+      z.object({ kind: z.enum(['majority-silent', 'disk-silent']), silenceMs: finiteNumberSchema }),
+      z.object({
+        kind: z.enum(['newer-term', 'newer-candidate']),
+        peer: nodeIdSchema,
+        term: finiteNumberSchema,
+      }),
+      z.object({
+        kind: z.enum(['pre-vote-won', 'elected', 'refused']),
+        voters: nodeIds.readonly(),
+      }),
+      z.object({
+        kind: z.enum(['removed', 'awaits-addition', 'awaits-leader', 'not-a-member', 'asks-again']),
+        node: nodeIdSchema,
+      }),
+      z.object({
+        kind: z.enum(['awaits-answers', 'awaits-repair']),
+        node: nodeIdSchema,
+        peers: nodeIds.readonly(),
+      }),
+      z.object({
+        kind: z.literal('majority-empty'),
+        empty: nodeIds.readonly(),
+        memberCount: nonNegativeIntSchema,
+      }),
+      z.object({
+        kind: z.enum(['former-down', 'former-unknown', 'former-cut-off', 'former-running']),
+        leader: nodeIdSchema,
+      }),
+      z.object({
+        kind: z.literal('former-slow'),
+        leader: nodeIdSchema,
+        syncMs: finiteNumberSchema,
+      }),
+    ])
+    .optional()
+    // A kind of a later release must not make the whole event invalid.
+    .catch(undefined)
+    .describe('The facts that `reason` states. Later releases may add kinds.'),
+);
+
 export const raftEventSchema = lazyValue(() =>
   z.discriminatedUnion('type', [
     z.object({
@@ -413,12 +477,14 @@ export const raftEventSchema = lazyValue(() =>
       term: raftTermSchema,
       leader: nodeIdSchema.nullable(),
       reason: shortTextSchema,
+      cause: electionCauseSchema(),
     }),
     z.object({
       type: z.literal('election'),
       term: raftTermSchema,
       preVote: z.boolean(),
       reason: shortTextSchema,
+      cause: electionCauseSchema(),
     }),
     z.object({ type: z.literal('vote-cast'), to: nodeIdSchema, ...ballot }),
     z.object({ type: z.literal('vote-received'), from: nodeIdSchema, ...ballot }),

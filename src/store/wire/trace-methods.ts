@@ -13,6 +13,7 @@ import { LIMITS } from '../../base/limits.ts';
 import { lazyValue } from '../../base/once.ts';
 import { MESSAGE_KINDS, type TraceRecord } from '../replica/trace.ts';
 import { method } from './lazy-method.ts';
+import { electionCauseSchema } from './status-schema.ts';
 
 export const traceRecordSchema = lazyValue(() => {
   const word = z.string().max(64);
@@ -51,6 +52,7 @@ export const traceRecordSchema = lazyValue(() => {
       role: word,
       term: raftTermSchema,
       reason: shortTextSchema,
+      cause: electionCauseSchema(),
     }),
   ]);
 });

@@ -3,9 +3,10 @@ import { asNodeId } from '../../../src/base/brand.ts';
 import {
   type CoreReason,
   formatElectionReason,
-  parseElectionReason,
   stringifyElectionReason,
 } from '../../../src/base/text/election-reason.ts';
+import { addReasonFacts } from '../../../src/ops/cluster/add-reason-facts.ts';
+import { electionCauseSchema } from '../../../src/store/wire/status-schema.ts';
 
 const node = asNodeId('n1');
 const peer = asNodeId('db-3_east');
@@ -96,12 +97,22 @@ it.each(Object.values<readonly [CoreReason, string]>(RELEASED))(
   'writes %j as released, and parses it back',
   (reason, sentence) => {
     expect(stringifyElectionReason(reason)).toBe(sentence);
-    expect(parseElectionReason(sentence)).toEqual(reason);
+    expect(addReasonFacts({ reason: sentence })).toEqual({ reason: sentence, cause: reason });
+    expect(electionCauseSchema().parse(reason)).toEqual(reason);
   },
 );
 
-it.each(['constructor', '', 'n1 leads the way'])('parses "%s" as unknown', (sentence) => {
-  expect(parseElectionReason(sentence)).toEqual({ kind: 'unknown' });
+it.each(['constructor', '', 'n1 leads the way'])('finds no cause in "%s"', (sentence) => {
+  expect(addReasonFacts({ reason: sentence })).toStrictEqual({ reason: sentence });
+});
+
+it('ignores a kind of a later release', () => {
+  expect(electionCauseSchema().parse({ kind: 'later' })).toBeUndefined();
+});
+
+it('takes the cause of an event, whatever its sentence says', () => {
+  const stated = addReasonFacts({ reason: 'n2 leads', cause: { kind: 'transfer', leader: node } });
+  expect(formatElectionReason(stated, 'n4')).toBe('n1 transfers leadership');
 });
 
 it.each([
@@ -110,7 +121,10 @@ it.each([
   ['n1 seems to be gone', 'connection to leader n1 lost'],
   ['n4 seems to be gone', 'it stepped down as leader'],
   ['n5 is in term 2', 'it learned of term 2 from n5'],
+  ['n1 does not answer', 'n1 did not answer'],
+  ['the previous leader n1 seems to be cut off', 'the previous leader n1 seemed to be cut off'],
+  ['n1 led, and its disk takes 300 ms for a sync', 'n1 led, and its disk took 300 ms for a sync'],
   ['a reason of a later release', 'a reason of a later release'],
 ])('shows "%s" of n4', (reported, shown) => {
-  expect(formatElectionReason(reported, 'n4')).toBe(shown);
+  expect(formatElectionReason(addReasonFacts({ reason: reported }), 'n4')).toBe(shown);
 });

@@ -11,6 +11,7 @@ import type { WatchNotice } from '../../../src/client/watch/watch-router.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import { KvMachine } from '../../../src/store/kv/machine.ts';
 import { WatchRegistry } from '../../../src/store/net/api/watch-registry.ts';
+import { connectError } from '../../../src/store/net/connect.ts';
 import { parseRpcParams } from '../../../src/store/wire/check.ts';
 import { itInFakeTime } from '../../support/fake-time.ts';
 
@@ -83,7 +84,12 @@ class Node {
   }
 
   async dial({ onNotification, onClose }: NodeDialOptions): Promise<NodeConnection> {
-    if (this.isDown) throw new RpcError('NO_QUORUM', { detail: this.dialProblem });
+    if (this.isDown) {
+      throw connectError(
+        'ws://node/',
+        Object.assign(new Error('failed'), { code: this.dialProblem }),
+      );
+    }
     if (this.dialRefusal !== null) throw this.dialRefusal;
 
     let watches = 0;

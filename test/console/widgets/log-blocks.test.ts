@@ -7,6 +7,7 @@ import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { fakeClusterStatus, fakeLog, fakeRows, withNode } from '../../support/fake-picture.ts';
 import { sceneStatus } from '../../support/fake-scene.ts';
 import { MAJORITY_TERMS, partitionedUnderLoad } from '../../support/loaded-scenes.ts';
+import { withCommands } from '../../support/logged-commands.ts';
 import { SimulatedConsole } from '../../support/simulated-console.ts';
 
 /** Solid blocks are written in angle brackets. */
@@ -23,7 +24,7 @@ function draw(
   terms: readonly number[],
   more: Partial<LogScene> = {},
 ): ReturnType<typeof drawLogBlocks> {
-  const rows = fakeRows(terms).map((row) => ({ ...row, text: `put k "${row.index}"` }));
+  const rows = fakeRows(terms).map((row) => withCommands({ ...row, text: `put k "${row.index}"` }));
   const logs = { status, loaded: new Map([[asNodeId('n1'), rows]]) };
   return drawLogBlocks({ logs, glyphs: UTF8_GLYPHS, width: 110, ...more }, status.nodes);
 }
@@ -135,7 +136,7 @@ it('keeps a conflicting write and the newest one whole at 80x24, while the log g
 it('shows the key of a write rather than a fragment of its JSON', () => {
   const status = fakeClusterStatus(3, [1, 1, 1, 1], 4);
   const text = `put config/web ${JSON.stringify(JSON.stringify({ port: 8080, host: 'example.org' }))}`;
-  const rows = fakeRows([1, 1, 1, 1]).map((row) => ({ ...row, text }));
+  const rows = fakeRows([1, 1, 1, 1]).map((row) => withCommands({ ...row, text }));
   const logs = { status, loaded: new Map([[asNodeId('n1'), rows]]) };
   expect(draw(status, [], { logs, width: 76 }).rows.map(show)[0]).toMatch(/<T1 config\/web>$/);
 });

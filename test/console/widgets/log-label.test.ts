@@ -1,12 +1,14 @@
 import { expect, it } from 'vitest';
 import { asLogIndex, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
 import { labelEntry } from '../../../src/console/widgets/log-label.ts';
+import { addLogRowFacts } from '../../../src/ops/cluster/add-facts.ts';
 import { describeBatch } from '../../../src/store/kv/command-description.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type { EtcdStep, KvCommand } from '../../../src/store/kv/commands.ts';
 import { formatRaftLogRow } from '../../../src/store/replica/log-row.ts';
+import { withCommands } from '../../support/logged-commands.ts';
 
-const label = (text: string): string => labelEntry({ kind: 'command', text });
+const label = (text: string): string => labelEntry(withCommands({ kind: 'command', text }));
 const batch = (...puts: readonly (readonly [string, string])[]): string =>
   label(
     describeBatch(
@@ -51,6 +53,8 @@ const transaction = (
 
 it.each<[string, KvCommand]>([
   ['txn del k1 +7 writes', transaction(deletes)],
+  ['txn x=(1 bytes)', transaction([{ ...put, value: '\udcff' }])],
+  [`txn x="${'v'.repeat(33)}`, transaction([{ ...put, value: 'v'.repeat(200) }])],
   ['txn x=1', transaction([], [put])],
   [
     'txn x=1 +8 writes',
@@ -64,5 +68,11 @@ it.each<[string, KvCommand]>([
     time: asWallClockTime(1),
     data: encodeKvCommand(command),
   };
-  expect(labelEntry(formatRaftLogRow({ ...entry, kind: 'command' }))).toBe(expected);
+  const row = formatRaftLogRow({ ...entry, kind: 'command' });
+  expect(labelEntry(row).slice(0, 40)).toBe(expected);
+
+  const ofLastRelease = row.commands?.map(({ firstWriteFields, ...command }) => command);
+  expect(labelEntry(addLogRowFacts({ ...row, commands: ofLastRelease })).slice(0, 40)).toBe(
+    expected,
+  );
 });

@@ -79,7 +79,11 @@ export class FakeNode {
     this.dials += 1;
     if (this.unreachable) return new Promise(() => {});
     if (this.refusal !== null) return Promise.reject(new RpcError(this.refusal));
-    if (!this.up) return Promise.reject(new RpcError('NO_QUORUM', { detail: 'ECONNREFUSED' }));
+    if (!this.up) {
+      return Promise.reject(
+        new RpcError('NO_QUORUM', { detail: 'ECONNREFUSED', failureCause: 'not-listening' }),
+      );
+    }
     const connection = new FakeConnection(this, request, () =>
       this.#connections.delete(connection),
     );

@@ -25,23 +25,16 @@ import {
 
 const FORWARDED = 'ws://forwarded.invalid/';
 
-/**
- * Only `FORWARDED` can be reached. It leads to the node that `pick` returns. An old node answers
- * 404 to any path.
- */
-function forward(pick: () => string, isOld = false, slowMember?: string): void {
+/** Only `FORWARDED` can be reached. It leads to the node that `pick` returns. */
+function forward(pick: () => string, slowMember?: string): void {
   const spy = vi.spyOn(REAL_DIAL_HOST, 'dial').mockImplementation(async (options, take) => {
     const { url } = options;
     if (!url.startsWith(FORWARDED)) {
-      throw unreachableNode(url, 'the host name is unknown (ENOTFOUND)');
+      throw unreachableNode(url, 'the host name is unknown (ENOTFOUND)', 'no-such-host');
     }
     // This is longer than both calls of a command for a node's status.
     if (url.endsWith(`/members/${slowMember}`)) await sleep(3_300);
-    const prefix = isOld && url !== FORWARDED ? 'unknown/' : '';
-    return dialWebSocket(
-      { ...options, url: url.replace(FORWARDED, `${urlOf(pick())}${prefix}`) },
-      take,
-    );
+    return dialWebSocket({ ...options, url: url.replace(FORWARDED, urlOf(pick())) }, take);
   });
 
   onTestFinished(() => spy.mockRestore());
@@ -79,21 +72,10 @@ describe('through the port of a follower', () => {
   });
 
   it('waits for a relay that is still connecting when the call gives up', async () => {
-    forward(() => 'n1', false, 'n3');
+    forward(() => 'n1', 'n3');
     const { out } = await through('status');
     expect(out).not.toContain('cannot be asked');
     expect(out).toContain('n2 and n3 are asked through n1');
-  });
-
-  it('says what it cannot know if that node does not relay', async () => {
-    forward(() => 'n1', true);
-    const { exit, out } = await through('status');
-    expect(exit).toBe(0);
-    expect(out).toMatch(/3\/3 up .* n2 leads.*known only from the reports of n1.*older release/s);
-    expect((await through('can-stop', 'n1')).out).toContain(
-      'it is unknown whether n2 and n3 could take writes',
-    );
-    expect((await through('backup', join(root, 'b'))).out).toContain('saved 1 key');
   });
 });
 
@@ -132,7 +114,7 @@ it("relays only to members, and only with the rights of the caller's token", asy
   });
 
   await expect(open('n3', tokenOf('other'))).rejects.toMatchObject({ kind: 'UNAUTHENTICATED' });
-  await expect(open('n3', tokenOf('peer'))).rejects.toThrow('is not relayed');
+  await expect(open('n3', tokenOf('peer'))).rejects.toThrow('HTTP 404');
   await expect(open('n9', tokenOf('admin'))).rejects.toThrow('n9 is not a member according to n1');
 });
 

@@ -4,6 +4,7 @@ import { realClock } from '../../../src/base/clock.ts';
 import {
   addEventFacts,
   addLogLineFacts,
+  addNodeFacts,
   addStatusFacts,
 } from '../../../src/ops/cluster/add-facts.ts';
 import { toPublishedEvent } from '../../../src/ops/cluster/driver.ts';
@@ -18,7 +19,8 @@ import {
 import { encodeBatch } from '../../../src/store/kv/batch-text.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type { KvCommand } from '../../../src/store/kv/commands.ts';
-import { describeConnectError, withoutTlsHint } from '../../../src/store/net/connect-problem.ts';
+import { connectError } from '../../../src/store/net/connect.ts';
+import { describeConnectError } from '../../../src/store/net/connect-problem.ts';
 import { ConnectionGate } from '../../../src/store/net/connection-gate.ts';
 import {
   PEER_HANDSHAKE_HEADERS as HEADERS,
@@ -30,7 +32,7 @@ import { GrowthGuard } from '../../../src/store/replica/growth-guard.ts';
 import { formatRaftLogRow } from '../../../src/store/replica/log-row.ts';
 import type { LogRow, PeerConnectionStatus } from '../../../src/store/replica/status.ts';
 import { raftLogRowSchema } from '../../../src/store/wire/status-schema.ts';
-import { fakeEvent, fakeIds, fakeStatus } from '../../support/fake-picture.ts';
+import { fakeClusterStatus, fakeEvent, fakeIds, fakeStatus } from '../../support/fake-picture.ts';
 
 const rowOf = (data: string): LogRow =>
   formatRaftLogRow({
@@ -85,15 +87,11 @@ it.each([
     { type: 'put', key: 'x', valueBytes: 1 },
   ],
   [only({ type: 'delete', start: 'x', end: 'x\0' }), { type: 'delete', key: 'x' }],
-])(
-  'finds the same command in the fields of a row and in the text of an older node (%#)',
-  (command, fields) => {
-    const row = raftLogRowSchema().parse(rowOf(encode(command)));
-    const expected = { count: 1, listed: [{ ...fields, text: row.text }] };
-    expect(listLoggedCommands({ ...row, text: 'reworded' })).toEqual(expected);
-    expect(listLoggedCommands({ text: row.text })).toEqual(expected);
-  },
-);
+])('finds the command in the fields of a row (%#)', (command, fields) => {
+  const row = raftLogRowSchema().parse(rowOf(encode(command)));
+  const expected = { count: 1, listed: [{ ...fields, text: row.text }] };
+  expect(listLoggedCommands({ ...row, text: 'reworded' })).toEqual(expected);
+});
 
 it('lists the first writes of a batch, whatever their values look like', () => {
   const value = '1", put b "2';
@@ -112,7 +110,7 @@ it.each(['ws://a:1', 'wss://a:1'])(
       Object.assign(new Error('reset'), { code: 'ECONNRESET' }),
     );
     expect(failure).toContain('TLS');
-    expect(withoutTlsHint(failure)).toMatch(/\(ECONNRESET\)$/);
+    expect(loadLink({ failure }).failure).toMatch(/\(ECONNRESET\)$/);
   },
 );
 
@@ -236,4 +234,34 @@ it('adds the facts that the last release states only in a sentence', () => {
   });
   expect(loadLink({ failure: 'no answer within 5 ms' }).failureCause).toBe('silent');
   expect(addLogLineFacts({ agoMs: 0, text: 'refused (peer: n2, a: b)' }).peer).toBe('n2');
+});
+
+it.each([
+  ['ECONNREFUSED', 'not-listening'],
+  ['EAI_AGAIN', 'no-such-host'],
+  ['EHOSTUNREACH', 'silent'],
+  ['ECONNRESET', 'reset'],
+  ['CERT_HAS_EXPIRED', 'expired'],
+  ['SELF_SIGNED_CERT_IN_CHAIN', 'untrusted'],
+  ['EPERM', 'other'],
+])('finds the same cause in the error %s and in its recorded sentence', (code, cause) => {
+  const error = connectError('wss://a:1', Object.assign(new Error('failed'), { code }));
+  const node = fakeClusterStatus(1).nodes[0] ?? expect.unreachable();
+  expect(error.data.failureCause).toBe(cause);
+  expect(addNodeFacts({ ...node, silence: error.message }).failureCause).toBe(cause);
+  expect(
+    addNodeFacts({ ...node, silence: error.message, failureCause: 'token' }).failureCause,
+  ).toBe('token');
+});
+
+it.each([
+  ['warn', 'stall n1,n2 2s', { nodes: ['n1', 'n2'], lengthMs: 2_000 }],
+  ['warn', 'link n1 n3 --drop 10%', { nodes: ['n1', 'n3'] }],
+  ['info', 'healed: isolate n1', { healedFault: 'isolate n1' }],
+  ['info', 'healed: kill n1', {}],
+] as const)('adds the facts of a recorded fault (%s: %s)', (severity, text, facts) => {
+  const event = fakeEvent(1, text, { kind: 'fault', severity });
+  const { nodes, lengthMs, healedFault } = event;
+  expect({ nodes, lengthMs, healedFault }).toEqual(facts);
+  expect(Object.keys(toPublishedEvent(event))).toEqual(Object.keys(fakeEvent(1, '')));
 });

@@ -70,13 +70,13 @@ it('keeps an answer whichever end gives up on the handshake, but not for another
   await create(['n1']);
   const probes = new AddressProbes(() => {});
   const id = asNodeId('n1');
-  probes.noteFailure(id, urlOf('n1'), 'no answer within 3000 ms');
+  probes.noteFailure(id, urlOf('n1'), 'no answer within 3000 ms', 'silent');
   await probes.settle();
   const reset = 'it closed the connection (ECONNRESET)';
-  probes.noteFailure(id, urlOf('n1'), reset);
+  probes.noteFailure(id, urlOf('n1'), reset, 'reset');
   expect(probes.answerOf(id, reset)).toMatchObject({ kind: 'node' });
   await probes.settle();
-  probes.noteFailure(id, urlOf('n1'), 'HTTP 401');
+  probes.noteFailure(id, urlOf('n1'), 'HTTP 401', 'token');
   expect(probes.answerOf(id, 'HTTP 401')).toBeUndefined();
   probes.stop();
 });

@@ -138,9 +138,10 @@ function describeLine(line: TraceLine, layout: Layout): Row {
   }
 }
 
-function describeRole({ node, reason, role, term }: RoleRow, { textCells }: Layout): Row {
+function describeRole(row: RoleRow, { textCells }: Layout): Row {
+  const { node, role, term } = row;
   const text = role === 'down' ? `${node} down` : `${node} ${role} T${term}`;
-  const why = shorten(`: ${formatElectionReason(reason, node)}`, textCells - text.length);
+  const why = shorten(`: ${formatElectionReason(row, node)}`, textCells - text.length);
   return [span(text, role === 'leader' ? role : 'bold'), dim(why)];
 }
 

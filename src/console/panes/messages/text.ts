@@ -58,7 +58,7 @@ export function explainLine(state: State, line: TraceLine): string {
   const { row } = line;
   if (row.type === 'note') return row.text;
   if (row.type === 'role') {
-    return `${row.node} is ${row.role}${row.role === 'down' ? '' : ` in term ${row.term}`}: ${formatElectionReason(row.reason, row.node)}.`;
+    return `${row.node} is ${row.role}${row.role === 'down' ? '' : ` in term ${row.term}`}: ${formatElectionReason(row, row.node)}.`;
   }
 
   const isWaiting = row.end === null && state.debug !== null;

@@ -1,6 +1,7 @@
 import { asNodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import {
+  connectError,
   type DialHost,
   handshakeHeadersOf,
   refusalError,
@@ -138,9 +139,9 @@ export class SimPorts {
       near.terminate();
     };
 
-    const abort = (): void => giveUp(unreachableNode(url, 'the connection was given up'));
+    const abort = (): void => giveUp(unreachableNode(url, 'the connection was given up', 'other'));
     const cancelTimeout = owner.clock.after(timeoutMs, () =>
-      giveUp(unreachableNode(url, `no answer within ${timeoutMs} ms`)),
+      giveUp(unreachableNode(url, `no answer within ${timeoutMs} ms`, 'silent')),
     );
 
     const settle = (): void => {
@@ -153,7 +154,8 @@ export class SimPorts {
     signal?.addEventListener('abort', abort);
     near.on(
       'close',
-      () => isWaiting && giveUp(unreachableNode(url, 'it closed the connection (ECONNRESET)')),
+      () =>
+        isWaiting && giveUp(unreachableNode(url, 'it closed the connection (ECONNRESET)', 'reset')),
     );
 
     const onAnswer = (answer: Answer): void => {
@@ -288,10 +290,10 @@ function errorOf(
   { url, onRefused }: WebSocketDialOptions,
   refusal: (GateVerdict & { readonly ok: false }) | null,
 ): Error {
-  if (refusal === null) return unreachableNode(url, describeConnectError(url, NOTHING_LISTENS));
+  if (refusal === null) return connectError(url, NOTHING_LISTENS);
   if (refusal.status === FORBIDDEN) onRefused?.(refusal.hint, refusal.headers);
   return (
-    relayError(url, { headers: refusal.headers, statusCode: refusal.status }) ??
+    relayError(url, refusal.headers) ??
     replacedError(url, refusal.headers) ??
     refusalError(url, refusal.status)
   );

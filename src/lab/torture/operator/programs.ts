@@ -100,7 +100,7 @@ export class Programs {
         request: async (method, params, timeoutMs) => {
           const result = await connection.request(method, params, timeoutMs);
           if (method === 'kv.put') {
-            cluster = parseRpcResult('cluster.members', members).clusterId ?? '';
+            cluster = parseRpcResult('cluster.members', members).clusterId;
           }
           if (method === 'cluster.members') answered.memberLists += 1;
           return result;

@@ -2,10 +2,9 @@
  * Reaches the nodes of a Compose folder from the machine that runs them, where their names do not
  * resolve.
  */
-import { errorMessageOf } from '../../../base/cluster-error.ts';
 import type { NodeDialer } from '../../../client/connection/connection.ts';
 import { dialNode } from '../../../client/connection/dial.ts';
-import { classifyConnectFailure } from '../../../store/net/connect-problem.ts';
+import { causeOfConnectError } from '../../../store/net/connect-problem.ts';
 import { readConnectionConfig } from '../files/operator-folder.ts';
 import { OPERATOR_MOUNT } from './compose.ts';
 import { readDeployment } from './deployment.ts';
@@ -32,10 +31,10 @@ export async function createFolderDialer(
     try {
       return await dial({ ...request, url: url.href });
     } catch (published) {
-      if (classifyConnectFailure(errorMessageOf(published)) !== 'not-listening') throw published;
+      if (causeOfConnectError(published) !== 'not-listening') throw published;
       // The folder may be mounted in another container of the nodes' network.
       return dial(request).catch((error: unknown) => {
-        throw classifyConnectFailure(errorMessageOf(error)) === 'no-such-host' ? published : error;
+        throw causeOfConnectError(error) === 'no-such-host' ? published : error;
       });
     }
   };

@@ -3,8 +3,8 @@
  * recordings.
  */
 
-import { asNodeId, type NodeId } from '../../../base/brand.ts';
-import { formatDuration, parseDuration } from '../../../base/text/duration.ts';
+import type { NodeId } from '../../../base/brand.ts';
+import { formatDuration } from '../../../base/text/duration.ts';
 import type { ActiveFault, BriefFaultVerb, ClusterEvent, EndedFault } from '../driver.ts';
 import { MAX_ACTIVE_FAULTS, parseStoredFault } from './active-fault.ts';
 
@@ -62,16 +62,10 @@ export const addEndedFaults = (
   added.length === 0 ? ended : [...ended, ...added].slice(-MAX_ACTIVE_FAULTS);
 
 /** A recording has a stall or bit rot only as an event. */
-export function parseBriefFault({ kind, text, time }: ClusterEvent): readonly EndedFault[] {
-  const [, verb, names = '', length = '0'] =
-    /^(stall|rot) (\S+)(?: (\d{1,6}(?:ms|s|m)))?$/.exec(text) ?? [];
-  if (kind !== 'fault' || (verb !== 'stall' && verb !== 'rot')) return [];
-  return [
-    createBriefFault(
-      verb,
-      names.split(',').map(asNodeId),
-      time,
-      parseDuration(length, Number.POSITIVE_INFINITY),
-    ),
-  ];
+export function findBriefFault(event: ClusterEvent): readonly EndedFault[] {
+  const { action, kind, lengthMs, nodes, time } = event;
+  if (kind !== 'fault' || nodes === undefined) return [];
+  return action === 'stall' || action === 'rot'
+    ? [createBriefFault(action, nodes, time, lengthMs)]
+    : [];
 }

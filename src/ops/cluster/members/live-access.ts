@@ -71,7 +71,7 @@ export async function readLiveAccess(
   const findLeader = async (): Promise<NodeResponse | null> => {
     responses = selectCluster(
       dir,
-      await askUntilJoined(() => survey(dir, [...tunnels, ...urls], access)),
+      await askUntilJoined(() => survey(dir, [...tunnels, ...urls])),
       from,
     );
     const [leader] = responses
@@ -134,18 +134,14 @@ function locateMembers(
 }
 
 /** Asks the nodes at `urls`, and the members that they report. */
-async function survey(
-  dir: string,
-  urls: readonly string[],
-  access: ConnectionConfig,
-): Promise<readonly NodeResponse[]> {
+async function survey(dir: string, urls: readonly string[]): Promise<readonly NodeResponse[]> {
   const queried = new Set<string>();
   const problems: string[] = [];
   const visit = async (url: string): Promise<readonly NodeResponse[]> => {
     if (queried.has(url)) return [];
     queried.add(url);
     try {
-      const response = await queryNode(dir, url, access);
+      const response = await queryNode(dir, url);
       const others = response.members.filter((member) => isSafeTokenDestination(member.url, url));
       return [response, ...(await Promise.all(others.map((member) => visit(member.url)))).flat()];
     } catch (error) {
@@ -176,11 +172,7 @@ async function survey(
   ];
 }
 
-async function queryNode(
-  dir: string,
-  url: string,
-  access: ConnectionConfig,
-): Promise<NodeResponse> {
+async function queryNode(dir: string, url: string): Promise<NodeResponse> {
   const connection = await dial(dir, 'admin', url);
   try {
     const status = parseRpcResult(
@@ -191,9 +183,7 @@ async function queryNode(
       'cluster.members',
       await connection.request('cluster.members', {}, REQUEST_MS),
     );
-    // Release 0.1.0 reports no cluster id, and its members never change.
-    const { clusterId, members } =
-      listed.clusterId === undefined ? access : { ...listed, clusterId: listed.clusterId };
+    const { clusterId, members } = listed;
     return {
       url,
       status,

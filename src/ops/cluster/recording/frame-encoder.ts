@@ -125,7 +125,9 @@ function databaseChange(old: ObservedNode | null, node: ObservedNode): ChangedFi
 }
 
 function reachabilityChange(old: ObservedNode | null, node: ObservedNode): ChangedFields {
+  const isNewFailure = old?.silence !== node.silence || old?.unknown !== node.unknown;
   return {
+    ...(isNewFailure && node.failureCause !== undefined && { failureCause: node.failureCause }),
     ...(old?.silence === node.silence ? {} : { silence: node.silence ?? null }),
     ...(old?.unknown === node.unknown ? {} : { unknown: node.unknown ?? null }),
     ...(old?.exitReason === node.exitReason ? {} : { exitReason: node.exitReason ?? null }),

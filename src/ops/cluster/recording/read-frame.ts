@@ -4,6 +4,7 @@
  */
 
 import { z } from 'zod';
+import { CONNECT_FAILURE_CAUSES } from '../../../base/errors.ts';
 import {
   type Inferred,
   nodeIdSchema,
@@ -17,7 +18,7 @@ import type { ClusterFaultKind } from '../../../store/fault/cluster-faults.ts';
 import { addressAnswerSchema } from '../../../store/wire/link-schema.ts';
 import { memberStatusSchema, raftEventSchema } from '../../../store/wire/status-schema.ts';
 import { traceRecordsSchema } from '../../../store/wire/trace-methods.ts';
-import { addEventFacts, addStatusFacts } from '../add-facts.ts';
+import { addEventFacts, addNodeFacts, addStatusFacts } from '../add-facts.ts';
 import type { ClusterEvent, ClusterStatus, ObservedNode } from '../driver.ts';
 import { parseStoredFault } from '../faults/active-fault.ts';
 import { recordedChecksSchema } from './checks-recorder.ts';
@@ -32,6 +33,8 @@ const words = z.string().max(16_384);
 const faultKind = z.custom<ClusterFaultKind>(
   (value) => typeof value === 'string' && value.length <= 32,
 );
+/** The loader replaces a cause that only newer versions know. */
+const failureCause = lazyValue(() => z.enum(CONNECT_FAILURE_CAUSES).optional().catch(undefined));
 
 const storedFault = lazyValue(() =>
   z.object({
@@ -79,6 +82,9 @@ const event = lazyValue(() =>
           'healed',
         ])
         .optional(),
+      nodes: z.array(nodeIdSchema).max(64).readonly().optional(),
+      lengthMs: z.number().optional(),
+      healedFault: words.optional(),
       raft: raftEventSchema().optional(),
     })
     .transform(
@@ -118,13 +124,17 @@ const nodeChange = lazyValue(() =>
       .optional(),
     silence: words.nullable().optional(),
     unknown: words.nullable().optional(),
+    failureCause: failureCause(),
     exitReason: words.nullable().optional(),
     route: z
       .object({
         via: shortTextSchema,
         isUnsupported: z.boolean().optional(),
         directFailure: words.optional(),
+        directCause: failureCause(),
       })
+      // In an old recording, `isUnsupported` marks a node that has not relayed anything.
+      .transform(({ isUnsupported, ...route }) => (isUnsupported === true ? null : route))
       .nullable()
       .optional(),
     answer: addressAnswerSchema().nullable().optional(),
@@ -235,7 +245,8 @@ function applyChange(old: ObservedNode | null, change: RecordedNodeChange): Obse
 
   const parsed =
     status == null ? null : addStatusFacts(memberStatusSchema().parse({ ...unchanged, ...status }));
-  return {
+  const isNewFailure = change.silence !== undefined || change.unknown !== undefined;
+  return addNodeFacts({
     id,
     url: url ?? old?.url ?? '',
     pid: pid === undefined ? (old?.pid ?? null) : pid,
@@ -249,5 +260,6 @@ function applyChange(old: ObservedNode | null, change: RecordedNodeChange): Obse
     ...(exitReason == null ? {} : { exitReason }),
     ...(route == null ? {} : { route }),
     ...(answer == null ? {} : { answer }),
-  };
+    failureCause: isNewFailure ? change.failureCause : old?.failureCause,
+  });
 }

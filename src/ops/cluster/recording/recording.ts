@@ -5,7 +5,7 @@
 
 import { LIMITS } from '../../../base/limits.ts';
 import type { ClusterEvent, ClusterStatus, EndedFault } from '../driver.ts';
-import { addEndedFaults, findEndedFaults, parseBriefFault } from '../faults/ended-faults.ts';
+import { addEndedFaults, findBriefFault, findEndedFaults } from '../faults/ended-faults.ts';
 import type { SafetyChecks } from '../safety-checks.ts';
 import {
   EMPTY_MESSAGE_TRACE,
@@ -132,7 +132,7 @@ export class ClusterRecording {
 
     const ended = [
       ...findEndedFaults(before?.faults ?? [], status.faults, time),
-      ...events.flatMap(parseBriefFault),
+      ...events.flatMap(findBriefFault),
     ];
 
     this.#keep({

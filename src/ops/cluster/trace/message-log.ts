@@ -2,6 +2,7 @@
  * Joins the trace records of all nodes into one list of messages. Messages carry no number on the
  * wire, so the records of the sender and the receiver are paired by content.
  */
+
 import type { NodeId } from '../../../base/brand.ts';
 import type {
   DroppedRecord,
@@ -11,6 +12,7 @@ import type {
   TracedMessage,
   TraceRecord,
 } from '../../../store/replica/trace.ts';
+import { addReasonFacts } from '../add-reason-facts.ts';
 
 export interface MessageRow {
   readonly type: 'message';
@@ -95,7 +97,10 @@ export class MessageLog {
   /** Returns the record's row. The records of one node must come in their order. */
   add(record: TraceRecord): TraceRow {
     this.#trace = null;
-    const row = record.type === 'role' ? { ...record, id: this.#nextId++ } : this.#pair(record);
+    const row =
+      record.type === 'role'
+        ? { ...addReasonFacts(record), id: this.#nextId++ }
+        : this.#pair(record);
     let at = this.#rows.length;
     while (at > 0 && (this.#rows[at - 1]?.time ?? 0) > row.time) at -= 1;
     this.#rows.splice(at, 0, row);

@@ -1,20 +1,21 @@
 /** Combines node reports, process states and the fault ledger into cluster statuses and events. */
 
 import type { NodeId } from '../../../base/brand.ts';
+import { type ConnectFailureCause, RpcError } from '../../../base/errors.ts';
 import { findLeaderLoss } from '../../../base/text/election-reason.ts';
 import { describeMemberChange } from '../../../base/text/member-text.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
 import { isClientFaultAction } from '../../../store/fault/client-faults.ts';
 import { AddressProbes } from '../../../store/net/address-probes.ts';
-import { classifyConnectFailure, isSilentFailure } from '../../../store/net/connect-problem.ts';
 import {
   describeStateDivergence,
   type StateDivergence,
 } from '../../../store/replica/state-comparison.ts';
 import type { MemberStatus, NodeEvent } from '../../../store/replica/status.ts';
+import { causeOfFailure } from '../add-facts.ts';
+import { addRaftEventFacts } from '../add-reason-facts.ts';
 import type { ActiveFault, ClusterEvent, EndedFault, NodeRoute, ObservedNode } from '../driver.ts';
 import { readActiveFaults, readEndedFaults } from '../faults/ledger.ts';
-import { isUntried } from '../member-routes.ts';
 import { findNodeExitError, hasNodeStoppedInOrder } from '../processes/node-log-file.ts';
 import { findNodeProcess } from '../processes/processes.ts';
 import { hasMemoryList } from '../saving/memory-list.ts';
@@ -37,6 +38,7 @@ const SLOW_POLL_MS = 10_000;
 const SILENT_MS = 1_400;
 
 const REMEMBERED_EVENTS = 512;
+const PROCESS_FAULTS: readonly ActiveFault['kind'][] = ['kill', 'pause', 'power-loss'];
 
 export interface ClusterMonitorOptions {
   readonly client: ClusterClient;
@@ -113,7 +115,7 @@ export class ClusterWatch {
       const onConnected = (connected: boolean): void => this.#onConnection(id, connected);
       const onEvent = (event: NodeEvent): void => this.#onEvent(event);
       const onFailure = (error: unknown): void => this.noteFailure(id, error);
-      const onLate = (): void => this.#noteSilence(id, NO_ANSWER);
+      const onLate = (): void => this.#noteSilence(id, NO_ANSWER, 'silent');
       this.#nodes.set(
         id,
         new NodeWatch({
@@ -167,14 +169,21 @@ export class ClusterWatch {
   noteFailure(id: NodeId, error: unknown): void {
     const { dir, statuses } = this.#options;
     const silence = describeSilence(id, statuses.node(id)?.url ?? '', error);
+    const stated = error instanceof RpcError ? error.data.failureCause : undefined;
+    const cause = stated ?? causeOfFailure(silence);
     // A process on this machine that does not listen is starting or has ended.
-    const isExplained = dir !== null && classifyConnectFailure(silence) === 'not-listening';
-    if (isExplained) return;
-    this.#noteSilence(id, silence);
+    if (dir !== null && cause === 'not-listening') return;
+
+    this.#noteSilence(id, silence, cause);
     // The peers probe an address that only they reach.
     const node = statuses.node(id);
-    if (dir === null && node !== null && node.route === undefined && !isUntried(silence)) {
-      this.#probes.noteFailure(id, node.url, silence);
+    if (
+      dir === null &&
+      node?.silence !== undefined &&
+      node.route === undefined &&
+      cause !== 'untried'
+    ) {
+      this.#probes.noteFailure(id, node.url, node.silence, cause);
     }
   }
 
@@ -183,7 +192,7 @@ export class ClusterWatch {
    * over a second.
    */
   awaitAnswers(which: 'all' | 'prompt'): Promise<void> {
-    return this.#probes.settle((failure) => which === 'all' || !isSilentFailure(failure));
+    return this.#probes.settle((cause) => which === 'all' || cause !== 'silent');
   }
 
   #noteAnswer(id: NodeId): void {
@@ -193,8 +202,12 @@ export class ClusterWatch {
     });
   }
 
-  #noteSilence(id: NodeId, silence: string): void {
-    this.#options.statuses.updateNode(id, { silence, route: this.#options.routeOf?.(id) });
+  #noteSilence(id: NodeId, silence: string, failureCause: ConnectFailureCause): void {
+    this.#options.statuses.updateNode(id, {
+      silence,
+      failureCause,
+      route: this.#options.routeOf?.(id),
+    });
     this.#noteAnswer(id);
     this.#judgeSilentNodes();
   }
@@ -260,8 +273,8 @@ export class ClusterWatch {
   }
 
   /** Reports an event for a fault that ends immediately, and so is not in the fault ledger. */
-  reportFault(action: 'rot' | 'stall', text: string): void {
-    this.#emit(null, 'fault', 'warn', text, { action });
+  reportFault(text: string, facts: Pick<ClusterEvent, 'action' | 'nodes' | 'lengthMs'>): void {
+    this.#emit(null, 'fault', 'warn', text, facts);
   }
 
   async #pollAll(): Promise<void> {
@@ -317,21 +330,24 @@ export class ClusterWatch {
     now: readonly ActiveFault[],
     ended: readonly EndedFault[],
   ): void {
-    for (const { id, kind, label, since } of now) {
+    for (const { id, kind, label, nodes, since } of now) {
       // The event for a new fault has the time of injection: effects of the fault may be reported
       // before the ledger is read.
       if (!old.some((each) => each.id === id)) {
-        this.#emit(null, 'fault', 'warn', label, { fault: id, time: since, action: kind });
+        this.#emit(null, 'fault', 'warn', label, { fault: id, time: since, action: kind, nodes });
       }
     }
 
     for (const fault of old) {
       if (now.some(({ id }) => id === fault.id)) continue;
       const word = now.some((each) => replaces(each, fault)) ? 'replaced' : 'healed';
+      const isOfClients = isClientFaultAction({ type: fault.kind });
+      const isOfProcess = PROCESS_FAULTS.includes(fault.kind);
       this.#emit(null, 'fault', 'info', `${word}: ${fault.label}`, {
-        ...(isClientFaultAction({ type: fault.kind }) && { action: fault.kind }),
+        ...(isOfClients && { action: fault.kind }),
         fault: fault.id,
         ...(word === 'healed' && { change: word }),
+        ...(word === 'healed' && !isOfClients && !isOfProcess && { healedFault: fault.label }),
         time: dateHeal(fault, ended, Date.now()),
       });
     }
@@ -409,10 +425,9 @@ export class ClusterWatch {
     if (connected) {
       this.#options.statuses.updateReplaced(false);
     } else {
-      this.#noteSilence(
-        id,
-        this.#options.statuses.node(id)?.silence ?? 'its connection was closed',
-      );
+      const node = this.#options.statuses.node(id);
+      if (node?.silence === undefined) this.#noteSilence(id, 'its connection was closed', 'other');
+      else this.#noteSilence(id, node.silence, node.failureCause ?? 'other');
     }
 
     const via = this.#options.routeOf?.(id)?.via;
@@ -451,7 +466,8 @@ export class ClusterWatch {
         this.#options.checks.observe(event.status);
         return;
       case 'raft': {
-        this.#options.checks.event(event.node, event.event);
+        const raft = addRaftEventFacts(event.event);
+        this.#options.checks.event(event.node, raft);
         const lists = statuses.node(event.node)?.status?.configuration;
         const voters =
           lists === undefined
@@ -460,18 +476,18 @@ export class ClusterWatch {
         const words = this.#words.describe(
           event.node,
           event.time,
-          event.event,
+          raft,
           voters,
           this.#isRemoved(event.node),
         );
         if (words !== null) {
           this.#emit(event.node, words.kind, words.severity, words.text, {
             time: event.time,
-            raft: event.event,
+            raft,
           });
         }
         // The election may be over before the silence of a frozen leader is noticed.
-        const lost = findLeaderLoss({ node: event.node, raft: event.event })?.leader;
+        const lost = findLeaderLoss({ node: event.node, raft })?.leader;
         if (dir !== null && this.#lookedOnce && lost === statuses.status.leader) void this.poll();
         return;
       }
@@ -523,7 +539,7 @@ export class ClusterWatch {
     kind: ClusterEvent['kind'],
     severity: ClusterEvent['severity'],
     text: string,
-    details: Partial<Pick<ClusterEvent, 'fault' | 'time' | 'action' | 'change' | 'raft'>> = {},
+    details: Partial<Omit<ClusterEvent, 'seq' | 'node' | 'kind' | 'severity' | 'text'>> = {},
   ): void {
     this.#seq += 1;
     const event: ClusterEvent = {

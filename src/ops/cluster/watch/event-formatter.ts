@@ -7,7 +7,7 @@ import type { NodeId, Term } from '../../../base/brand.ts';
 import {
   formatElectionReason,
   namesNewLeader,
-  parseElectionReason,
+  type StatedReason,
 } from '../../../base/text/election-reason.ts';
 import type { RaftEvent, VoteRefusalReason } from '../../../store/raft/messages.ts';
 import type { ClusterEvent } from '../driver.ts';
@@ -93,9 +93,9 @@ export class EventFormatter {
     event: RaftEvent & { readonly type: 'role' },
     voters: number | null,
   ): ClusterEventDescription | null {
-    const { role, term, leader, reason } = event;
+    const { role, term, leader } = event;
     const ledTerm = this.#leaders.get(node);
-    const stepsDown = `steps down ${ledTerm === term ? 'in' : 'as leader of'} term ${ledTerm}${because(reason, node)}`;
+    const stepsDown = `steps down ${ledTerm === term ? 'in' : 'as leader of'} term ${ledTerm}${because(event, node)}`;
     const led = this.#leaders.delete(node);
     const learned = this.#learners.delete(node);
     switch (role) {
@@ -103,19 +103,19 @@ export class EventFormatter {
         this.#leaders.set(node, term);
         return info('role', this.#describeWin(node, time, term, voters));
       case 'follower': {
-        const { kind } = parseElectionReason(reason);
+        const kind = event.cause?.kind;
         // The event that names the new leader follows, and says it all.
         if (leader === null && !led && kind === 'rival-won') return null;
         if (leader === null && led) return info('role', stepsDown, 'warn');
         if (leader === null && (kind === 'newer-term' || kind === 'newer-candidate')) {
-          return info('role', `enters term ${term}${because(reason, node)}`);
+          return info('role', `enters term ${term}${because(event, node)}`);
         }
         const what =
           leader === null
             ? `has no leader yet in term ${term}`
             : `follows ${leader} in term ${term}`;
         const text =
-          leader !== null && namesNewLeader(kind) ? what : `${what}${because(reason, node)}`;
+          leader !== null && namesNewLeader(kind) ? what : `${what}${because(event, node)}`;
         return led ? info('role', `steps down and ${text}`, 'warn') : info('role', text);
       }
       case 'learner':
@@ -130,7 +130,7 @@ export class EventFormatter {
       default:
         return info(
           'role',
-          `is now ${role satisfies never} in term ${term}${because(reason, node)}`,
+          `is now ${role satisfies never} in term ${term}${because(event, node)}`,
         );
     }
   }
@@ -140,12 +140,12 @@ export class EventFormatter {
     time: number,
     event: RaftEvent & { readonly type: 'election' },
   ): ClusterEventDescription {
-    const { term, preVote, reason } = event;
+    const { term, preVote } = event;
     if (preVote) {
-      return info('election', `asks for pre-votes for term ${term}${because(reason, node)}`);
+      return info('election', `asks for pre-votes for term ${term}${because(event, node)}`);
     }
     this.#candidacies.set(node, { term, since: time, votes: new Set([node]) });
-    return info('election', `starts an election for term ${term}${because(reason, node)}`);
+    return info('election', `starts an election for term ${term}${because(event, node)}`);
   }
 
   #describeVote(
@@ -206,8 +206,8 @@ function truncation({ from, to, leader }: RaftEvent & { readonly type: 'truncate
     : `deletes entries ${from} to ${to}: they conflict with the log of leader ${leader}`;
 }
 
-function because(reason: string, node: NodeId): string {
-  return reason === '' ? '' : ` (${formatElectionReason(reason, node)})`;
+function because(stated: StatedReason, node: NodeId): string {
+  return stated.reason === '' ? '' : ` (${formatElectionReason(stated, node)})`;
 }
 
 function info(

@@ -1,11 +1,7 @@
 /**
  * Decides the state of a node that this program cannot ask, from what the other nodes report of it.
  */
-import {
-  classifyConnectFailure,
-  describeDialFailure,
-  isReplacedFailure,
-} from '../../../store/net/connect-problem.ts';
+import { describeDialFailure } from '../../../store/net/connect-problem.ts';
 import { isPeerHeard } from '../../../store/replica/status.ts';
 import type { ObservedNode } from '../driver.ts';
 
@@ -21,7 +17,7 @@ export function describeSilence(id: string, url: string, error: unknown): string
 
 /** `isLocal`: the node's `state` comes from its process, and stays. */
 export function judgeSilentNode(
-  { id, silence, state }: ObservedNode,
+  { failureCause, id, silence, state }: ObservedNode,
   nodes: readonly ObservedNode[],
   isLocal: boolean,
 ): Partial<ObservedNode> {
@@ -37,12 +33,13 @@ export function judgeSilentNode(
   }
 
   // Such a node has said itself that it does not serve.
-  if (isReplacedFailure(silence)) return { state: 'down', status: null, unknown: undefined };
+  if (failureCause === 'replaced') return { state: 'down', status: null, unknown: undefined };
   if (isHeard) return { state: 'up', status: null, unknown: undefined };
 
   // Only a refused connection proves that a node is down. A silent one may serve on the other side
   // of a partition.
-  const failures = [silence, ...links.flatMap(({ failure }) => failure ?? [])];
-  const isDown = failures.some((failure) => classifyConnectFailure(failure) === 'not-listening');
+  const isDown = [failureCause, ...links.map((link) => link.failureCause)].includes(
+    'not-listening',
+  );
   return { state: 'down', status: null, unknown: isDown ? undefined : silence };
 }

@@ -4,7 +4,7 @@
  */
 import { asTerm, type NodeId, type Term } from '../../../base/brand.ts';
 import type { NamedRules } from '../../../store/net/access/key-rights.ts';
-import { addStatusFacts } from '../add-facts.ts';
+import { addNodeFacts, addStatusFacts } from '../add-facts.ts';
 import type {
   ActiveFault,
   ClusterStatus,
@@ -76,11 +76,17 @@ export class ClusterStatusStore {
   updateNode(id: NodeId, change: Partial<ObservedNode>): void {
     const old = this.node(id);
     if (old === null || isSame(old, change)) return;
-    const updated = {
+
+    const { silence, unknown } = { ...old, ...change };
+    const isNewFailure = (silence ?? unknown) !== (old.silence ?? old.unknown);
+    const updated = addNodeFacts({
       ...old,
+      ...(isNewFailure && { failureCause: undefined }),
       ...change,
       ...(change.status && { status: addStatusFacts(change.status) }),
-    };
+    });
+    if (isSame(old, updated) && isSame(updated, old)) return;
+
     const nodes = this.#status.nodes.map((node) => (node === old ? updated : node));
     const leader = leaderOf(nodes);
     this.#status = { ...this.#status, nodes, leader, term: termOf(nodes, leader) };

@@ -12,10 +12,7 @@ import { Agent as HttpsAgent, request as requestHttps } from 'node:https';
 import { TLSSocket } from 'node:tls';
 import { errorMessageOf, systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import { onAbort } from '../../../client/waiting/deadline.ts';
-import {
-  classifyConnectFailure,
-  describeConnectError,
-} from '../../../store/net/connect-problem.ts';
+import { causeOfCode, describeConnectError } from '../../../store/net/connect-problem.ts';
 import { lookup } from '../../../store/net/real-lookup.ts';
 import { EtcdCallError, timeoutError } from './call-error.ts';
 import { MAX_RESPONSE_BYTES, type Timing, type TlsOptions } from './channel.ts';
@@ -128,7 +125,7 @@ export function describeConnectionFailure(url: string, error: unknown): string {
     /\bws(s?):\/\//g,
     'http$1://',
   );
-  return classifyConnectFailure(text) === 'untrusted' ? `${text} with --cacert FILE` : text;
+  return causeOfCode(code) === 'untrusted' ? `${text} with --cacert FILE` : text;
 }
 
 export async function readBody(response: IncomingMessage, { timeoutMs }: Timing): Promise<string> {

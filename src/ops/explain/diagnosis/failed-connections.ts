@@ -3,13 +3,11 @@
  * of their ends are to blame.
  */
 
-import {
-  type ConnectFailureCause,
-  classifyConnectFailure,
-} from '../../../store/net/connect-problem.ts';
+import type { ConnectFailureCause } from '../../../base/errors.ts';
+import { toKnownCause } from '../../../store/net/connect-problem.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { isDetached } from '../connectivity.ts';
-import { isHandshakeRefused, type Refusal } from '../node-facts.ts';
+import { hasRefusal, isHandshakeRefused, type Refusal } from '../node-facts.ts';
 import { describeAnswers, isDisplaced, listAnswers, listMisled } from './answers.ts';
 import { blameNodes } from './blame.ts';
 import { isInOldCluster, isReporting } from './reports.ts';
@@ -44,14 +42,15 @@ export function listFailedConnections({ nodes }: ClusterStatus): readonly Failed
     ...copied.map(({ peer }) => peer),
   ];
 
-  const own = nodes.flatMap(({ id, route, silence, unknown }): FailedConnection[] => {
-    const reason = silence ?? unknown;
-    if (reason === undefined) return [];
-    const cause = classifyConnectFailure(reason);
-    // A relay checks the certificate itself, but passes this program's token on.
-    const from = route === undefined || route.isUnsupported || cause === 'token' ? SELF : route.via;
-    return [{ from, to: id, reason, cause }];
-  });
+  const own = nodes.flatMap(
+    ({ failureCause: cause = 'other', id, route, silence, unknown }): FailedConnection[] => {
+      const reason = silence ?? unknown;
+      if (reason === undefined) return [];
+      // A relay checks the certificate itself, but passes this program's token on.
+      const from = route === undefined || cause === 'token' ? SELF : route.via;
+      return [{ from, to: id, reason, cause }];
+    },
+  );
 
   const ofPeers = nodes.filter(isReporting).flatMap(({ id, status }) =>
     status.links.flatMap((link): FailedConnection[] => {
@@ -63,15 +62,16 @@ export function listFailedConnections({ nodes }: ClusterStatus): readonly Failed
       const reason = isRefused ? refusal : failure;
       if (reason === undefined || !nodes.some((node) => node.id === peer)) return [];
 
-      const cause = classifyConnectFailure(reason);
-      if (!isRefused) return [{ from: id, to: peer, reason, cause }];
+      if (!isRefused) {
+        return [{ from: id, to: peer, reason, cause: toKnownCause(link.failureCause) ?? 'other' }];
+      }
 
       return [
         {
           from: id,
           to: peer,
           reason,
-          cause: cause === 'other' ? 'refusal' : cause,
+          cause: hasRefusal(link, 'certificate') ? 'untrusted' : 'refusal',
           refusal,
           refusalKind,
         },

@@ -3,7 +3,6 @@
  * claims no cause.
  */
 
-import { classifyConnectFailure, isSilentFailure } from '../../../store/net/connect-problem.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { byHand, type RemedyStep } from '../finding.ts';
 import { foreignEngineOf } from './foreign-engine.ts';
@@ -14,7 +13,7 @@ export function checkPath(
   cluster: ClusterStatus,
   from: string,
   id: string,
-  failure: string,
+  cause: string | undefined,
 ): RemedyStep {
   const address = addressOf(cluster, id);
   const hint =
@@ -22,7 +21,6 @@ export function checkPath(
       ? `; to see whether ${id} listens elsewhere, ${describeCheck(cluster, id)}`
       : '';
 
-  const cause = classifyConnectFailure(failure);
   if (cause === 'no-such-host') return byHand(`check the DNS entry of ${address} on ${from}`);
   if (cause === 'not-listening') {
     return onMachines(
@@ -31,7 +29,7 @@ export function checkPath(
       `check that ${id} listens at ${address}, that this address leads to its machine, and that nothing rejects connections from ${from}, such as a firewall${hint}`,
     );
   }
-  if (isSilentFailure(failure)) {
+  if (cause === 'silent') {
     return byHand(`check the network path from ${from} to ${address}, including any firewall`);
   }
 

@@ -6,13 +6,11 @@
 import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { formatAge } from '../../../base/text/measured-time.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
-import { withoutTlsHint } from '../../../store/net/connect-problem.ts';
 import {
   isPeerSilent,
   type MemberStatus,
   type PeerConnectionStatus,
 } from '../../../store/replica/status.ts';
-import { withoutLossAdvice } from '../../../store/storage/storage-error.ts';
 import type { ClusterAudit } from '../../cluster/audit-report.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { reachesHaltedPeer } from '../node-facts.ts';
@@ -41,9 +39,7 @@ export function reportOnMembers(
         : []),
       ...(names.length === 0 ? [] : [`names: ${names.map(describeName).join('; ')}`]),
       ...problems.filter(({ level }) => level === 'note').map(({ text }) => `note: ${text}`),
-      ...errors.map(
-        ({ agoMs, text }) => `logged ${formatAge(agoMs)} ago: ${withoutLossAdvice(text)}`,
-      ),
+      ...errors.map(({ agoMs, text }) => `logged ${formatAge(agoMs)} ago: ${text}`),
     ];
 
     return {
@@ -56,7 +52,7 @@ export function reportOnMembers(
 
 function describeState(node: ObservedNode): string {
   if (!isReporting(node)) {
-    return `cannot be asked: ${withoutTlsHint(node.silence ?? node.unknown ?? `its process is ${node.state}`)}`;
+    return `cannot be asked: ${node.silence ?? node.unknown ?? `its process is ${node.state}`}`;
   }
   const { halted, lastIndex, role, term, uptimeMs } = node.status;
   const via = node.route === undefined ? '' : ` (asked through ${node.route.via})`;
@@ -82,7 +78,7 @@ function describeLink(link: PeerConnectionStatus): string {
   const outgoing = [
     connected
       ? `connected${rttMs === null ? '' : `, ${rttMs.toFixed(1)} ms`}`
-      : `fails: ${withoutTlsHint(failure ?? 'no answer yet')}`,
+      : `fails: ${failure ?? 'no answer yet'}`,
     ...(refusal === undefined ? [] : [`last refused with "${refusal}"`]),
     ...(answer === undefined ? [] : [answer.text]),
     ...(queuedBytes < NOTED_QUEUE_BYTES ? [] : [`${formatByteSize(queuedBytes)} unsent`]),
@@ -133,8 +129,6 @@ export function listRecentErrors(
       audit?.checks
         ?.get(id)
         ?.errors.filter(({ agoMs, peer }) => agoMs < RECENT_MS && isCurrent(peer)) ?? [];
-    return recent.map(
-      ({ agoMs, text }) => `${id} logged ${formatAge(agoMs)} ago: ${withoutLossAdvice(text)}`,
-    );
+    return recent.map(({ agoMs, text }) => `${id} logged ${formatAge(agoMs)} ago: ${text}`);
   });
 }

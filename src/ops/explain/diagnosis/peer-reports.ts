@@ -4,7 +4,6 @@
  */
 import { sameUrl } from '../../../base/same-url.ts';
 import { joinWithConjunction as list } from '../../../base/text/wording.ts';
-import { withoutTlsHint } from '../../../store/net/connect-problem.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { type Finding, type RemedyStep, runCommand } from '../finding.ts';
 import { describePlannedRestart, hostOf, isLocal, onMachines } from './remedies.ts';
@@ -25,9 +24,7 @@ function findFileShortage(cluster: ClusterStatus, node: ObservedNode): Finding |
 
   const evidence = [
     `${id} has reported it${peers.length === 0 ? '' : ` to ${list(peers)}`}.`,
-    ...(silence === undefined
-      ? []
-      : [`This program cannot connect to it: ${withoutTlsHint(silence)}.`]),
+    ...(silence === undefined ? [] : [`This program cannot connect to it: ${silence}.`]),
   ];
 
   const raise = `raise the limit of open files of ${id} (LimitNOFILE, ulimit -n), then ${describePlannedRestart(cluster, [id])}`;

@@ -3,7 +3,6 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
-import { isSilentFailure, withoutTlsHint } from '../../../store/net/connect-problem.ts';
 import { isPeerHeard, isPeerSilent } from '../../../store/replica/status.ts';
 import { offersDataLoss } from '../../../store/storage/storage-error.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
@@ -70,8 +69,8 @@ function diagnoseNode(cluster: ClusterStatus, node: ObservedNode): Finding | nul
     return { ...finding, kind: 'unknown', ...describeUnknown(cluster, node, unknown) };
   }
   if (state === 'up' && silence !== undefined) {
-    const localStep = isSilentFailure(silence) ? WAIT_FOR_STATUS : runCommand('restart', id);
-    const remedy = [isLocal(cluster) ? localStep : restoreRoute(cluster, node, silence)];
+    const localStep = node.failureCause === 'silent' ? WAIT_FOR_STATUS : runCommand('restart', id);
+    const remedy = [isLocal(cluster) ? localStep : restoreRoute(cluster, node)];
     const text = `${id} cannot be asked from here, but its peers hear it: ${describeFailedRoute(node, silence)}.`;
     return { ...finding, kind: 'unknown', text, remedy };
   }
@@ -138,8 +137,8 @@ function removeMember({ leader }: ClusterStatus, id: string): RemedyStep {
 /** The node answers through another one, but not at the address that the user has named. */
 function findBypassedPath(cluster: ClusterStatus, { id, route }: ObservedNode): Finding | null {
   if (route?.directFailure === undefined) return null;
-  const text = `${id} cannot be asked from here, but its peers hear it: ${withoutTlsHint(route.directFailure)}.`;
-  const remedy = [checkPath(cluster, 'this machine', id, route.directFailure)];
+  const text = `${id} cannot be asked from here, but its peers hear it: ${route.directFailure}.`;
+  const remedy = [checkPath(cluster, 'this machine', id, route.directCause)];
   return {
     kind: 'unknown',
     severity: 'warn',
@@ -151,25 +150,14 @@ function findBypassedPath(cluster: ClusterStatus, { id, route }: ObservedNode): 
 }
 
 function describeFailedRoute({ route }: ObservedNode, failure: string): string {
-  if (route === undefined) return withoutTlsHint(failure);
-  if (route.isUnsupported) {
-    return `${withoutTlsHint(failure)}, and ${route.via} runs an older release, which does not relay calls`;
-  }
-  return `${route.via} was asked to connect to it, and ${withoutTlsHint(failure)}`;
+  if (route === undefined) return failure;
+  return `${route.via} was asked to connect to it, and ${failure}`;
 }
 
-function restoreRoute(
+const restoreRoute = (
   cluster: ClusterStatus,
-  { id, route }: ObservedNode,
-  failure: string,
-): RemedyStep {
-  if (route?.isUnsupported) {
-    return byHand(
-      `upgrade ${route.via}, or run this command where ${addressOf(cluster, id)} can be reached`,
-    );
-  }
-  return checkPath(cluster, route?.via ?? 'this machine', id, failure);
-}
+  { failureCause, id, route }: ObservedNode,
+): RemedyStep => checkPath(cluster, route?.via ?? 'this machine', id, failureCause);
 
 function bringBack(
   cluster: ClusterStatus,
@@ -215,7 +203,10 @@ function describeUnknown(
   if (isLocal(cluster) && state === 'up') {
     const restart = runCommand('restart', id);
     const lastResort = { ...restart, when: 'if it stays silent for a minute on an idle machine' };
-    return { text, remedy: isSilentFailure(unknown) ? [WAIT_FOR_STATUS, lastResort] : [restart] };
+    return {
+      text,
+      remedy: node.failureCause === 'silent' ? [WAIT_FOR_STATUS, lastResort] : [restart],
+    };
   }
 
   const engine = foreignEngineOf(cluster);
@@ -229,8 +220,8 @@ function describeUnknown(
 
   const links = cluster.nodes.flatMap((other) => reportOn(other, id) ?? []);
   const isHeard = links.some(isPeerHeard);
-  if (isHeard || !isSilentFailure(unknown)) {
-    return { text, remedy: [restoreRoute(cluster, node, unknown)] };
+  if (isHeard || node.failureCause !== 'silent') {
+    return { text, remedy: [restoreRoute(cluster, node)] };
   }
 
   const answers = listAnswers(cluster, id);
@@ -264,7 +255,7 @@ function describeLink(
     ...(isConnected(cluster, node.id, peer.id)
       ? []
       : [
-          `has no connection to ${peer.id}${link.failure === undefined ? '' : `: ${withoutTlsHint(link.failure)}`}`,
+          `has no connection to ${peer.id}${link.failure === undefined ? '' : `: ${link.failure}`}`,
         ]),
   ];
 
@@ -376,7 +367,7 @@ function checkLinks(
   const failures = broken.flatMap(([from, to]) => {
     const link = cluster.nodes.filter(({ id }) => id === from).map((node) => reportOn(node, to))[0];
     const { failure, failureCause: cause } = link ?? {};
-    return failure === undefined || cause === 'silent' ? [] : [{ from, to, failure, cause }];
+    return failure === undefined || cause === 'silent' ? [] : [{ from, to, cause }];
   });
 
   const dialer = findFailingDialer(cluster, failures);
@@ -386,7 +377,7 @@ function checkLinks(
   }
 
   const checks = [...Map.groupBy(failures, ({ to }) => to)].map(([to, group]) =>
-    checkPath(cluster, list(group.map(({ from }) => from)), to, group[0]?.failure ?? ''),
+    checkPath(cluster, list(group.map(({ from }) => from)), to, group[0]?.cause),
   );
   if (failures.length === broken.length) return checks;
 

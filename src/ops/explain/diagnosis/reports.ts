@@ -2,7 +2,6 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { majority } from '../../../base/majority.ts';
-import { isReplacedFailure } from '../../../store/net/connect-problem.ts';
 import { describeNodeUnreadiness } from '../../../store/replica/readiness.ts';
 import {
   hasHarmfulDamage,
@@ -42,7 +41,8 @@ export const isStarting = (node: ObservedNode): boolean =>
   (isReporting(node) && node.status.uptimeMs > 0 && node.status.uptimeMs < CONNECT_MS);
 
 /** This program keeps to the new cluster, so it knows such a node only from its handshake. */
-export const isInOldCluster = ({ silence }: ObservedNode): boolean => isReplacedFailure(silence);
+export const isInOldCluster = ({ failureCause }: ObservedNode): boolean =>
+  failureCause === 'replaced';
 
 /** A node of the old cluster counts as down in the new one, but its process runs. */
 export const needsStart = (node: ObservedNode): boolean =>

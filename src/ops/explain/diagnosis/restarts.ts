@@ -4,7 +4,6 @@ import { formatAge } from '../../../base/text/measured-time.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import { SHORT_RUN_MS } from '../../../store/replica/health.ts';
 import type { EndedRun, FatalError, RestartReport } from '../../../store/replica/status.ts';
-import { withoutLossAdvice } from '../../../store/storage/storage-error.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { byHand, type Finding, type RemedyStep } from '../finding.ts';
 import { isDisplaced } from './answers.ts';
@@ -73,7 +72,7 @@ function findReportedLoop(cluster: ClusterStatus, { id, status }: ReportingNode)
     text: `${id} keeps restarting: it has ended ${runs.length} times in the last ${formatAge(startedAt - first.endedAt + ageMs)}.`,
     evidence: [
       ...describeEnds(runs),
-      ...(fatal === undefined ? [] : [`Its last fatal error: ${withoutLossAdvice(fatal.error)}`]),
+      ...(fatal === undefined ? [] : [`Its last fatal error: ${fatal.error}`]),
     ],
     remedy: adviseOn(cluster, id, runs, fatal),
   };
@@ -169,6 +168,6 @@ function describeFatalError(
 ): readonly string[] {
   if (lastFatal === undefined || now - lastFatal.time > RECENT_MS) return [];
   return [
-    `${id} exited with a fatal error ${formatAge(now - lastFatal.time)} ago: ${withoutLossAdvice(lastFatal.error)}`,
+    `${id} exited with a fatal error ${formatAge(now - lastFatal.time)} ago: ${lastFatal.error}`,
   ];
 }

@@ -44,7 +44,7 @@ export interface PeerSocketOptions
    * term.
    */
   readonly onBlocked?: (message: RaftMessage) => void;
-  readonly onClose: (why: string) => void;
+  readonly onClose: (why: string, isSilent: boolean) => void;
 }
 
 const POLICY_VIOLATION = 1008;
@@ -66,6 +66,7 @@ export class PeerSocket {
    */
   #lastReply: AppendReply | null = null;
   #whyAborted: string | null = null;
+  #isSilent = false;
   #pingText = '';
   /** An idle peer repeats the same report, which is decoded only once. */
   #lastReport: { readonly text: string; readonly report: DiskReport } | null = null;
@@ -111,7 +112,7 @@ export class PeerSocket {
       this.#liveness.stop();
       this.#backlog.stop();
       stopPinging();
-      options.onClose(this.#whyAborted ?? 'the connection was closed');
+      options.onClose(this.#whyAborted ?? 'the connection was closed', this.#isSilent);
     });
 
     socket.on('ping', (data) => {
@@ -124,7 +125,7 @@ export class PeerSocket {
       everyMs: pingMs,
       measures: true,
       paused: () => false,
-      onDead: (why) => this.#abort(why),
+      onDead: (why, isSilent) => this.#abort(why, isSilent),
       onPart: () => this.#notePart(),
       isCut: options.isCut,
       pingText: options.pingText,
@@ -242,7 +243,8 @@ export class PeerSocket {
     this.#options.onPart?.();
   }
 
-  #abort(why: string): void {
+  #abort(why: string, isSilent = false): void {
+    this.#isSilent = isSilent;
     this.#whyAborted = `the connection was dropped: ${why}`;
     this.#options.log('info', 'connection cut', { peer: this.#options.peer, why });
     this.#socket.terminate();

@@ -37,7 +37,7 @@ export interface ConnectionLivenessOptions {
    * dead.
    */
   readonly paused: () => boolean;
-  readonly onDead: (why: string) => void;
+  readonly onDead: (why: string, isSilent: boolean) => void;
   /** Called when bytes of a frame have arrived, and the rest is still on its way. */
   readonly onPart?: () => void;
   /**
@@ -157,7 +157,7 @@ export class LivenessMonitor {
 
     if (this.#heard) this.#unanswered = 0;
     if (this.#unanswered >= MAX_MISSED_PINGS) {
-      this.#options.onDead('no answer to pings');
+      this.#options.onDead('no answer to pings', true);
       return;
     }
 
@@ -217,7 +217,7 @@ export class LivenessMonitor {
     this.heard();
     this.#pings += 1;
     if (this.#pings > (PINGS_PER_ROUND * this.#roundMs) / this.#options.everyMs) {
-      this.#options.onDead('too many pings');
+      this.#options.onDead('too many pings', false);
     }
   }
 }

@@ -1,7 +1,7 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { defined } from '../../../base/defined.ts';
+import type { ConnectFailureCause } from '../../../base/errors.ts';
 import { AddressProbes } from '../../net/address-probes.ts';
-import { classifyConnectFailure } from '../../net/connect-problem.ts';
 import { LATE_PING_MS, type LinkHealth, SHORT_RUN_MS } from '../../replica/health.ts';
 import type { LoggedError, PeerConnectionStatus } from '../../replica/status.ts';
 
@@ -81,9 +81,9 @@ export class LinkMonitor {
     if (record.incoming === undefined) record.failedStart = { at: performance.now(), text };
   }
 
-  noteFailure(peer: NodeId, url: string, failure: string): void {
-    if (classifyConnectFailure(failure) === 'not-listening') endRun(this.#recordOf(peer));
-    this.#probes.noteFailure(peer, url, failure);
+  noteFailure(peer: NodeId, url: string, failure: string, cause: ConnectFailureCause): void {
+    if (cause === 'not-listening') endRun(this.#recordOf(peer));
+    this.#probes.noteFailure(peer, url, failure, cause);
   }
 
   describe({ failure, peer }: PeerConnectionStatus): LinkHealth {

@@ -39,7 +39,7 @@ export class ReplicaReporter {
     if (event.type === 'repair' && event.state === 'done') {
       log('info', REPAIRED, { since: event.since });
     }
-    if (event.type === 'role') log('info', 'role', { ...event, type: undefined });
+    if (event.type === 'role') log('info', 'role', { ...event, type: undefined, cause: undefined });
     if (event.type === 'snapshot') this.#onSnapshot(event);
   }
 

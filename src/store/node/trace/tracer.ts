@@ -82,7 +82,7 @@ export class Tracer implements MessageObserver {
 
   happened(event: RaftEvent): void {
     if (event.type !== 'role') return;
-    const { role, term, reason } = event;
+    const { role, term, reason, cause } = event;
     this.#sink.add({
       type: 'role',
       time: this.#sink.now(),
@@ -91,6 +91,7 @@ export class Tracer implements MessageObserver {
       role,
       term,
       reason,
+      cause,
     });
   }
 

@@ -10,7 +10,7 @@
  */
 import { assert } from '../../../base/assert.ts';
 import { type Millis, type NodeId, nextTerm } from '../../../base/brand.ts';
-import { type CoreReason, stringifyElectionReason } from '../../../base/text/election-reason.ts';
+import { type CoreReason, stateReason } from '../../../base/text/election-reason.ts';
 import { mayStandForElection } from '../eligibility.ts';
 import type { VoteReply, VoteRequest } from '../messages.ts';
 import { tallyVotes } from '../quorum.ts';
@@ -68,7 +68,7 @@ export class RaftCandidate extends RaftRoleHandler {
       type: 'election',
       term: voteTerm,
       preVote,
-      reason: stringifyElectionReason(reason),
+      ...stateReason(reason),
     });
     state.emitRole(this.role, reason);
 

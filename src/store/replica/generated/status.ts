@@ -241,6 +241,13 @@ export interface LoggedCommand {
   readonly hasLease?: boolean | undefined;
   /** The first write of a transaction, in the form of `text`. */
   readonly firstWrite?: string | undefined;
+  /** Only in the first command of a row, if `firstWrite` puts a value. */
+  readonly firstWriteFields?: {
+    readonly key: string;
+    readonly value?: string | undefined;
+    readonly valueBytes?: number | undefined;
+    readonly isCut?: boolean | undefined;
+  } | undefined;
   /** The number of writes in the branch that has `firstWrite`. */
   readonly writeCount?: number | undefined;
   /** Only if `text` is incomplete. The key and the value may then be too. */

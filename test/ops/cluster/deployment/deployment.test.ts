@@ -296,7 +296,8 @@ it('dials a node of Compose at the port that it publishes, and then by its name'
   const tried: string[] = [];
   const dial = await createFolderDialer(at(''), async ({ url }) => {
     tried.push(new URL(url).hostname);
-    throw new Error(url.includes('127.0.0.1') ? 'ECONNREFUSED' : 'ENOTFOUND');
+    const code = url.includes('127.0.0.1') ? 'ECONNREFUSED' : 'ENOTFOUND';
+    throw Object.assign(new Error(code), { code });
   });
 
   const request = {

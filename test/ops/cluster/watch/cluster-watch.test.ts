@@ -85,6 +85,20 @@ describe('watching a cluster', () => {
     watch.stop();
   });
 
+  it('takes the cause of a failed connection from its error, whatever that says', () => {
+    const { statuses, watch } = watchTwo();
+    onTestFinished(() => watch.stop());
+    watch.noteFailure(
+      n2,
+      new RpcError('NO_QUORUM', { detail: 'reworded', failureCause: 'not-listening' }),
+    );
+    expect(statuses.node(n2)).toMatchObject({ state: 'down', failureCause: 'not-listening' });
+    expect(statuses.node(n2)?.unknown).toBeUndefined();
+
+    watch.noteStatus(n2, fakeStatus(n2));
+    expect(statuses.node(n2)?.failureCause).toBeUndefined();
+  });
+
   it('says once that a node has other data, and when it has them no more', () => {
     const { watch, status } = watchTwo();
     const divergence = { index: asLogIndex(7), from: [n1], stopped: true };

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { asNodeId, asTerm } from '../../../../src/base/brand.ts';
+import { stateReason } from '../../../../src/base/text/election-reason.ts';
 import { EventFormatter } from '../../../../src/ops/cluster/watch/event-formatter.ts';
 
 it('names the term that a node has led, and does not call a new term leaderless', () => {
@@ -14,7 +15,7 @@ it('names the term that a node has led, and does not call a new term leaderless'
         role: 'follower',
         term: asTerm(term),
         leader: null,
-        reason: `n2 is in term ${term}`,
+        ...stateReason({ kind: 'newer-term', peer: asNodeId('n2'), term }),
       },
       3,
     )?.text;

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asRevision } from '../../../../src/base/brand.ts';
 import { RpcError } from '../../../../src/base/errors.ts';
+import { addStatusFacts } from '../../../../src/ops/cluster/add-facts.ts';
 import type { ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
 import { COMMAND_REGISTRY } from '../../../../src/ops/commands/registry.ts';
 import { diagnoseFailure } from '../../../../src/ops/commands/remedy.ts';
@@ -21,10 +22,12 @@ function withLinksToN3(
 ): ClusterStatus {
   const nodes = cluster.nodes.map(({ status, ...node }) => ({
     ...node,
-    status: status && {
-      ...status,
-      links: status.links.map((link) => (link.peer === 'n3' ? { ...link, ...change } : link)),
-    },
+    status:
+      status &&
+      addStatusFacts({
+        ...status,
+        links: status.links.map((link) => (link.peer === 'n3' ? { ...link, ...change } : link)),
+      }),
   }));
   return { ...cluster, nodes };
 }

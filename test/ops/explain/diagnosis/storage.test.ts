@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { asMillis, asNodeId } from '../../../../src/base/brand.ts';
+import { addLogLineFacts } from '../../../../src/ops/cluster/add-facts.ts';
 import type { ClusterAudit } from '../../../../src/ops/cluster/audit-report.ts';
 import type { ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
 import {
@@ -30,7 +31,7 @@ it.each([TOO_NEW, TOO_NEW.slice(0, 230), damage('corrupt'), damage('suspect')])(
   'relays the error of a running node without its advice to lose data (%#)',
   (error) => {
     const cluster = failingWith(error);
-    const errors = [{ agoMs: 0, text: `a snapshot failed (error: ${error})` }];
+    const errors = [addLogLineFacts({ agoMs: 0, text: `a snapshot failed (error: ${error})` })];
     const audit: ClusterAudit = {
       credentials: new Map(),
       errors: new Map(),

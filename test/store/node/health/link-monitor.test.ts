@@ -22,7 +22,7 @@ it("counts a peer's short runs until one lasts", () => {
     monitor.noteProcess(peer, process);
     vi.advanceTimersByTime(ms);
     for (let attempt = 0; attempt < 2; attempt += 1) {
-      monitor.noteFailure(peer, '', 'nothing listens (ECONNREFUSED)');
+      monitor.noteFailure(peer, '', 'nothing listens (ECONNREFUSED)', 'not-listening');
     }
   };
 
