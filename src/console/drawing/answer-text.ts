@@ -1,9 +1,9 @@
 /** The answer of a command as a paged text. */
 
 import { looksLikeJson } from '../../base/text/json-escapes.ts';
+import { escapeLines, type PagedText } from '../../base/text/paged-text.ts';
+import { layOutValue } from '../../base/text/value-text.ts';
 import type { CommandResult } from '../../ops/commands/command.ts';
-import { escapeLines, type PagedText } from './paged-text.ts';
-import { layOutValue } from './value-text.ts';
 
 /** An answer with more lines is a list or a table, unless it is prose or a value. */
 const MAX_WRAPPED_LINES = 3;

@@ -2,9 +2,14 @@
 
 import { bisect } from '../../base/numbers.ts';
 import { decodeJsonEscapes } from '../../base/text/json-escapes.ts';
+import {
+  comparePlaces,
+  type PagedText,
+  type Place,
+  type Stretch,
+} from '../../base/text/paged-text.ts';
+import { keepRecentResults } from '../../base/text/recent-results.ts';
 import { escapeRegExp } from '../../ops/commands/keys/key-search.ts';
-import { comparePlaces, type PagedText, type Place, type Stretch } from './paged-text.ts';
-import { keepRecentResults } from './recent-results.ts';
 
 /** The matches in their order. A search with `\uXXXX` also finds the character. */
 export const findMatches: (text: PagedText, search: string) => readonly Stretch[] =

@@ -4,10 +4,10 @@
  */
 
 import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
+import { summarizeValue } from '../../base/text/value-text.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';
-import { summarizeValue } from '../drawing/value-text.ts';
 import {
   compareKeys,
   findKeySource,

@@ -2,6 +2,7 @@
 
 import type { NodeId } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
+import { keepRecentResults } from '../../base/text/recent-results.ts';
 import type {
   KeyHistoryWithOptionalOrigins,
   KvClient,
@@ -10,7 +11,6 @@ import type {
 import type { ClusterDriver, NodeProcessState } from '../../ops/cluster/driver.ts';
 import { readWriterNames, type WriterNames } from '../../ops/commands/keys/writer-names.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';
-import { keepRecentResults } from '../drawing/recent-results.ts';
 import { canReadKeys, type Revisions, shownRevisions } from './key-moment.ts';
 import { isStoreNewer, type Loading, load, NOT_LOADED, readOrStale, reloadMs } from './load.ts';
 import { slot } from './slot.ts';

@@ -2,6 +2,7 @@
 
 import { clamp } from '../../base/numbers.ts';
 import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
+import { summarizeValue } from '../../base/text/value-text.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import { LESSON_KEY_PREFIX } from '../../lab/lesson/shown.ts';
 import { isReporting } from '../../ops/explain/diagnosis/reports.ts';
@@ -20,7 +21,6 @@ import {
 } from '../drawing/rows.ts';
 import { column, rightColumn, table } from '../drawing/table.ts';
 import type { Glyphs } from '../drawing/theme.ts';
-import { summarizeValue } from '../drawing/value-text.ts';
 import {
   findKeySource,
   type KeySource,

@@ -4,8 +4,8 @@
  */
 
 import { escapeForTerminal } from '../../../base/safe.ts';
+import { layOutValue } from '../../../base/text/value-text.ts';
 import { findMatches } from '../../drawing/text-search.ts';
-import { layOutValue } from '../../drawing/value-text.ts';
 import type { Requests } from '../../state/pane.ts';
 
 const JSON_ESCAPE_UNITS = '\\uXXXX'.length;

@@ -2,6 +2,7 @@
 
 import { escapeForTerminal } from '../../../base/safe.ts';
 import { sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
+import { summarizeValue } from '../../../base/text/value-text.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
 import { countDone, revertsOf } from '../../../ops/commands/keys/change/executor.ts';
 import {
@@ -25,7 +26,6 @@ import { type Area, innerArea, type Size } from '../../drawing/layout.ts';
 import { panelTitle } from '../../drawing/panel.ts';
 import { dim, type Row, type Style, span, textRow, truncateRow } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
-import { summarizeValue } from '../../drawing/value-text.ts';
 import type { Reading } from '../../state/pager.ts';
 import type { Hint } from '../../state/pane.ts';
 import type { State } from '../../state/state.ts';

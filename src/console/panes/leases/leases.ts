@@ -5,6 +5,7 @@
 
 import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
 import { formatDuration } from '../../../base/text/duration.ts';
+import { summarizeValue } from '../../../base/text/value-text.ts';
 import { formatWithCommas } from '../../../base/text/wording.ts';
 import type {
   LeaseList,
@@ -19,7 +20,6 @@ import { filterRemark, panelTitle } from '../../drawing/panel.ts';
 import { dim, type Row, textRow } from '../../drawing/rows.ts';
 import { type Columns, column, DIM, listTable, rightColumn, table } from '../../drawing/table.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
-import { summarizeValue } from '../../drawing/value-text.ts';
 import { keyFor } from '../../input/keymap.ts';
 import { filtered, filterOf, matchesWords, wordFilter } from '../../state/filter.ts';
 import { leaseData, loadLeases } from '../../state/leases.ts';

@@ -3,18 +3,18 @@
  * object is only named.
  */
 
-import { isNonUtf8ByteText, textToBytes } from '../../base/byte-text.ts';
-import { isSingleWidthText, sanitizeUntrustedText } from '../../base/text/cell-width.ts';
-import { decodeJsonEscapes, looksLikeJson, toReadableText } from '../../base/text/json-escapes.ts';
-import { indentJson, isJsonDocument, isNestedTooDeeply } from '../../base/text/json-layout.ts';
+import { isNonUtf8ByteText, textToBytes } from '../byte-text.ts';
+import { isSingleWidthText, sanitizeUntrustedText } from './cell-width.ts';
+import { decodeJsonEscapes, looksLikeJson, toReadableText } from './json-escapes.ts';
+import { indentJson, isJsonDocument, isNestedTooDeeply } from './json-layout.ts';
 import {
   formatKubernetesObject,
   type KubernetesObjectName,
   parseKubernetesObjectName,
-} from '../../base/text/kubernetes-object.ts';
-import { describeStoredBinaryValue, storedByteLength } from '../../base/text/stored-value.ts';
+} from './kubernetes-object.ts';
 import { escapeLines, escapeValueLines, type PagedText, type StyledRange } from './paged-text.ts';
 import { keepRecentResults } from './recent-results.ts';
+import { describeStoredBinaryValue, storedByteLength } from './stored-value.ts';
 import { diffTexts } from './text-diff.ts';
 
 export interface ValueText extends PagedText {

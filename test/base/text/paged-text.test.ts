@@ -11,7 +11,7 @@ import {
   START,
   type TextRow,
   type Wrapped,
-} from '../../../src/console/drawing/paged-text.ts';
+} from '../../../src/base/text/paged-text.ts';
 
 const PIECES = ['a', 'word ', ' ', '拉萨', '，', '😀', 'e\u0301', '🇨🇭', '\0', '\x1b[2J', '\u202e'];
 

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import type { PagedText } from '../../../src/console/drawing/paged-text.ts';
-import { diffTexts, foldUnchanged } from '../../../src/console/drawing/text-diff.ts';
+import type { PagedText } from '../../../src/base/text/paged-text.ts';
+import { diffTexts, foldUnchanged } from '../../../src/base/text/text-diff.ts';
 
 const diffOf = (before: readonly string[], after: readonly string[]): PagedText =>
   diffTexts({ lines: before, wrapping: 'value' }, { lines: after, wrapping: 'value' });

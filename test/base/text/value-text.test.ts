@@ -1,11 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { bytesToText } from '../../../src/base/byte-text.ts';
-import {
-  layOutChange,
-  layOutValue,
-  summarizeValue,
-} from '../../../src/console/drawing/value-text.ts';
+import { layOutChange, layOutValue, summarizeValue } from '../../../src/base/text/value-text.ts';
 
 const textsOf = (value: string, width: number): readonly string[] =>
   layOutValue(value, width).lines;

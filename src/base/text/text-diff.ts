@@ -1,8 +1,8 @@
 /** Compares two texts line by line, before anything is wrapped. */
 
 import { diffArrays } from 'diff';
-import { formatWithCommas } from '../../base/text/wording.ts';
 import type { DiffMark, PagedText, Stretch } from './paged-text.ts';
+import { formatWithCommas } from './wording.ts';
 
 /** Both bound the time of a comparison. Lines that repeat need many comparisons for few changes. */
 export const MAX_CHANGED_LINES = 500;

@@ -7,16 +7,16 @@
  * both directions.
  */
 
-import { clamp } from '../../base/numbers.ts';
-import { escapeForTerminal } from '../../base/safe.ts';
+import { clamp } from '../numbers.ts';
+import { escapeForTerminal } from '../safe.ts';
 import {
   findHangingIndent,
   isSingleWidthText,
   measureTextWidth,
   textPrefixOfWidth,
-} from '../../base/text/cell-width.ts';
-import { nextGraphemeBoundary, previousGraphemeBoundary } from '../../base/text/graphemes.ts';
-import type { Style } from './rows.ts';
+} from './cell-width.ts';
+import { nextGraphemeBoundary, previousGraphemeBoundary } from './graphemes.ts';
+import type { Style } from './style.ts';
 
 /** A place in a text. `offset` counts the code units of its line, so it holds at any width. */
 export interface Place {
