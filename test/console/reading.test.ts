@@ -216,13 +216,15 @@ describe('the letters of less', () => {
     );
   });
 
-  it('leave n to refuse a long list of keys', async () => {
+  it('ask again if n and Enter answer a long list of keys', async () => {
     const session = new ConsoleSession();
     for (const key of LINES) session.store.put({ key, value: 'v' });
     await pressSlowly(session, '4', 'a', 'x');
     expect(session.state.overlay?.type).toBe('key-action');
     await pressSlowly(session, 'n', 'enter');
     expect(session.store.rows.size).toBe(LINES.length);
+    await pressSlowly(session, 'enter');
+    expect(session.store.rows.size).toBe(0);
   });
 
   it.each(PAGES)('scroll %s, and so does the wheel', async (_, keys) => {

@@ -70,6 +70,7 @@ export const ENDINGS: readonly Ending[] = [
   onKeys('range'),
   onKeys('keys'),
   onKeys('search a'),
+  onKeys('diff a b', { exit: 3 }),
   onKeys('copy a c'),
   onKeys('rename a c'),
   onKeys('revert a --dry-run', { before: 'rk put a 0 && rk put a 1' }),

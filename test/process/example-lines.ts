@@ -75,7 +75,7 @@ const ENDLESS: Table<RegExp> = [
     CONSOLE,
   ],
   [/ learn(?! ls) [a-z-]+( --lang zh)?$/, CONSOLE],
-  [/ watch (?!.*--limit)/, /put/],
+  [/ watch (?!.*--limit)/, /rev \d+ +[-+~=] /],
   [/ node --config(?!.* --check)/, /"serving"/],
   [/ lease keep-alive | lock \w+$| claim \w+ (\S+:\d+|--listen)$/, /\S/],
 ];

@@ -122,6 +122,8 @@ const ONE_NODE: Scene = {
         raftkv-tui import cities.ndjson`,
     },
     { lines: /^(copy|txn 'value|txn 'put|cas lock free)/ },
+    // A line must exit with 0, so nothing may differ.
+    { lines: /^diff /, before: 'raftkv-tui put user:42 ann && raftkv-tui put user:42 ann' },
     { lines: /^rename /, before: 'raftkv-tui del user:142 && raftkv-tui del --prefix production/' },
     { lines: /^del user/, beforeEach: 'raftkv-tui put user:42 ann' },
     { lines: /^del /, before: 'raftkv-tui put session:8 bo' },

@@ -27,6 +27,7 @@ const KEY_LINES = [
   "txn 'value(a/1) = two' then 'put b/1 x' 'get a/1' 'del b/0'",
   'copy a/ c/ --prefix --dry-run',
   'copy a/1 a/2',
+  'diff a/1',
   'rename a/2 a/3',
   'del a/3',
   'history a/3',

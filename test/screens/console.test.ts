@@ -234,7 +234,7 @@ async function retryUnknownWrite(screen: PtyScreen): Promise<void> {
   await screen.press('clear\r', (text) => !text.includes('healed'));
   await screen.press(
     'history fruit\r',
-    (text) => has('v1 "fig"', 'v2 "pear"')(text) && !text.includes('v3'),
+    (text) => has('+ "fig"  v1', '"fig" -> "pear"  v2')(text) && !text.includes('v3'),
   );
 }
 

@@ -107,7 +107,10 @@ function compareChangedLines(before: string[], after: string[]): readonly Run[] 
 }
 
 /** The numbers of equal items at the start and at the end. They do not overlap. */
-function measureCommonEnds(one: ArrayLike<string>, other: ArrayLike<string>): [number, number] {
+export function measureCommonEnds(
+  one: ArrayLike<string>,
+  other: ArrayLike<string>,
+): [number, number] {
   const shorter = Math.min(one.length, other.length);
   let head = 0;
   while (head < shorter && one[head] === other[head]) head += 1;

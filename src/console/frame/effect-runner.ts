@@ -349,8 +349,8 @@ export class EffectRunner {
     this.#asked = null;
     if (effect.isConfirmed && asked?.id === id) return asked.run();
 
-    const batcher = new OutputBatcher((lines) =>
-      this.#deps.dispatch({ type: 'output', id, lines }),
+    const batcher = new OutputBatcher((lines, showsChanges) =>
+      this.#deps.dispatch({ type: 'output', id, lines, ...(showsChanges && { showsChanges }) }),
     );
 
     const { moment } = this.#deps.state();

@@ -12,16 +12,21 @@ const EVERY_MS = 50;
 const MAX_WAITING = 500;
 
 export class OutputBatcher {
-  readonly #show: (lines: readonly string[]) => void;
+  readonly #show: (lines: readonly string[], showsChanges: boolean) => void;
   #waiting: string[] = [];
+  #showsChanges = false;
   #timer: NodeJS.Timeout | null = null;
   #full = Promise.withResolvers<void>();
 
-  constructor(show: (lines: readonly string[]) => void) {
+  constructor(show: (lines: readonly string[], showsChanges: boolean) => void) {
     this.#show = show;
   }
 
-  readonly emit = ({ lines }: Pick<PartialCommandResult, 'lines'>): Promise<void> | undefined => {
+  readonly emit = ({
+    lines,
+    showsChanges = false,
+  }: Pick<PartialCommandResult, 'lines' | 'showsChanges'>): Promise<void> | undefined => {
+    this.#showsChanges ||= showsChanges;
     this.#waiting.push(...lines);
     this.#timer ??= setTimeout(() => this.flush(), EVERY_MS);
     return this.#waiting.length < MAX_WAITING ? undefined : this.#full.promise;
@@ -32,7 +37,7 @@ export class OutputBatcher {
     this.#timer = null;
     const lines = this.#waiting;
     this.#waiting = [];
-    if (lines.length > 0) this.#show(lines);
+    if (lines.length > 0) this.#show(lines, this.#showsChanges);
     this.#full.resolve();
     this.#full = Promise.withResolvers<void>();
   }

@@ -76,7 +76,7 @@ function apply(state: State, message: Message): State {
     case 'stage':
       return showStage(state, message);
     case 'output':
-      return appendOutput(state, message.id, message.lines);
+      return appendOutput(state, message.id, message.lines, message.showsChanges);
     case 'finished':
       return finishCommand(state, message);
     case 'recording-start':

@@ -85,7 +85,12 @@ export type Message =
   | (Question & { readonly type: 'ask' })
   /** `id` is null for the write of a dialog. */
   | { readonly type: 'stage'; readonly id: number | null; readonly stage: CommandStage | null }
-  | { readonly type: 'output'; readonly id: number; readonly lines: readonly string[] }
+  | {
+      readonly type: 'output';
+      readonly id: number;
+      readonly lines: readonly string[];
+      readonly showsChanges?: boolean;
+    }
   /** `change` is the command as the event list shows it; null if the command only reads. */
   | (Command & {
       readonly type: 'finished';

@@ -244,6 +244,8 @@ export interface CommandResult extends JournalUpdate {
   readonly notice?: string;
   /** Whether `lines` of the command's result are sentences, which may be wrapped between words. */
   readonly prose?: boolean;
+  /** Whether `lines` have rows of `describeChange`, which are coloured by their marks. */
+  readonly showsChanges?: boolean;
   /** The value that `lines` show. The console pages all of it. */
   readonly storedValue?: string;
   readonly table?: CommandResultTable;
@@ -269,6 +271,8 @@ export interface CommandReview {
   /** The description of what the call would do; null if there is nothing to confirm. */
   readonly text: string | null;
   readonly details: readonly string[];
+  /** The rows of the values that would change. They are made only if the user is asked. */
+  readonly listChanges?: () => Promise<readonly string[]>;
   /**
    * Whether the user must confirm the change even on a cluster that does not confirm all changes.
    */
@@ -288,7 +292,7 @@ export const writtenKey = (
  * appear in JSON output.
  */
 export type PartialCommandResult = Required<Pick<CommandResult, 'lines' | 'json' | 'raw'>> &
-  Pick<CommandResult, 'notice'>;
+  Pick<CommandResult, 'notice' | 'showsChanges'>;
 
 export interface CommandSpec<F extends Flags = Flags> {
   readonly name: string;

@@ -94,7 +94,7 @@ export function prepareCommand(
       // A needless `await` would let a read overtake a write that was typed in the same tick.
       const review = spec.review && (await spec.review(context, args));
       reviewed = review?.run;
-      if (review) return askAboutReview(rule, review);
+      if (review) return await askAboutReview(rule, review);
       if (!rule.isFinal && !rule.confirmsAll) return null;
       return askAboutPreview(
         rule,
@@ -159,11 +159,12 @@ function confirmationRule(
   return { confirmsAll, isFinal: effect === 'irreversible' && where === 'prompt' };
 }
 
-function askAboutReview(
+async function askAboutReview(
   rule: ConfirmationRule,
-  { details, isRisky, text }: CommandReview,
-): ActionConsequence | null {
-  return text !== null && (isRisky || rule.confirmsAll) ? { ...ask(rule, text), details } : null;
+  { details, isRisky, listChanges, text }: CommandReview,
+): Promise<ActionConsequence | null> {
+  if (text === null || !(isRisky || rule.confirmsAll)) return null;
+  return { ...ask(rule, text), details, ...(listChanges && { changes: await listChanges() }) };
 }
 
 function askAboutPreview(rule: ConfirmationRule, preview: string | null): ActionConsequence | null {

@@ -54,7 +54,7 @@ export function asJsonLine(result: CommandResult): CommandResult {
 
 /** Keeps the trailer only below a table, since programs parse a single line of JSON as it is. */
 function asText(
-  { trailer, storedValue, ...result }: CommandResult,
+  { trailer, storedValue, showsChanges, ...result }: CommandResult,
   lines: readonly string[],
 ): CommandResult {
   const shown = { ...result, prose: false, lines, raw: lines.map((line) => `${line}\n`).join('') };

@@ -38,6 +38,8 @@ import { predictMemberChange } from './member-consequence.ts';
 export interface ActionConsequence {
   /** Lines to show before the question. */
   readonly details?: readonly string[];
+  /** Rows of `describeChange`. They have stored values, so only a terminal may show them. */
+  readonly changes?: readonly string[];
   readonly level: 0 | 1 | 2;
   readonly text: string;
   /**

@@ -142,7 +142,7 @@ export const COMMAND_GUESSES: readonly (readonly [names: RegExp, ...answers: Ans
   [/^(insert|update|touch|store)$/, ['to set a key', 'put KEY VALUE']],
   [/^(find|grep)$/, ['to find words in names and values', 'search TEXT']],
   [
-    /^(rollback|undelete|diff)$/,
+    /^(rollback|undelete)$/,
     ['to see recent changes', 'history --prefix ""'],
     ['to take one back', 'revert KEY'],
   ],

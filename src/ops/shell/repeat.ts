@@ -98,7 +98,7 @@ function partOf({ lines, json, ...result }: CommandResult): {
  * break.
  */
 function numberResult(
-  { trailer, storedValue, ...result }: CommandResult,
+  { trailer, storedValue, showsChanges, ...result }: CommandResult,
   number: number,
   of: number,
 ): CommandResult {

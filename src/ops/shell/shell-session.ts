@@ -30,7 +30,7 @@ import {
   installInterruptHandler,
 } from '../terminal/interrupt.ts';
 import type { CliIo, GlobalCliOptions } from '../terminal/io.ts';
-import { styleDimText } from '../terminal/print.ts';
+import { formatLines, styleDimText } from '../terminal/print.ts';
 import { isComment, readCommands, splitCommands } from './command-reader.ts';
 import { type CommandLayout, layOutEditedCommand, layOutEnteredCommand } from './command-rows.ts';
 import {
@@ -389,8 +389,7 @@ export class ShellSession {
         marked: [],
         cursor: null,
         signal: controller.signal,
-        emit: ({ lines }: PartialCommandResult) =>
-          this.#write(lines.map((line) => `${escapeForTerminal(line)}\n`).join('')),
+        emit: (part: PartialCommandResult) => this.#write(formatLines(part, this.#color)),
         confirm: (lines: readonly string[], consequence: ActionConsequence) => {
           this.#write(lines.map((line) => `${escapeForTerminal(line)}\n`).join(''));
           return this.#confirm(consequence);
@@ -433,8 +432,9 @@ export class ShellSession {
     }
   }
 
-  #confirm({ text, level, details = [] }: ActionConsequence): Promise<boolean> {
+  #confirm({ text, level, details = [], changes = [] }: ActionConsequence): Promise<boolean> {
     if (this.#running?.signal.aborted) return Promise.resolve(false);
+    this.#write(formatLines({ lines: changes, showsChanges: true }, this.#color));
     for (const line of details) this.#write(`${escapeForTerminal(line)}\n`);
     if (level === 2) return this.#confirmByName(text);
 
@@ -474,6 +474,15 @@ export class ShellSession {
   }
 
   #show(result: CommandResult): void {
+    this.#write(
+      result.showsChanges ? formatLines(result, this.#color) : this.#formatAnswer(result),
+    );
+    if (result.trailer !== undefined) {
+      this.#write(styleDimText(`${escapeForTerminal(result.trailer)}\n`, this.#color));
+    }
+  }
+
+  #formatAnswer(result: CommandResult): string {
     const cells = this.#columns();
     // Whether to wrap a result line between words. Lines with a word wider than the screen are
     // wrapped by the terminal, so that the word can be copied whole.
@@ -483,10 +492,7 @@ export class ShellSession {
       breaks(line) ? wrapWithHangingIndent(line, cells, '') : [line],
     );
 
-    for (const line of lines) this.#write(`${styleResultLine(line, result, this.#color)}\n`);
-    if (result.trailer !== undefined) {
-      this.#write(styleDimText(`${escapeForTerminal(result.trailer)}\n`, this.#color));
-    }
+    return lines.map((line) => `${styleResultLine(line, result, this.#color)}\n`).join('');
   }
 
   async #complete(): Promise<void> {

@@ -8,6 +8,7 @@ import { escapeForTerminal } from '../../base/safe.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { ActionConsequence } from '../explain/consequence.ts';
 import type { CliCommandInvocation, CliIo } from './io.ts';
+import { formatLines } from './print.ts';
 
 export function canPromptUser(io: CliIo): boolean {
   return io.input.isTTY === true && io.err.isTTY === true;
@@ -72,7 +73,10 @@ export async function askConsent(
   { name = '', signal, next = 'add --yes to confirm' }: ConsentOptions = {},
 ): Promise<boolean> {
   if (globals.yes) return true;
-  if (canPromptUser(io)) return confirm(io, question, name, signal);
+  if (canPromptUser(io)) {
+    io.err.write(formatLines({ lines: question.changes ?? [], showsChanges: true }, globals.color));
+    return confirm(io, question, name, signal);
+  }
   throw new UsageError(question.text, { details: question.details ?? [], next });
 }
 

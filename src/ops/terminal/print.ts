@@ -5,6 +5,7 @@
 
 import { isNonUtf8ByteText, textToBytes } from '../../base/byte-text.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
+import { type ChangeStyle, findChangeStyle } from '../../base/text/change-marks.ts';
 import type { CommandResult, PartialCommandResult } from '../commands/command.ts';
 import { commandResultFromError, ERROR_MARK, isFailedCommandResult } from '../commands/failure.ts';
 import { withFullWidthAdvice } from '../commands/full-width.ts';
@@ -54,8 +55,9 @@ export async function printCommandResult(
 export async function printPartialResult(
   io: CliIo,
   style: Style & Partial<Pick<GlobalCliOptions, 'quiet'>>,
-  { lines, json, notice, raw }: PartialCommandResult,
+  part: PartialCommandResult,
 ): Promise<void> {
+  const { json, notice, raw } = part;
   const isForPeople = io.out.isTTY === true && !style.json;
   if (notice !== undefined && !isForPeople && style.quiet !== true) {
     io.err.write(`raftkv-tui: ${escapeForTerminal(notice)}\n`);
@@ -69,7 +71,7 @@ export async function printPartialResult(
 
   await writeWithBackpressure(
     io.out,
-    isForPeople ? lines.map((line) => `${escapeForTerminal(line)}\n`).join('') : toOutputBytes(raw),
+    isForPeople ? formatLines(part, style.color) : toOutputBytes(raw),
   );
 }
 
@@ -90,12 +92,13 @@ export async function printLinesOrJson(
   style: Style,
   lines: readonly string[],
   json: unknown,
+  showsChanges = false,
 ): Promise<void> {
   await writeWithBackpressure(
     io.out,
     style.json
       ? `${stringifyTerminalSafeJson(json)}\n`
-      : lines.map((line) => `${escapeForTerminal(line)}\n`).join(''),
+      : formatLines({ lines, showsChanges }, style.color),
   );
 }
 
@@ -121,11 +124,22 @@ function terminalText(result: CommandResult, color: boolean): string {
     result.trailer === undefined
       ? ''
       : styleDimText(`${escapeForTerminal(result.trailer)}\n`, color);
-  return (
-    formatForTerminal(result)
-      .map((line) => `${line}\n`)
-      .join('') + trailer
-  );
+  return formatLines(result, color) + trailer;
+}
+
+const COLOR_CODES: Readonly<Record<ChangeStyle, number>> = { bad: 31, good: 32, warn: 33, key: 36 };
+
+/** Escapes the lines for a terminal, and colours the rows of changes. */
+export function formatLines(
+  { lines, showsChanges }: Pick<CommandResult, 'lines' | 'showsChanges'>,
+  color: boolean,
+): string {
+  const format = (line: string): string => {
+    const text = escapeForTerminal(line);
+    const style = color && showsChanges ? findChangeStyle(text) : null;
+    return style === null ? `${text}\n` : `\x1b[${COLOR_CODES[style]}m${text}\x1b[39m\n`;
+  };
+  return lines.map(format).join('');
 }
 
 export function styleDimText(text: string, color: boolean): string {

@@ -5,6 +5,7 @@
 
 import { isNonUtf8ByteText } from '../../base/byte-text.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
+import { describeChange } from '../../base/text/change-rows.ts';
 import { parseKubernetesObjectName } from '../../base/text/kubernetes-object.ts';
 import { describeStoredBinaryValue } from '../../base/text/stored-value.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
@@ -21,6 +22,8 @@ import { KeyTags } from './key-tags.ts';
 import { describeBad, type Tally } from './tally.ts';
 
 const MAX_SHOWN = 10;
+/** A person must see the values that would be lost, so a terminal gets more of those. */
+const MAX_SHOWN_CHANGED = 1_000;
 const TAGS = { new: 1, changed: 2, unchanged: 3 } as const;
 type Change = keyof typeof TAGS;
 const CHANGES: readonly Change[] = ['new', 'changed', 'unchanged'];
@@ -30,20 +33,53 @@ class Comparison {
   readonly counts: Record<Change, number> = { new: 0, changed: 0, unchanged: 0 };
   readonly first: (ImportRecord & { readonly change: Change })[] = [];
   readonly #keys = new KeyTags();
+  /** The rows of the first keys that differ; null if they are not shown. */
+  readonly #rows: Record<'new' | 'changed', Map<string, readonly string[]>> | null;
+
+  constructor(showsChanges: boolean) {
+    this.#rows = showsChanges ? { new: new Map(), changed: new Map() } : null;
+  }
 
   async add(records: readonly ImportRecord[], kv: KvClient, options: CallOptions): Promise<void> {
-    const compare = async (record: ImportRecord): Promise<readonly [ImportRecord, Change]> => {
-      const { kv: stored } = await kv.get(record.key, options);
-      if (stored === null) return [record, 'new'];
-      return [record, stored.value === record.value ? 'unchanged' : 'changed'];
-    };
-    for (const [record, change] of await Promise.all(records.map(compare))) {
+    const stored = await Promise.all(records.map(({ key }) => kv.get(key, options)));
+    for (const [i, record] of records.entries()) {
+      const before = stored[i]?.kv?.value ?? null;
+      const change = classify(before, record.value);
+      this.#keepRows(record, before, change);
       const earlier = CHANGES[this.#keys.swap(record.key, TAGS[change]) - 1];
       if (earlier !== undefined) this.counts[earlier] -= 1;
       this.counts[change] += 1;
       if (this.first.length < MAX_SHOWN) this.first.push({ ...record, change });
     }
   }
+
+  listRows(): readonly string[] {
+    return (['changed', 'new'] as const).flatMap((change) => {
+      const shown = [...(this.#rows?.[change].values() ?? [])];
+      const more = this.counts[change] - shown.length;
+      return [
+        ...shown.flat(),
+        ...(more > 0 ? [`and ${formatWithCommas(more)} more ${change}`] : []),
+      ];
+    });
+  }
+
+  #keepRows({ key, value }: ImportRecord, before: string | null, change: Change): void {
+    if (this.#rows === null) return;
+    this.#rows.new.delete(key);
+    this.#rows.changed.delete(key);
+    if (change === 'unchanged') return;
+
+    const rows = this.#rows[change];
+    if (rows.size < (change === 'new' ? MAX_SHOWN : MAX_SHOWN_CHANGED)) {
+      rows.set(key, describeChange({ key, before, after: value }));
+    }
+  }
+}
+
+function classify(before: string | null, after: string): Change {
+  if (before === null) return 'new';
+  return before === after ? 'unchanged' : 'changed';
 }
 
 export async function dryRun(
@@ -58,7 +94,8 @@ export async function dryRun(
 ): Promise<number> {
   const { io, globals, flags } = invocation;
   const progress = new ProgressBar(io.err, globals.quiet);
-  const comparison = new Comparison();
+  const showsChanges = io.out.isTTY === true && !globals.json;
+  const comparison = new Comparison(showsChanges);
   try {
     for await (const records of groups(reader.items(false, dialect), tally, flags.inFlight)) {
       if (signal.aborted) break;
@@ -81,24 +118,32 @@ export async function dryRun(
 
   const lines = [
     `read as ${format} (${encoding}); a dry run writes nothing`,
-    ...first.map(
-      ({ change, key, value }) => `  ${change.padEnd(9)}  ${excerpt(key)} = ${show(value)}`,
-    ),
+    ...(showsChanges
+      ? comparison.listRows()
+      : first.map(
+          ({ change, key, value }) => `  ${change.padEnd(9)}  ${excerpt(key)} = ${show(value)}`,
+        )),
     `${formatCountWithNoun(tally.read, 'record')}: ${figures.join(', ')}`,
     ...tally.lines(),
   ];
 
   const shown = first.map(({ key, value, change }) => ({ key, ...encodeWireValue(value), change }));
-  await printLinesOrJson(io, globals, lines, {
-    dryRun: true,
-    format,
-    encoding,
-    complete,
-    records,
-    ...counts,
-    ...tally.json(),
-    first: shown,
-  });
+  await printLinesOrJson(
+    io,
+    globals,
+    lines,
+    {
+      dryRun: true,
+      format,
+      encoding,
+      complete,
+      records,
+      ...counts,
+      ...tally.json(),
+      first: shown,
+    },
+    showsChanges,
+  );
 
   if (start.records > 0) {
     io.err.write(

@@ -28,6 +28,7 @@ import {
   startRun,
 } from '../commands/keys/change/executor.ts';
 import { type Batch, countKeys, type PlannedChange } from '../commands/keys/change/plan.ts';
+import { listPlanRows, listQuestionRows } from '../commands/keys/change/plan-rows.ts';
 import { type PrunePlan, planPrune } from '../commands/keys/change/prune-plan.ts';
 import { describeNewKeys, describeProgress } from '../commands/keys/change/wording.ts';
 import { requireTransactionalStore } from '../commands/keys/transactional-store.ts';
@@ -127,7 +128,7 @@ export async function prune(
   const refusal = findTooManyDeletions(invocation, plan);
   if (!flags.dryRun) {
     if (refusal !== null) throw refusal;
-    await confirmUnrevertible(invocation, loss, signal);
+    await confirmUnrevertible(invocation, plan, loss, signal);
   }
 
   const report = flags.dryRun
@@ -157,26 +158,34 @@ export async function prune(
     report.failure ??
     (difference === null ? null : { exit: EXIT_CODES.conflict, text: difference });
 
+  const showsChanges = flags.dryRun && io.out.isTTY === true && !globals.json;
   const lines = [
     `read as ${reader.format} (${reader.encoding})${flags.dryRun ? '; a dry run writes nothing' : ''}`,
-    ...listChanges(report.changes, plan),
+    ...(showsChanges ? listPlanRows(plan) : listChanges(report.changes)),
+    ...plan.leased.map(({ key }) => `  kept     ${quoteWordIfNeeded(key)}, because it has a lease`),
     `${formatCountWithNoun(tally.read, 'record')}: ${figures.join(', ')}`,
     ...tally.lines(),
     ...report.lines,
   ];
 
-  await printLinesOrJson(io, globals, lines, {
-    format: reader.format,
-    complete: failure === null,
-    records: tally.read,
-    ...counts,
-    deletedKeys: keys.deleted.map(({ key }) => key),
-    leasedKeys: plan.leased.map(({ key }) => key),
-    transactions: run.applied.length + run.pending.length,
-    ...tally.json(),
-    ...report.json,
-    ...(otherWrites !== null && { problem: otherWrites }),
-  });
+  await printLinesOrJson(
+    io,
+    globals,
+    lines,
+    {
+      format: reader.format,
+      complete: failure === null,
+      records: tally.read,
+      ...counts,
+      deletedKeys: keys.deleted.map(({ key }) => key),
+      leasedKeys: plan.leased.map(({ key }) => key),
+      transactions: run.applied.length + run.pending.length,
+      ...tally.json(),
+      ...report.json,
+      ...(otherWrites !== null && { problem: otherWrites }),
+    },
+    showsChanges,
+  );
 
   if (failure !== null) io.err.write(`raftkv-tui: ${escapeForTerminal(failure.text)}\n`);
   return failure?.exit ?? 0;
@@ -194,6 +203,7 @@ function predictConsent({ globals }: Invocation, loss: readonly string[]): Usage
 /** `loss` says why the history cannot hold the change. */
 async function confirmUnrevertible(
   invocation: Invocation,
+  plan: PrunePlan,
   loss: readonly string[],
   signal: AbortSignal,
 ): Promise<void> {
@@ -203,6 +213,7 @@ async function confirmUnrevertible(
     level: 1,
     text: UNREVERTIBLE,
     details: loss,
+    changes: listQuestionRows(plan),
   });
 }
 
@@ -222,7 +233,7 @@ function noticeIfSlow<T>(
   return step.finally(() => clearTimeout(timer));
 }
 
-function listChanges(changes: Batch, { leased }: PrunePlan): readonly string[] {
+function listChanges(changes: Batch): readonly string[] {
   const row = (change: PlannedChange): string =>
     `  ${effectOf(change).padEnd(7)}  ${quoteWordIfNeeded(change.key)}`;
   const puts = changes.filter((change) => effectOf(change) !== 'deleted');
@@ -231,7 +242,6 @@ function listChanges(changes: Batch, { leased }: PrunePlan): readonly string[] {
     ...puts.slice(0, MAX_LISTED_PUTS).map(row),
     ...(more > 0 ? [`  and ${formatWithCommas(more)} more new or changed`] : []),
     ...changes.slice(puts.length).map(row),
-    ...leased.map(({ key }) => `  kept     ${quoteWordIfNeeded(key)}, because it has a lease`),
   ];
 }
 

@@ -4,7 +4,8 @@ import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
 import { injectedFaultId } from '../../../ops/commands/command.ts';
 import { drawOffer } from '../../actions/offers.ts';
 import { describeProgress } from '../../actions/progress.ts';
-import { dim, type Row, rowWidth, type Style, span, truncateRow } from '../../drawing/rows.ts';
+import { styleAnswerLine } from '../../drawing/answer-text.ts';
+import { dim, type Row, rowWidth, span, truncateRow } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
 import {
   ANSWER_INDENT,
@@ -83,8 +84,9 @@ function drawAnswer(state: State, entry: TranscriptEntry, glyphs: Glyphs): reado
   const { lines, trailer, exit } = entry.result;
   if (lines.length === 0) return [];
 
-  const failure: Style = exit === 3 ? 'warn' : 'bad';
-  const draw = (text: string): Row => [span(ANSWER_INDENT + text, exit === 0 ? 'plain' : failure)];
+  const draw = (text: string): Row => [
+    span(ANSWER_INDENT + text, styleAnswerLine(entry, text, exit)),
+  ];
   const wrapped = wrapAnswer(lines, columns);
   if (wrapped === null) {
     const rest: Row = [span('  '), ...drawOffer(state, 'view-shell', 'shows all ')];

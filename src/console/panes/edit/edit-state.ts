@@ -9,6 +9,7 @@ import {
 import type { LineEditorState } from '../../../ops/shell/line-editor.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
 import type { Pager } from '../../state/pager.ts';
+import type { OverlayState } from '../../state/state.ts';
 
 export interface KeyEdit {
   readonly type: 'edit';
@@ -37,6 +38,8 @@ export interface KeyEdit {
   readonly since: number;
   /** For the preview, which shows the stored value against the new one. */
   readonly pager: Pager;
+  /** The open key from which the edit began. It returns unless the edit is saved. */
+  readonly page: OverlayState | null;
 }
 
 export const draftOf = ({ origin, layout, line }: KeyEdit): Draft => ({

@@ -42,9 +42,7 @@ export interface KeyAction {
   readonly previewed: KeyAction | null;
   /** What has just happened. */
   readonly notes: readonly string[];
-  /** The first row of the plan that is shown. */
-  readonly top: number;
-  /** For the diff that replaces the rows if the plan gives one key an earlier value. */
+  /** The reader's place in the plan. */
   readonly pager: Pager;
 }
 

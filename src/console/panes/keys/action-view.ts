@@ -2,23 +2,18 @@
 
 import { escapeForTerminal } from '../../../base/safe.ts';
 import { sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
-import { summarizeValue } from '../../../base/text/value-text.ts';
+import { isAtEnd, START } from '../../../base/text/paged-text.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
-import { countDone, revertsOf } from '../../../ops/commands/keys/change/executor.ts';
-import {
-  countKeys,
-  type KeptKey,
-  type PastWrite,
-  type PlannedChange,
-} from '../../../ops/commands/keys/change/plan.ts';
+import { countDone } from '../../../ops/commands/keys/change/executor.ts';
+import { countKeys } from '../../../ops/commands/keys/change/plan.ts';
 import type { KeySelection } from '../../../ops/commands/keys/change/selection.ts';
 import {
   describeKept,
   describeLeases,
   describePassed,
   describeReverts,
+  describeUnchanged,
   REVERT_PHRASES,
-  revertEffectOf,
 } from '../../../ops/commands/keys/change/wording.ts';
 import { moveHint } from '../../actions/list.ts';
 import { listStepHints, withSearchHints } from '../../actions/pager.ts';
@@ -26,10 +21,11 @@ import { type Area, innerArea, type Size } from '../../drawing/layout.ts';
 import { panelTitle } from '../../drawing/panel.ts';
 import { dim, type Row, type Style, span, textRow, truncateRow } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
-import type { Reading } from '../../state/pager.ts';
+import { NEW_PAGER, pageOf, type Reading } from '../../state/pager.ts';
 import type { Hint } from '../../state/pane.ts';
 import type { State } from '../../state/state.ts';
 import { readValueChange, renderValueChange } from '../../widgets/key-parts.ts';
+import { drawPage, fitRemarks } from '../../widgets/pager.ts';
 import { renderPromptLine } from '../../widgets/prompt.ts';
 import {
   canDropLeases,
@@ -39,17 +35,7 @@ import {
   soleSourceOf,
   unseenChangesOf,
 } from './action-state.ts';
-
-type PlanItem = PlannedChange | PastWrite | KeptKey;
-
-/** What the user may not expect comes first. */
-export function listPlanItems(action: KeyAction): readonly PlanItem[] {
-  const { plan, kept } = action.run;
-  if (action.verb === 'undo') return [...kept, ...revertsOf(plan.changes)];
-  const isUsual = ({ unseenRevision, overwrites }: PlannedChange): boolean =>
-    unseenRevision === undefined && !overwrites;
-  return [...plan.changes.filter((change) => !isUsual(change)), ...plan.changes.filter(isUsual)];
-}
+import { layOutPlan } from './plan-text.ts';
 
 function remarkRows(action: KeyAction, width: number): readonly Row[] {
   const { stage, notes, run, undo, revertProblem } = action;
@@ -74,7 +60,11 @@ function remarkRows(action: KeyAction, width: number): readonly Row[] {
         `${formatCountWithNoun(unseen, 'key')} changed after being listed or marked. O continues anyway.`,
       overwrites > 0 && `This would overwrite ${formatCountWithNoun(overwrites, 'existing key')}.`,
     ),
-    ...rows('bold', ...(hasSeveral ? describeReverts(run.plan) : [])),
+    ...rows(
+      'bold',
+      ...(hasSeveral ? describeReverts(run.plan) : []),
+      ...describeUnchanged(run.plan),
+    ),
     ...rows(
       'warn',
       ...(hasSeveral || run.plan.hasLostKeys ? describeKept(run) : []),
@@ -88,7 +78,7 @@ function remarkRows(action: KeyAction, width: number): readonly Row[] {
 const roomBelow = (size: Size, remarks: readonly Row[]): number =>
   Math.max(1, Math.floor(innerArea(size).height * 0.7) - 2 - remarks.length);
 
-export const planRowCount = (size: Size, action: KeyAction): number =>
+const planRowCount = (size: Size, action: KeyAction): number =>
   roomBelow(size, remarkRows(action, innerArea(size).width));
 
 export function renderActionPanel(
@@ -97,24 +87,14 @@ export function renderActionPanel(
   { width }: Area,
   glyphs: Glyphs,
 ): readonly Row[] {
-  const { verb, stage, undo, target, run, selections, top } = action;
+  const { verb, stage, undo, target, run, selections } = action;
   const remarks = remarkRows(action, width);
   const room = roomBelow(state.size, remarks);
-  const items = stage === 'review' ? listPlanItems(action) : [];
   const count = run.plan.changes.length;
   const change = target === null ? undo?.entry.label : `back to revision ${target.to}`;
   const subject = change ?? (count === 0 ? '' : formatCountWithNoun(count, 'key'));
-  const position =
-    items.length > room
-      ? [dim(`${top + 1} to ${top + room} of ${formatWithCommas(items.length)}`)]
-      : [];
-
-  const title = panelTitle(
-    `${verb.toUpperCase()} ${sanitizeUntrustedText(subject, width)}`.trim(),
-    width,
-    glyphs,
-    position,
-  );
+  const name = `${verb.toUpperCase()} ${sanitizeUntrustedText(subject, width)}`.trim();
+  const title = panelTitle(name, width, glyphs);
   if (stage === 'naming') {
     const more =
       selections.length > room
@@ -128,33 +108,56 @@ export function renderActionPanel(
     ];
   }
 
-  const reading = readRevertedValue(state.size, action);
-  if (reading !== null) {
-    const name = [
+  if (stage !== 'review') return [title, ...remarks];
+
+  const reading = readPlanText(state.size, action);
+  if (findRevertedValue(action) !== null) {
+    const key = [
       span(` ${sanitizeUntrustedText(run.plan.changes[0]?.key ?? '', width)}`),
       dim(`  ${REVERT_PHRASES.replace[0]}`),
     ];
-    return [title, ...remarks, name, ...renderValueChange(reading, 'after the undo', glyphs)];
+    return [title, ...remarks, key, ...renderValueChange(reading, 'after the undo', glyphs)];
   }
 
+  const page = drawPage(reading, glyphs);
+  const position = page.isWhole ? [] : fitRemarks(page.remarks, Math.floor(width * 0.6));
   return [
-    title,
+    panelTitle(name, width, glyphs, position),
     ...remarks,
-    ...items
-      .slice(top, top + room)
-      .map((item) => truncateRow(itemRow(item, width, glyphs), width, glyphs.ellipsis)),
+    ...page.rows.map((row) => truncateRow(row, width, glyphs.ellipsis)),
   ];
 }
 
-/** Null unless the preview gives one key an earlier value. Its name takes the row above. */
-export function readRevertedValue(size: Size, action: KeyAction): Reading | null {
-  const [only] = action.run.plan.changes;
-  const stored = only?.replacedValue;
+/** Null unless the plan only gives one key an earlier value, which is then shown as an open key. */
+function findRevertedValue({ run }: KeyAction): readonly [stored: string, restored: string] | null {
+  const [only] = run.plan.changes;
+  const stored = only?.replaced?.[0]?.value;
   const restored = only?.reverts?.[0]?.before?.value;
-  if (action.stage !== 'review' || stored === undefined || restored === undefined) return null;
+  const isAlone = run.plan.changes.length + run.kept.length === 1 && only?.keyCount === 1;
+  return isAlone && stored !== undefined && restored !== undefined ? [stored, restored] : null;
+}
 
-  const area = { width: innerArea(size).width, height: planRowCount(size, action) - 1 };
-  return readValueChange(stored, restored, action.pager, area);
+export function readPlanText(size: Size, action: KeyAction): Reading {
+  const { pager, run } = action;
+  const area = { width: innerArea(size).width, height: planRowCount(size, action) };
+  const values = findRevertedValue(action);
+  // The name of a single key takes the row above its value.
+  return values === null
+    ? { text: layOutPlan(run.plan), pager: { ...pager, top: pager.top ?? START }, area }
+    : readValueChange(...values, pager, { ...area, height: area.height - 1 });
+}
+
+/**
+ * The preview of an undo, and a plan that must be scrolled, are read with the keys of less, in which
+ * `y` goes up a line and `n` to the next change. Any other plan is a short question.
+ */
+export function isPlanPage(size: Size, action: KeyAction): boolean {
+  if (action.verb === 'undo') return true;
+  const { wrapped, rows } = pageOf({
+    ...readPlanText(size, action),
+    pager: { ...NEW_PAGER, top: START },
+  });
+  return !isAtEnd(wrapped.text, rows.at(-1));
 }
 
 function selectionRow(
@@ -171,33 +174,6 @@ function selectionRow(
     ...all,
     ...(name === '' ? [] : [dim(' in'), shown]),
     dim(except.length === 0 ? '' : `, except for ${except.length}`),
-  ];
-}
-
-function itemRow(item: PlanItem, width: number, glyphs: Glyphs): Row {
-  const name = span(` ${sanitizeUntrustedText(item.key, width)}`);
-  if ('reason' in item) return [name, span(`  ${REVERT_PHRASES[item.reason][0]}`, 'warn')];
-  if (!('steps' in item)) {
-    return [
-      name,
-      dim(`  ${REVERT_PHRASES[revertEffectOf(item)][0]}  `),
-      span(summarizeValue(item.before?.value ?? '', width)),
-    ];
-  }
-
-  const { target, overwrites, unseenRevision } = item;
-  const unseen = span(
-    unseenRevision === undefined ? '' : `  changed at rev ${unseenRevision}`,
-    'bad',
-  );
-  if (target === undefined) return [name, unseen];
-
-  return [
-    name,
-    dim(` ${glyphs.arrow} `),
-    span(sanitizeUntrustedText(target, width)),
-    span(overwrites ? '  exists' : '', 'bad'),
-    unseen,
   ];
 }
 
@@ -246,10 +222,9 @@ export function listActionHints(state: State, action: KeyAction): readonly Hint[
   const cancel: Hint = ['Esc', 'cancel'];
   const finish: readonly Hint[] = action.run.stop === null ? [] : [['Enter', 'preview the rest']];
   const choices = listChoices(action);
-  const scroll: Hint = ['Up Down', 'scroll'];
-  const reading = readRevertedValue(state.size, action);
-  if (reading !== null) {
-    const usual = [...choices, ...listStepHints(state, reading), moveHint(state, 'scroll')];
+  if (action.stage === 'review' && isPlanPage(state.size, action)) {
+    const steps = listStepHints(state, readPlanText(state.size, action));
+    const usual = [...choices, ...steps, moveHint(state, 'scroll')];
     return withSearchHints(state, action.pager, usual, cancel);
   }
 
@@ -260,7 +235,7 @@ export function listActionHints(state: State, action: KeyAction): readonly Hint[
       cancel,
     ],
     reading: [cancel],
-    review: [...choices, cancel, scroll],
+    review: [...choices, cancel],
     running: [['Esc', 'stop']],
     stopping: [],
     report: [...finish, ['Esc', 'close']],

@@ -18,7 +18,12 @@ import { inquiryOptions } from './change/batch.ts';
 import { countDone, execute, journalUpdateOf, type Run, startRun } from './change/executor.ts';
 import { countKeys, type Plan, type PlannedChange, planCopy } from './change/plan.ts';
 import type { KeySelection } from './change/selection.ts';
-import { describeLeases, describeProgress, describeRemarks } from './change/wording.ts';
+import {
+  describeLeases,
+  describeProgress,
+  describeRemarks,
+  describeUnchanged,
+} from './change/wording.ts';
 import { describeFolder, findFolder } from './folder.ts';
 import { prefixFromGlobPattern } from './key-pattern.ts';
 import { describeKeys } from './key-preview.ts';
@@ -26,14 +31,14 @@ import { requireTransactionalStore } from './transactional-store.ts';
 
 const FLAGS = {
   prefix: flag.switch('all keys that begin with OLD; NEW replaces that part of their names'),
-  overwrite: flag.switch('replace keys that already have a new name'),
+  overwrite: flag.switch('replace keys that already have a new name; a copy leaves out equal ones'),
   inBatches: flag.switch('allow several transactions, if the keys do not fit into one'),
   noLease: flag.switch('give the new keys no lease, so that they do not expire with the old ones'),
   resume: flag.integer(
     'finish the same command, which began at this revision and stopped halfway',
     1,
   ),
-  dryRun: flag.switch('only list the old and new names'),
+  dryRun: flag.switch('only list the changes; a pipe gets the names without values'),
   ...CALL_FLAGS,
 };
 type Args = CommandArgs<typeof FLAGS>;
@@ -68,10 +73,12 @@ const defineCopyCommand = (verb: Verb, summary: string): CommandSpec =>
         text: names.length === 0 || findRefusal(startRun(plan), args) !== null ? null : text,
         details: [
           ...(neighbours === null ? [] : [`${neighbours}.`]),
+          ...describeUnchanged(plan),
           ...describeLeases(plan, plan.changes),
           ...adviseOnLeases(plan),
           ...loss,
         ],
+        listChanges: () => listQuestionRows(plan),
         isRisky: loss.length > 0 || neighbours !== null,
         run: () => runCopy(verb, context, args, plan),
       };
@@ -94,6 +101,9 @@ export const COPY_COMMANDS: readonly CommandSpec[] = [
   ),
 ];
 
+const listQuestionRows = async (plan: Plan): Promise<readonly string[]> =>
+  (await import('./change/plan-rows.ts')).listQuestionRows(plan);
+
 const namesOf = (args: Args): readonly [string, string] => [
   getRequiredArgument(args, 'old'),
   getRequiredArgument(args, 'new'),
@@ -115,10 +125,22 @@ async function readPlan(
   // A script with an empty variable would move every key.
   if (name === '') throw new UsageError('OLD is empty', { next: 'name a key or a prefix' });
   requireTransactionalStore(context);
-  const { prefix: isPrefix, noLease: dropsLeases, resume: resumes } = args.flags;
+  const {
+    prefix: isPrefix,
+    noLease: dropsLeases,
+    overwrite: skipsEqual,
+    resume: resumes,
+  } = args.flags;
   const plan = await planCopy(
     context.driver,
-    { verb, selections: [{ name, isPrefix }], newName: () => newName, dropsLeases, resumes },
+    {
+      verb,
+      selections: [{ name, isPrefix }],
+      newName: () => newName,
+      dropsLeases,
+      skipsEqual,
+      resumes,
+    },
     options,
   );
 
@@ -210,7 +232,12 @@ async function confirmNeighbours(
     findMeantFolder(plan, args) ?? '',
     'only that folder',
   );
-  await requireConsent(context.consent, { level: 1, text, details });
+  await requireConsent(context.consent, {
+    level: 1,
+    text,
+    details,
+    changes: await listQuestionRows(plan),
+  });
 }
 
 function formatCopy(
@@ -281,6 +308,7 @@ function resultOf(
     ...(remarks.length > 0 && { notice: remarks.join(' ') }),
     json: {
       keys: plan.changes.length,
+      unchanged: plan.unchanged ?? 0,
       done: countDone(run),
       transactions: applied.length + pending.length,
       revision: applied.at(-1)?.revision ?? null,
@@ -310,22 +338,26 @@ async function listChanges(
     overwrites,
   }));
 
-  const lines = changes.map(
-    ({ key, target, overwrites }) =>
-      `${quoteWordIfNeeded(key)} -> ${quoteWordIfNeeded(target)}${overwrites ? '  (exists)' : ''}`,
-  );
+  const showsChanges = context.isInteractive === true;
+  const lines = showsChanges
+    ? (await import('./change/plan-rows.ts')).listPlanRows(plan)
+    : changes.map(
+        ({ key, target, overwrites }) =>
+          `${quoteWordIfNeeded(key)} -> ${quoteWordIfNeeded(target)}${overwrites ? '  (exists)' : ''}`,
+      );
 
   const loss = await warnOfLoss(context, plan.changes, scopeOf(verb, args));
   const neighbours = describeNeighbours(plan, args);
   const remarks = [
     ...(neighbours === null ? [] : [`${neighbours}.`]),
+    ...describeUnchanged(plan),
     ...describeLeases(plan, plan.changes),
     ...adviseOnLeases(plan),
     ...loss,
   ];
 
   const more = { changes, revertible: loss.length === 0 };
-  if (refusal === null) return resultOf(context, run, lines, remarks, more);
+  if (refusal === null) return { ...resultOf(context, run, lines, remarks, more), showsChanges };
 
   const { exit, problem } = refusal;
   return {
@@ -334,6 +366,7 @@ async function listChanges(
       problem,
     }),
     exit,
+    showsChanges,
   };
 }
 
@@ -352,6 +385,10 @@ async function runCopy(
   if (plan.changes.length === 0) {
     if (args.flags.resume !== null) {
       return resultOf(context, run, [`Nothing is left to ${verb}.`]);
+    }
+    if (plan.unchanged) {
+      const listed = args.flags.dryRun ? { changes: [], revertible: true } : {};
+      return resultOf(context, run, [describeProgress(run)], describeUnchanged(plan), listed);
     }
     const [name] = namesOf(args);
     const pattern = prefixFromGlobPattern(name);

@@ -113,8 +113,10 @@ const history = defineCommand({
     }
 
     const raw = versions.map((version) => `${formatTsvRow(fieldsOf(version))}\n`).join('');
-    const lines = versions.map((version) => versionLine(version, names));
-    return { lines, raw, json, exit: 0, trailer, table: tableOf(versions, names), ...compacted };
+    const shown = context.isInteractive
+      ? await describeVersions(context, args, key, versions, names)
+      : { lines: versions.map((version) => versionLine(version, names)) };
+    return { ...shown, raw, json, exit: 0, trailer, table: tableOf(versions, names), ...compacted };
   },
 });
 
@@ -184,9 +186,14 @@ async function listPrefixHistory(
     writerOf(change) ?? '',
   ]);
 
+  const remarkOf = (change: PutOrDeleteEvent): string =>
+    `${formatTime(origins.get(change.revision))}  ${writerOf(change) ?? ''}`.trim();
+  const shown = context.isInteractive
+    ? await describeEvents(context, args, changes, (change) => [change.key, remarkOf(change)])
+    : { lines: rows.map((cells) => `rev ${cells.join('  ')}`.trimEnd()) };
+
   return noteReadablePart(context.driver, prefix, {
-    lines:
-      rows.length === 0 ? ['(nothing)'] : rows.map((cells) => `rev ${cells.join('  ')}`.trimEnd()),
+    ...(rows.length === 0 ? { lines: ['(nothing)'] } : shown),
     raw: changes.map((change) => `${formatTsvRow(eventFields(change))}\n`).join(''),
     json: {
       prefix,
@@ -237,16 +244,53 @@ function describeExtent({
     : `versions replaced before rev ${compactedBelow} are compacted`;
 }
 
+type ShownLines = Pick<CommandResult, 'lines' | 'showsChanges'>;
+
+async function describeEvents(
+  context: CommandContext,
+  args: CommandArgs<typeof HISTORY_FLAGS>,
+  changes: readonly PutOrDeleteEvent[],
+  label: (change: PutOrDeleteEvent, index: number) => readonly [key: string, remark: string],
+): Promise<ShownLines> {
+  const { describeEvent, withPreviousVersions } = await import('./event-rows.ts');
+  const events = await withPreviousVersions(context.driver.kv, changes, readOptions(context, args));
+  const lines = events.flatMap((event, i) => describeEvent(event, ...label(event, i)));
+  return { lines, showsChanges: true };
+}
+
+function describeVersions(
+  context: CommandContext,
+  args: CommandArgs<typeof HISTORY_FLAGS>,
+  key: string,
+  versions: readonly KeyVersionWithOptionalOrigin[],
+  names: WriterNames,
+): Promise<ShownLines> {
+  const changes = versions.map(
+    (version): PutOrDeleteEvent =>
+      version.type === 'put'
+        ? { type: 'put', key, revision: version.revision, kv: version.kv }
+        : { type: 'delete', key, revision: version.revision, kv: null },
+  );
+
+  return describeEvents(context, args, changes, ({ kv }, i) => {
+    const number = kv === null ? '' : `v${kv.version}`;
+    return ['', (number + formatOrigin(versions[i]?.origin ?? null, names)).trim()];
+  });
+}
+
 function versionLine(version: KeyVersionWithOptionalOrigin, names: WriterNames): string {
-  const { revision, origin } = version;
   const what =
     version.type === 'put'
       ? `v${version.kv.version} ${formatStoredValue(version.kv.value)}`
       : '(deleted)';
+  return `rev ${version.revision}  ${what}${formatOrigin(version.origin, names)}`;
+}
+
+function formatOrigin(origin: KeyVersionWithOptionalOrigin['origin'], names: WriterNames): string {
   const when = origin === null ? '' : `  ${formatTime(origin)}  index ${origin.index}`;
   const writer =
     origin?.session == null ? '' : `  ${formatWriter(origin.session, names.get(origin.session))}`;
-  return `rev ${revision}  ${what}${when}${writer}`;
+  return when + writer;
 }
 
 function tableOf(
@@ -284,7 +328,7 @@ const WATCH_FLAGS = {
   prefix: flag.prefix('all keys that begin with this; "" means all keys'),
   fromRevision: flag.integer('start at this revision, which may be an old one', 1),
   rev: revisionFlag('the same, as in etcdctl; 0 starts after the newest'),
-  previous: flag.switch('also show the previous value'),
+  previous: flag.switch('also give the previous value in JSON; a terminal always shows it'),
   limit: flag.integer('stop after this many changes', 1, 1e9),
   ...CALL_FLAGS,
 };
@@ -308,7 +352,8 @@ const watch = defineCommand({
     const max = args.flags.limit ?? Number.POSITIVE_INFINITY;
     let events = 0;
     let last = 0;
-    const changes = driver.kv.watch(query, {
+    const showsChanges = context.isInteractive === true;
+    const changes = driver.kv.watch(showsChanges ? { ...query, previous: true } : query, {
       ...callOptions(context, args),
       ...reportOutages(context),
     });
@@ -317,10 +362,14 @@ const watch = defineCommand({
     for await (const event of changes) {
       events += 1;
       last = event.revision;
+      const { previous: _, ...bare } = event;
       await emit?.({
-        lines: [eventLine(event)],
+        lines: showsChanges
+          ? (await import('./event-rows.ts')).describeEvent(event, event.key)
+          : [eventLine(event)],
+        ...(showsChanges && { showsChanges }),
         raw: `${formatTsvRow(eventFields(event))}\n`,
-        json: watchEventToJson(event),
+        json: watchEventToJson(args.flags.previous ? event : bare),
       });
       if (events >= max) break;
     }

@@ -31,6 +31,7 @@ import {
 import { flag } from '../flag.ts';
 import { COPY_COMMANDS } from './copy-commands.ts';
 import { DELETE_COMMAND } from './delete-command.ts';
+import { DIFF_COMMAND } from './diff-command.ts';
 import { explainFolder, withAdvice } from './folder.ts';
 import { previewKeyChange } from './key-preview.ts';
 import { LEASE_COMMAND } from './lease-command.ts';
@@ -316,6 +317,7 @@ export const KEY_VALUE_COMMAND_SPECS: readonly CommandSpec[] = [
   RANGE_COMMAND,
   KEYS_COMMAND,
   SEARCH_COMMAND,
+  DIFF_COMMAND,
   ...COPY_COMMANDS,
   REVERT_COMMAND,
   PREFIX_USAGE_COMMAND,

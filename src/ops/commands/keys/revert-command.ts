@@ -98,7 +98,9 @@ export const REVERT_COMMAND = defineCommand({
     const count = countKeys(revert.plan.changes);
     return {
       text: count === 0 ? null : `reverts ${formatCountWithNoun(count, 'key')}`,
-      details: await describeRevert(context, revert),
+      details: await describeRevert(context, revert, true),
+      listChanges: async () =>
+        (await import('./change/plan-rows.ts')).listQuestionRows(revert.plan),
       isRisky: true,
       run: () => runRevert(context, args, revert),
     };
@@ -193,14 +195,18 @@ async function readRevert(context: CommandContext, args: Args): Promise<CheckedR
 
 const LEASE_HINT = 'With --no-lease, a key whose lease has expired comes back without one.';
 
+/** `showsChanges`: the values are in the rows above. */
 async function describeRevert(
   context: CommandContext,
   revert: CheckedRevert,
+  showsChanges: boolean,
 ): Promise<readonly string[]> {
   const { plan } = revert;
   const [only, second] = revertsOf(plan.changes);
   const value =
-    only?.before && second === undefined ? [`It will hold ${describeVersion(only.before)}.`] : [];
+    only?.before && second === undefined && !showsChanges
+      ? [`It will hold ${describeVersion(only.before)}.`]
+      : [];
   const effects = [
     ...describeReverts(plan),
     ...value,
@@ -239,6 +245,31 @@ function resultOf(run: Run, lines: readonly string[], more: object = {}): Comman
   return { lines, json, exit: isComplete ? 0 : EXIT_CODES[stop?.type ?? 'conflict'] };
 }
 
+async function listReverts(
+  context: CommandContext,
+  revert: CheckedRevert,
+  more: object,
+): Promise<CommandResult> {
+  const { plan } = revert;
+  const changes = revertsOf(plan.changes).map((write) => ({
+    key: write.key,
+    action: revertEffectOf(write),
+  }));
+  const formatRow = (key: string, action: keyof typeof REVERT_PHRASES): string =>
+    `${quoteWordIfNeeded(key)}  ${REVERT_PHRASES[action][0]}`;
+
+  const showsChanges = context.isInteractive === true;
+  const lines = [
+    ...(showsChanges
+      ? (await import('./change/plan-rows.ts')).listPlanRows(plan)
+      : changes.map(({ key, action }) => formatRow(key, action))),
+    ...(plan.kept ?? []).map(({ key, reason }) => formatRow(key, reason)),
+    ...(await describeRevert(context, revert, showsChanges)),
+  ];
+
+  return { ...resultOf(startRun(plan), lines, { changes, ...more }), showsChanges };
+}
+
 async function runRevert(
   context: CommandContext,
   args: Args,
@@ -247,20 +278,7 @@ async function runRevert(
   const { plan } = revert;
   const options = callOptions(context, args);
   const warned = revert.warnings.length > 0 ? { warnings: revert.warnings } : {};
-  if (args.flags.dryRun) {
-    const changes = revertsOf(plan.changes).map((write) => ({
-      key: write.key,
-      action: revertEffectOf(write),
-    }));
-    const rows = [
-      ...changes,
-      ...(plan.kept ?? []).map(({ key, reason }) => ({ key, action: reason })),
-    ].map(({ key, action }) => `${quoteWordIfNeeded(key)}  ${REVERT_PHRASES[action][0]}`);
-    return resultOf(startRun(plan), [...rows, ...(await describeRevert(context, revert))], {
-      changes,
-      ...warned,
-    });
-  }
+  if (args.flags.dryRun) return listReverts(context, revert, warned);
 
   const outcome = await execute(context, plan, options);
   const entry = 'entry' in revert ? revert.entry : undefined;

@@ -229,3 +229,15 @@ it('does not take a repeated Ctrl-S as the answer to a warning or a conflict', a
   expect(stored(session)?.value).toBe('newer');
   expect(await session.press('enter')).toContain('Saved setting');
 });
+
+it('returns to the open key at the same line when an edit is left', async () => {
+  const session = await onKey(Array.from({ length: 200 }, (_, i) => `row ${i}.`).join('\n'));
+  const rowsOf = (text: string) => text.match(/row \d+\./g);
+  const page = rowsOf(await session.press('enter', 'page-down', 'page-down'));
+  expect(page).not.toContain('row 0.');
+
+  expect(await session.press('e')).toContain('EDIT');
+  expect(rowsOf(await session.press('escape'))).toEqual(page);
+  const withDraft = await session.press('e', 'X', 'escape');
+  expect([rowsOf(withDraft), withDraft]).toEqual([page, expect.stringContaining('draft is kept')]);
+});

@@ -33,7 +33,7 @@ async function inKeys(
 it('shows a rename of a folder, applies it in one revision, and undoes it', async () => {
   const { kv, session, stored } = await inKeys();
   expect(await session.press('k', 'R', 'ctrl-u', 'c', 'enter')).toMatch(
-    /RENAME 2 keys(.|\n)*a\/2 . c\/2/,
+    /RENAME 2 keys(.|\n)*\+ c\/2 {2}"two" {2}from a\/2/,
   );
   expect(await stored()).toEqual(START);
   expect(await session.press('enter')).toContain('Renamed 2 keys. U undoes it.');
@@ -199,7 +199,7 @@ it('applies the revert that the prompt has shown, and not a newer plan', async (
   const { kv, session, stored } = await inKeys();
   await kv.delete('a/1');
   expect(await session.press(':', 'revert --all --to 3', 'enter')).toMatch(
-    /UNDO back to revision 3(.|\n)*a\/1 {2}comes back/,
+    /UNDO back to revision 3(.|\n)*\+ a\/1 {2}"one"/,
   );
   await kv.put('b', 'theirs');
   await session.press('enter');
@@ -342,4 +342,31 @@ it('shows the difference before it undoes an edit', async () => {
   expect(await session.press('U')).toMatch(
     /after the undo.*\n.* host a .*\n│- #port 1 .*\n│\+ port 1 /,
   );
+});
+
+const promotionOf = (count: number): Record<string, string> =>
+  Object.fromEntries([
+    ['p/equal', 'v'],
+    ['s/equal', 'v'],
+    ...Array.from({ length: count }, (_, i) => [
+      [`p/${100 + i}`, 'old'],
+      [`s/${100 + i}`, 'new'],
+    ]).flat(),
+  ]);
+const COPY_TO_P = ['G', 'h', 'c', 'ctrl-u', 'p/', 'enter'];
+
+it('shows the values that a copy replaces, and takes n for no in a short plan', async () => {
+  const { session } = await inKeys(promotionOf(2));
+  const plan = await session.press(...COPY_TO_P);
+  expect(plan).toContain('~ p/101  "old" -> "new"');
+  expect(plan).toContain('1 key is already equal.');
+  expect(await session.press('n')).toContain('Nothing was changed.');
+});
+
+it('steps through the changes of a long plan with n', async () => {
+  const { session, stored } = await inKeys(promotionOf(60));
+  expect(await session.press(...COPY_TO_P)).toContain('change 1 of 60');
+  expect(await session.press('n', 'n')).toMatch(/change 3 of 60(.|\n)*>~ p\/102/);
+  expect(await session.press('O')).toContain('Copied 60 keys.');
+  expect((await stored())['p/159']).toBe('new');
 });

@@ -44,7 +44,7 @@ it('lists the changes of a prefix with its deletions, in pages', async () => {
   await type('put other 2');
   const { text, raw } = await type('history config/ --prefix');
   expect(text).toMatch(
-    /^rev 5 {2}"config\/port" {2}\(deleted\) {2}\d{4}-.*\nrev 4 {2}"config\/host" {2}"bad"/,
+    /^rev 5 {2}- config\/port {2}"80" {2}\d{4}-.*\nrev 4 {2}~ config\/host {2}"good" -> "bad"/,
   );
 
   expect(raw).toBe(

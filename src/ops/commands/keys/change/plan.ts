@@ -60,8 +60,8 @@ export interface PlannedChange {
   /** Instead of steps, deletes whatever this range holds by then. */
   readonly range?: KeyRange;
   readonly reverts?: readonly PastWrite[];
-  /** In the revert of a single key, the value that it replaces. */
-  readonly replacedValue?: string | undefined;
+  /** For a preview, the versions that its steps replace; absent if the plan does not hold them. */
+  readonly replaced?: readonly KeyValue[];
   /** The lease of each key that has one. */
   readonly leases: readonly number[];
   readonly keyCount: number;
@@ -77,6 +77,8 @@ export interface Plan {
   readonly selections?: readonly KeySelection[];
   /** Copies get no lease. A revert restores a key without its lease if that has expired. */
   readonly dropsLeases?: boolean;
+  /** The number of keys that are left out, because they are already as they should be. */
+  readonly unchanged?: number;
   readonly kept?: readonly KeptKey[];
   /** The writes that were taken back already. `expected` is the revision that their key has. */
   readonly alreadyReverted?: readonly PastWrite[];
@@ -230,6 +232,8 @@ export interface CopyRequest {
   /** The text that replaces the name of a selection. */
   newName(selection: KeySelection): string;
   readonly dropsLeases: boolean;
+  /** Whether a copy leaves out the keys that already have its value and its lease. */
+  readonly skipsEqual: boolean;
   /**
    * The revision of a plan for the same request that stopped halfway. What that plan has written is
    * left out.
@@ -243,7 +247,7 @@ export async function planCopy(
   request: CopyRequest,
   options: CallOptions,
 ): Promise<Plan> {
-  const { verb, selections, newName, dropsLeases, resumes } = request;
+  const { verb, selections, newName, dropsLeases, skipsEqual, resumes } = request;
   const moves: {
     readonly source: KeyValue;
     readonly from: KeySelection;
@@ -289,7 +293,7 @@ export async function planCopy(
     const put = putStep(target, source, dropsLeases);
     const deletion = deletionOf(source, from);
     const old = existing.get(target);
-    if (resumes !== null && verb === 'copy' && isResultOf(put, old)) return [];
+    if ((skipsEqual || resumes !== null) && verb === 'copy' && isResultOf(put, old)) return [];
 
     const change = {
       ...deletion,
@@ -297,13 +301,15 @@ export async function planCopy(
       overwrites: old !== undefined,
       expected: [...deletion.expected, { key: target, modRevision: old?.modRevision ?? 0 }],
       steps: verb === 'rename' ? [put, ...deletion.steps] : [put],
+      replaced: old === undefined ? [] : [old],
       replacedBytes: sizeOf(old) + (verb === 'rename' ? deletion.replacedBytes : 0),
     };
 
     return [change];
   });
 
-  return { verb, changes, revision, selections, dropsLeases };
+  const unchanged = moves.length - changes.length;
+  return { verb, changes, revision, selections, dropsLeases, unchanged };
 }
 
 /** Each batch fits into one transaction, here and on an etcd with its default limits. */

@@ -8,6 +8,9 @@ import { readRangePages, retryReadWhenCompacted } from '../../../../client/range
 import type { KeyValue } from '../../../../store/kv/commands.ts';
 import { createPlanBudget, deletionOf, type Plan, type PlannedChange, sizeOf } from './plan.ts';
 
+/** The old values serve only the preview, so their size must not stop a prune. */
+const MAX_KEPT_BYTES = 32 * 1_024 * 1_024;
+
 export interface PrunePlan extends Plan {
   readonly unchanged: number;
   /**
@@ -39,6 +42,12 @@ export function planPrune(
     const missing = new Set(records.keys());
     let revision = 0;
     let unchanged = 0;
+    let keptBytes = 0;
+    const withOld = (change: PlannedChange, old: KeyValue): PlannedChange => {
+      keptBytes += change.replacedBytes;
+      return keptBytes > MAX_KEPT_BYTES ? change : { ...change, replaced: [old] };
+    };
+
     const compare = (stored: KeyValue): void => {
       const { key } = stored;
       const value = records.get(key);
@@ -49,8 +58,8 @@ export function planPrune(
       }
       spend({ key, value: value ?? '' });
       if (stored.lease !== undefined) leased.push({ key, hasRecord: value !== undefined });
-      else if (value === undefined) deletions.push(deletionOf(stored, selection));
-      else puts.push(putOf(key, value, stored));
+      else if (value === undefined) deletions.push(withOld(deletionOf(stored, selection), stored));
+      else puts.push(withOld(putOf(key, value, stored), stored));
     };
 
     for await (const page of readRangePages(kv, { prefix }, options)) {
@@ -61,7 +70,7 @@ export function planPrune(
     for (const key of missing) {
       const value = records.get(key) ?? '';
       spend({ key, value });
-      puts.push(putOf(key, value));
+      puts.push({ ...putOf(key, value), replaced: [] });
     }
 
     return {

@@ -283,7 +283,7 @@ export async function planWrites(
       expected: reverts.map(({ key, expected }) => ({ key, modRevision: expected })),
       steps,
       reverts,
-      ...(writes.length === 1 && { replacedValue: current.get(write.key)?.value }),
+      replaced: reverts.flatMap(({ key }) => current.get(key) ?? []),
       leases: steps.flatMap((step) => ('put' in step ? (step.lease ?? []) : [])),
       keyCount: reverts.length,
       replacedBytes: sumOf(reverts, ({ key }) => sizeOf(current.get(key))),

@@ -151,10 +151,14 @@ export const describeNewKeys = ({ newKeys }: Outcome): readonly string[] =>
         ]),
       ];
 
+export const describeUnchanged = ({ unchanged = 0 }: Plan): readonly string[] =>
+  unchanged === 0 ? [] : [`${formatCountWithNoun(unchanged, 'key is', 'keys are')} already equal.`];
+
 /** What a result must mention beside its count. */
 export function describeRemarks(outcome: Outcome): readonly string[] {
   const changes = outcome.applied.flatMap(({ batch }) => batch);
   return [
+    ...describeUnchanged(outcome.plan),
     ...describeKept(outcome),
     ...describeNewKeys(outcome),
     ...describeLeases(outcome.plan, changes),
