@@ -6,6 +6,7 @@ import {
   endBySignal,
   exitCodeOfSignal,
   onHandledSignal,
+  onHandlerRemoval,
 } from '../ops/terminal/interrupt.ts';
 import { type CliIo, createProcessIo, type ProcessIo } from '../ops/terminal/io.ts';
 import { printCommandError } from '../ops/terminal/print.ts';
@@ -19,7 +20,12 @@ export async function runProcess(argv: readonly string[]): Promise<number> {
   const io = createProcessIo();
   const interruption = limitUnwinding(io);
   // The first process of a container already exits at these signals (main.ts).
-  if (process.pid !== 1) onTemporaryPath(lazyValue(cleanUpAtSignals));
+  if (process.pid !== 1) {
+    const listenUntilExit = lazyValue(cleanUpAtSignals);
+    onTemporaryPath(listenUntilExit);
+    // A signal that arrives as the last listener goes would be lost.
+    onHandlerRemoval(listenUntilExit);
+  }
 
   const code = await runArguments(argv, io);
   await io.out.settle();

@@ -254,12 +254,25 @@ describe.runIf(process.platform === 'linux' && RUNS_FULL_SEARCHES)('a command', 
 });
 
 describe.runIf(process.platform === 'linux')('the message of a command that did not finish', () => {
+  it('loses no signal that arrives as the command stops handling them', async () => {
+    const place = await setUp({ nodes: 1, before: 'rk put a 1' });
+    const sender = join(import.meta.dirname, 'signal-at-removal.mjs');
+
+    const { exit } = await place.run(
+      `exec "$NODE" --import '${sender}' "$RK" get a`,
+      place.openPipe('stalled'),
+    );
+
+    expect(exit).toBe(codeOf('SIGTERM'));
+  });
+
   it.each([
     ['put x 1', 'after line 1'],
-    ['watch x --rev 1', 'at line 1'],
+    ['watch x --rev $(<rev)', 'at line 1'],
   ])('says where a signal has interrupted a script with %s', async (command, where) => {
-    const place = await setUp({ nodes: 1, before: 'rk put x 0; : >out; mkfifo in' });
-    const child = place.start(`exec 7<>in; echo '${command}' >&7; exec "$NODE" "$RK" sh <in >out`);
+    const put = String.raw`rk put x 0 --json | sed -E 's/.*"revision":([0-9]+).*/\1/' >rev`;
+    const place = await setUp({ nodes: 1, before: `${put}; : >out; mkfifo in` });
+    const child = place.start(`exec 7<>in; echo "${command}" >&7; exec "$NODE" "$RK" sh <in >out`);
     await until(() => place.read('out') !== '');
     child.kill('SIGTERM');
     expect(await outcomeOf(child)).toEqual({

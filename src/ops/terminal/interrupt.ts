@@ -38,6 +38,7 @@ export const INTERRUPT_SIGNALS: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM'
 const DUPLICATE_WINDOW_MS = 200;
 
 let onHandled: SignalListener = () => {};
+let beforeRemoval = (): void => {};
 let isKeyboardLent = false;
 
 export const exitCodeOfSignal = (signal: NodeJS.Signals): number => 128 + constants.signals[signal];
@@ -51,6 +52,11 @@ export const describeClosing = (driver: ClusterDriver): string =>
 /** Calls `listener` whenever a handler takes a signal. */
 export function onHandledSignal(listener: SignalListener): void {
   onHandled = listener;
+}
+
+/** Calls `listener` whenever a handler is about to stop listening for signals. */
+export function onHandlerRemoval(listener: () => void): void {
+  beforeRemoval = listener;
 }
 
 export function installInterruptHandler({
@@ -78,6 +84,7 @@ export function installInterruptHandler({
   };
 
   const done = (): void => {
+    beforeRemoval();
     for (const signal of INTERRUPT_SIGNALS) process.off(signal, onSignal);
     outputLost.removeEventListener('abort', onOutputLost);
   };
