@@ -369,4 +369,8 @@ it('steps through the changes of a long plan with n', async () => {
   expect(await session.press('n', 'n')).toMatch(/change 3 of 60(.|\n)*>~ p\/102/);
   expect(await session.press('O')).toContain('Copied 60 keys.');
   expect((await stored())['p/159']).toBe('new');
+
+  await session.press('U');
+  expect(await session.press('n', 'enter')).toContain('Did you mean to undo?');
+  expect((await stored())['p/159']).toBe('new');
 });
