@@ -361,8 +361,9 @@ describe('the files of the guard', () => {
       failing.mockRestore();
       await write(50);
       await eventually(() => expect(snapshots()).not.toEqual([]));
-      const { lineage } = JSON.parse(readFileSync(join(data('n3'), 'peer-disks.json'), 'utf8'));
-      expect(lineage.at(-1)[0]).toBe((await status('n1')).term);
+      const stored = JSON.parse(readFileSync(join(data('n3'), 'peer-disks.json'), 'utf8'));
+      // Until a received snapshot is installed, its terms are stored beside those of the log.
+      expect((stored.incoming ?? stored.lineage).at(-1)[0]).toBe((await status('n1')).term);
     },
     60_000,
   );
