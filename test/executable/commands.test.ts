@@ -75,7 +75,7 @@ it('starts a lesson', async () => {
 });
 
 it('is the package, file for file, with the licences and a checksum', async () => {
-  expect(statSync(EXECUTABLE).size).toBeLessThan(150e6);
+  expect(statSync(EXECUTABLE).size - statSync(process.execPath).size).toBeLessThan(24e6);
   expect(await run(`(cd '${join(EXECUTABLE, '..')}'; sha256sum --check raftkv-tui.sha256)`)).toBe(
     'raftkv-tui: OK\n',
   );
