@@ -19,33 +19,35 @@ it.each([
 
 // The bug: the wall was drawn before the nodes had their rules, and a write that was typed then
 // reached the isolated node.
-it.each(['put color blue', 'at n1 put color blue', 'del color', 'lease grant 10s'])(
-  'sends %s only after the fault that was asked for before it',
-  async (line) => {
-    const session = new ConsoleSession();
-    const injected = Promise.withResolvers<ClusterActionResult>();
-    const finished = () =>
-      session.state.events.items.filter(({ kind }) => kind === 'command').map(({ text }) => text);
-    session.cluster.onAct = () => injected.promise;
-    await session.press(
-      ':',
-      'put color red',
-      'enter',
-      ':',
-      'isolate n2',
-      'enter',
-      ':',
-      line,
-      'enter',
-    );
+it.each([
+  ['put color blue', 'put color ...'],
+  ['at n1 put color blue', 'at n1 ...'],
+  ['del color', 'del color'],
+  ['lease grant 10s', 'lease grant 10s'],
+])('sends %s only after the fault that was asked for before it', async (line, listed) => {
+  const session = new ConsoleSession();
+  const injected = Promise.withResolvers<ClusterActionResult>();
+  const finished = () =>
+    session.state.events.items.filter(({ kind }) => kind === 'command').map(({ text }) => text);
+  session.cluster.onAct = () => injected.promise;
+  await session.press(
+    ':',
+    'put color red',
+    'enter',
+    ':',
+    'isolate n2',
+    'enter',
+    ':',
+    line,
+    'enter',
+  );
 
-    expect(finished()).toEqual(['put color ...']);
-    injected.resolve({ text: 'isolate n2', fault: 1 });
-    await expect
-      .poll(finished)
-      .toEqual(['put color ...', 'isolate n2', expect.stringContaining(line.slice(0, 5))]);
-  },
-);
+  expect(finished()).toEqual(['put color ...']);
+  injected.resolve({ text: 'isolate n2', fault: 1 });
+  await expect
+    .poll(finished)
+    .toEqual(['put color ...', 'isolate n2', expect.stringContaining(listed)]);
+});
 
 describe('lines that arrive in one chunk', () => {
   function openWithCallLog() {
