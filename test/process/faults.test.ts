@@ -91,8 +91,8 @@ describe('faults on processes', () => {
   it('a link that is changed in place is one fault, and undo restores its earlier settings', async () => {
     const { dir } = cluster;
     const driver = await open({ watch: false });
-    const from = asNodeId('n1');
-    const to = asNodeId('n2');
+    const from = [asNodeId('n1')];
+    const to = [asNodeId('n2')];
     const rest = {
       type: 'link',
       from,

@@ -64,8 +64,8 @@ describe('the guard', () => {
     home.atEnd(() => line.close());
     await line.act({
       type: 'link',
-      from: asNodeId('n2'),
-      to: asNodeId('n1'),
+      from: [asNodeId('n2')],
+      to: [asNodeId('n1')],
       bothWays: false,
       drop: 0,
       delayMs: [1, 2],

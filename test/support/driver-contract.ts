@@ -284,8 +284,8 @@ export function describeDriverContract(
       forMs: null,
     } as const;
 
-    const { fault } = await act({ ...delay, from: first, to: second });
-    await act({ ...delay, from: second, to: first });
+    const { fault } = await act({ ...delay, from: [first], to: [second] });
+    await act({ ...delay, from: [second], to: [first] });
     await act({ type: 'undo' });
     await eventually(() => driver.status().faults.length === 1);
     expect(driver.status().faults[0]?.id).toBe(fault);

@@ -11,6 +11,7 @@ import { answerWhyQuestion } from '../../src/ops/commands/cluster/why-question.t
 import { formatRemedy, listProblems } from '../../src/ops/commands/remedy.ts';
 import type { Finding } from '../../src/ops/explain/finding.ts';
 import { listLinksCutByFault } from '../../src/store/fault/cluster-faults.ts';
+import { listLinks } from '../../src/store/fault/link-faults.ts';
 import { screenText } from './console-state.ts';
 import { findFalseClaims } from './frame-rules.ts';
 import type { LocalConsole } from './local-console.ts';
@@ -122,8 +123,12 @@ function injectedDelayMs({ status }: State, ends: readonly NodeId[]): number {
   const links = status.faults
     .map(({ action }) => action)
     .filter((action) => action.type === 'link');
-  const own = links.filter(({ from, to }) => ends.includes(from) && ends.includes(to));
-  return own.reduce((sum, { bothWays, delayMs: [least] }) => sum + (bothWays ? 2 : 1) * least, 0);
+  const delays = links.flatMap((action) =>
+    listLinks(action)
+      .filter(({ from, to }) => ends.includes(from) && ends.includes(to))
+      .map(() => action.delayMs[0]),
+  );
+  return delays.reduce((sum, least) => sum + least, 0);
 }
 
 function* checkLinksOf(cluster: LocalConsole, id: NodeId, page: string): Generator<string> {

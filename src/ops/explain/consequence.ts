@@ -8,6 +8,7 @@ import { formatDuration } from '../../base/text/duration.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import type { ClientFaultAction } from '../../store/fault/client-faults.ts';
 import { findFaultDescriptor, type NodeFaultAction } from '../../store/fault/cluster-faults.ts';
+import { haveSameLinks, type LinkSet } from '../../store/fault/link-faults.ts';
 import { describeNodeFault, operationsBlockedBy } from '../../store/fault/node-fault-effect.ts';
 import type { ClusterAction, MembershipChangeAction } from '../cluster/actions.ts';
 import type { ClusterStatus } from '../cluster/driver.ts';
@@ -25,7 +26,7 @@ import { predictEtcdDatabaseAction } from './database-consequence.ts';
 import { listLastCopies } from './diagnosis/lost-files.ts';
 import { withObservedTroubles } from './diagnosis/margin.ts';
 import { electionMsOf, forecastImpact, formatElectionForecast, noticeOf } from './forecast.ts';
-import { describeLinkFaultAfterUndo, findNewestLinkFault } from './link-rule.ts';
+import { describeLinkFaultAfterUndo } from './link-rule.ts';
 import { predictMemberChange } from './member-consequence.ts';
 
 /**
@@ -334,15 +335,12 @@ function predictOverlap(
   return { level: 0, text: `${reach}${cutOff}${lasts}` };
 }
 
-/** The cluster status without the link fault that the new one on the same link would replace. */
-function withoutFormer(
-  status: ClusterStatus,
-  { from, to }: ClusterAction & { type: 'link' },
-): ClusterStatus {
-  const former = findNewestLinkFault(status, from, to);
-  return former === null
-    ? status
-    : { ...status, faults: status.faults.filter((fault) => fault !== former) };
+/** The cluster status without the link fault that the new one on the same links would replace. */
+function withoutFormer(status: ClusterStatus, links: LinkSet): ClusterStatus {
+  const former = status.faults.findLast(
+    ({ action }) => action.type === 'link' && haveSameLinks(action, links),
+  );
+  return { ...status, faults: status.faults.filter((fault) => fault !== former) };
 }
 
 function predictLink(
@@ -351,7 +349,7 @@ function predictLink(
 ): ActionConsequence {
   const before = computeConnectivity(status);
   const after = connectivityAfterAction(before, status, action);
-  const path = `${action.from} ${action.bothWays ? 'and' : 'to'} ${action.to}${action.only === undefined ? '' : ` (${action.only} only)`}`;
+  const path = `${action.from.join(',')} ${action.bothWays ? 'and' : 'to'} ${action.to.join(',')}${action.only === undefined ? '' : ` (${action.only} only)`}`;
   const loss =
     action.drop >= 1 ? 'every message is lost' : `${percent(action.drop)} of messages are lost`;
   const effects = [

@@ -1,6 +1,6 @@
 /** Finds the fault on a link, and formats it as flags of a command. */
 import type { NodeId } from '../../base/brand.ts';
-import type { ImpairLinkFaultAction } from '../../store/fault/link-faults.ts';
+import { coversLink, type ImpairLinkFaultAction } from '../../store/fault/link-faults.ts';
 import { cutsLink } from '../../store/fault/plan.ts';
 import type { ActiveFault, ClusterStatus } from '../cluster/driver.ts';
 
@@ -24,17 +24,15 @@ export const findNewestLinkFault = (
   to: NodeId,
 ): ActiveLinkFault | null => listLinkFaults(status, from, to).at(-1) ?? null;
 
-/** The faults on exactly the link `from` to `to`, in this direction, oldest first. */
+/** The faults that cover the link `from` to `to`, in this direction, oldest first. */
 export function listLinkFaults(
   { faults }: Pick<ClusterStatus, 'faults'>,
   from: NodeId,
   to: NodeId,
 ): readonly ActiveLinkFault[] {
-  const covers = (link: ImpairLinkFaultAction): boolean =>
-    (link.from === from && link.to === to) ||
-    (link.bothWays && link.from === to && link.to === from);
   return faults.filter(
-    (fault): fault is ActiveLinkFault => fault.action.type === 'link' && covers(fault.action),
+    (fault): fault is ActiveLinkFault =>
+      fault.action.type === 'link' && coversLink(fault.action, { from, to }),
   );
 }
 

@@ -9,6 +9,7 @@ import type { NodeId } from '../../base/brand.ts';
 import { majority } from '../../base/majority.ts';
 import { isClientFaultAction } from '../../store/fault/client-faults.ts';
 import { listLinksCutByFault } from '../../store/fault/cluster-faults.ts';
+import { connectsNodes } from '../../store/fault/link-faults.ts';
 import { MAX_SILENT_MS } from '../../store/replica/status.ts';
 import type { ActiveFault, ClusterStatus, EndedFault, ObservedNode } from '../cluster/driver.ts';
 import { listVoters } from './connectivity.ts';
@@ -229,7 +230,7 @@ export function isOnLink(
   from: NodeId,
   to: NodeId,
 ): boolean {
-  if (fault.kind === 'link') return fault.nodes.includes(from) && fault.nodes.includes(to);
+  if (fault.action.type === 'link') return connectsNodes(fault.action, from, to);
   return listLinksCutByFault(
     fault.action,
     nodes.map(({ id }) => id),

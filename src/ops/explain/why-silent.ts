@@ -1,5 +1,7 @@
 /** Explains why the messages of one node do not reach another, or why a node lags. */
+
 import type { NodeId } from '../../base/brand.ts';
+import { connectsNodes } from '../../store/fault/link-faults.ts';
 import type { ActiveFault, ObservedNode } from '../cluster/driver.ts';
 import { faultsBlockingLink } from './connectivity.ts';
 import { hasBlockedDisk } from './diagnosis/margin.ts';
@@ -127,7 +129,7 @@ export function explainReplicationLag(
   if (disk.length > 0) return blame('its disk has a fault', disk);
 
   const slow = context.status.faults.filter(
-    ({ kind, nodes }) => kind === 'link' && nodes.includes(node.id) && nodes.includes(leader.id),
+    ({ action }) => action.type === 'link' && connectsNodes(action, node.id, leader.id),
   );
   if (slow.length > 0) return blame(`its link to ${leader.id} is impaired`, slow);
   if ((node.status?.sync.p99Ms ?? 0) > SLOW_SYNC_MS) {

@@ -6,7 +6,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import { formatDuration } from '../../base/text/duration.ts';
 import { formatFaultCommand, type LastingFaultAction } from './cluster-faults.ts';
-import { formatGroups } from './link-faults.ts';
+import { formatGroups, formatLinkEnds } from './link-faults.ts';
 import { bridgePartitionGroups, ringPartitionGroups } from './presets.ts';
 
 export function formatFaultLabel(
@@ -46,7 +46,7 @@ export function nameLayout(groups: readonly (readonly NodeId[])[]): string | nul
 /** The command `cut` that has the same effect; null if the fault does something else. */
 export function cutCommandOf(action: LastingFaultAction): string | null {
   if (action.type !== 'link') return null;
-  const { bothWays, delayMs, drop, duplicate, from, only, to } = action;
+  const { bothWays, delayMs, drop, duplicate, only } = action;
   const isCut = drop === 1 && delayMs[1] === 0 && duplicate === 0 && only === undefined;
-  return isCut ? `cut ${from} ${to}${bothWays ? ' --both' : ''}` : null;
+  return isCut ? `cut ${formatLinkEnds(action)}${bothWays ? ' --both' : ''}` : null;
 }

@@ -12,7 +12,6 @@ import {
   createNodeIsolationFaults,
   createPartitionFaults,
   ringPartitionGroups,
-  toBidirectionalLinkFaults,
 } from './presets.ts';
 
 export interface IsolateNodesFaultAction {
@@ -31,19 +30,29 @@ export interface PartitionNodesFaultAction {
   readonly forMs: number | null;
 }
 
-export interface ImpairLinkFaultAction {
-  readonly type: 'link';
+/** One direction between two different nodes. */
+export interface Link {
   readonly from: NodeId;
   readonly to: NodeId;
+}
+
+/** The links from each node of `from` to each other node of `to`. */
+export interface LinkSet {
+  readonly from: readonly NodeId[];
+  readonly to: readonly NodeId[];
   readonly bothWays: boolean;
+}
+
+export interface ImpairLinkFaultAction extends LinkSet {
+  readonly type: 'link';
   readonly drop: number;
   readonly delayMs: readonly [number, number];
   readonly duplicate: number;
   readonly only?: MessageKind;
   readonly forMs: number | null;
   /**
-   * Whether this link fault replaces the newest one on the same link; `undo` then restores the
-   * replaced fault.
+   * Whether this link fault replaces the newest one on exactly the same links; `undo` then
+   * restores the replaced fault.
    */
   readonly instead?: boolean;
 }
@@ -53,6 +62,32 @@ export type LinkFaultAction =
 
 export const formatGroups = (groups: readonly (readonly NodeId[])[]): string =>
   groups.map((group) => group.join(',')).join(' / ');
+
+export const formatLinkEnds = ({ from, to }: Pick<LinkSet, 'from' | 'to'>): string =>
+  `${from.join(',')} ${to.join(',')}`;
+
+export function coversLink(set: LinkSet, { from, to }: Link): boolean {
+  const isForward = set.from.includes(from) && set.to.includes(to);
+  const isBackward = set.bothWays && set.from.includes(to) && set.to.includes(from);
+  return from !== to && (isForward || isBackward);
+}
+
+export const connectsNodes = (set: LinkSet, one: NodeId, other: NodeId): boolean =>
+  coversLink({ ...set, bothWays: true }, { from: one, to: other });
+
+const listEnds = ({ from, to }: LinkSet): readonly NodeId[] => [...new Set([...from, ...to])];
+
+/** Lists each link once, even if the ends overlap, since the delays of two rules would add up. */
+export function listLinks(set: LinkSet): readonly Link[] {
+  const nodes = listEnds(set);
+  return nodes
+    .flatMap((from) => nodes.map((to) => ({ from, to })))
+    .filter((link) => coversLink(set, link));
+}
+
+export const haveSameLinks = (one: LinkSet, other: LinkSet): boolean =>
+  listLinks(one).every((link) => coversLink(other, link)) &&
+  listLinks(other).every((link) => coversLink(one, link));
 
 export const LINK_FAULTS = {
   isolate: {
@@ -100,26 +135,22 @@ export const LINK_FAULTS = {
     },
   } satisfies FaultCommandDescriptor<PartitionNodesFaultAction>,
   link: {
-    summary: 'Drop, delay or duplicate messages from one node to another.',
+    summary: 'Drop, delay or duplicate messages from some nodes to others.',
     examples: [
       'link n1 n5 --drop 1',
       'link leader n3 --delay 80ms..120ms --both',
+      'link leader all --delay 200ms --both',
       'link n2 n3 --drop 20% --duplicate 0.1 --for 1m',
       'link n2 n3 --drop 40% --instead',
       'link leader n4 --drop 1 --only append',
     ],
     needs: 'link-faults',
-    affectedNodes: ({ from, to }) => [from, to],
+    affectedNodes: listEnds,
     formatCommand: formatLinkCommand,
-    linkRules: ({ bothWays, delayMs, drop, duplicate, from, only, to }, _, until) => {
-      const rule = createLinkFault(from, to, {
-        drop,
-        delayMs,
-        duplicate,
-        ...(only && { only }),
-        until,
-      });
-      return bothWays ? toBidirectionalLinkFaults(rule) : [rule];
+    linkRules: (action, _, until) => {
+      const { delayMs, drop, duplicate, only } = action;
+      const effect = { drop, delayMs, duplicate, ...(only && { only }), until };
+      return listLinks(action).map(({ from, to }) => createLinkFault(from, to, effect));
     },
     torture: {
       'one-way': ({ followers: [one], leader, random }) =>
@@ -159,8 +190,8 @@ function impair(
   const [from, to] = isFromLeader ? [leader, other] : [other, leader];
   return {
     type: 'link',
-    from,
-    to,
+    from: [from],
+    to: [to],
     bothWays: true,
     drop: 0,
     delayMs: [0, 0],
@@ -180,7 +211,7 @@ function formatLinkCommand({
   to,
 }: ImpairLinkFaultAction): string {
   return [
-    `link ${from} ${to}`,
+    `link ${formatLinkEnds({ from, to })}`,
     drop > 0 ? `--drop ${drop}` : '',
     most > 0 ? `--delay ${least === most ? `${most}ms` : `${least}ms..${most}ms`}` : '',
     duplicate > 0 ? `--duplicate ${duplicate}` : '',

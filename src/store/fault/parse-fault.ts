@@ -34,7 +34,7 @@ export function parseFault(
       const groups = words.slice(1).filter((word) => word !== '/');
       return {
         type: kind,
-        groups: groups.map((group) => group.split(',').map(asNodeId)),
+        groups: groups.map(parseNodes),
         forMs: null,
       };
     }
@@ -57,6 +57,8 @@ export function parseFault(
   }
 }
 
+const parseNodes = (text: string): readonly NodeId[] => text.split(',').map(asNodeId);
+
 function parseLink(
   [verb, from = '', to = '']: readonly string[],
   flags: ReadonlyMap<string, string>,
@@ -65,8 +67,8 @@ function parseLink(
   const only = MESSAGE_KINDS.find((kind) => kind === flags.get('only'));
   return {
     type: 'link',
-    from: asNodeId(from),
-    to: asNodeId(to),
+    from: parseNodes(from),
+    to: parseNodes(to),
     bothWays: flags.has('both'),
     drop: verb === 'cut' ? 1 : share('drop'),
     delayMs: orElse(() => parseDurationRange(flags.get('delay') ?? '0'), [0, 0]),

@@ -290,7 +290,7 @@ describe('faults from keys', () => {
     const { state } = press(healthy(), ['j', 'f', 'l']);
     expect(state.overlay).toMatchObject({
       type: 'command',
-      prompt: { line: { text: 'link n2 n1 --delay 80ms..120ms --both' } },
+      prompt: { line: { text: 'link n2 all --delay 80ms..120ms --both' } },
     });
   });
 

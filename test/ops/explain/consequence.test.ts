@@ -17,8 +17,8 @@ const partition = (...groups: string[]): ClusterAction => ({
 });
 const cut = (from: string, to: string, bothWays = false): ClusterAction => ({
   type: 'link',
-  from: asNodeId(from),
-  to: asNodeId(to),
+  from: ids(from),
+  to: ids(to),
   bothWays,
   drop: 1,
   delayMs: [0, 0],

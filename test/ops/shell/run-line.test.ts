@@ -160,8 +160,8 @@ describe('runLine', () => {
       { type: 'partition', groups: [['n1', 'n2'], ['n3'], ['n4', 'n5']], forMs: null },
       {
         type: 'link',
-        from: 'n1',
-        to: 'n5',
+        from: ['n1'],
+        to: ['n5'],
         bothWays: true,
         drop: 0.2,
         delayMs: [80, 120],
@@ -170,8 +170,8 @@ describe('runLine', () => {
       },
       {
         type: 'link',
-        from: 'n1',
-        to: 'n2',
+        from: ['n1'],
+        to: ['n2'],
         bothWays: false,
         drop: 1,
         delayMs: [0, 0],

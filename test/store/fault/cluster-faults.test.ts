@@ -43,7 +43,7 @@ describe('a fault of links', () => {
 
   it('has no effect where another release wrote an unknown kind or flag', () => {
     const link = parseFault('link', 'link n1 n2 --delay soon --drop half --jitter 3', []);
-    expect(link).toMatchObject({ from: 'n1', to: 'n2', delayMs: [0, 0], drop: 0 });
+    expect(link).toMatchObject({ from: ['n1'], to: ['n2'], delayMs: [0, 0], drop: 0 });
     expect(listLinksCutByFault(parseFault('flood' as never, 'flood n1', ALL), ALL)).toEqual([]);
   });
 });

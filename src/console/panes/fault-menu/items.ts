@@ -224,8 +224,8 @@ function linkChoices(state: MenuState, nodes: readonly NodeId[], first: NodeId):
     promptChoice(
       'l',
       'latency',
-      'delays the messages of a link',
-      `link ${first} ${far} --delay 80ms..120ms --both`,
+      'delays messages on all its links',
+      `link ${names} all --delay 80ms..120ms --both`,
     ),
     ...(state.capabilities.has('stream-links')
       ? []
@@ -233,14 +233,14 @@ function linkChoices(state: MenuState, nodes: readonly NodeId[], first: NodeId):
           promptChoice(
             'd',
             'drop',
-            'loses some messages of a link',
-            `link ${first} ${far} --drop 30% --both`,
+            'loses some messages on all its links',
+            `link ${names} all --drop 30% --both`,
           ),
           promptChoice(
             'x',
             'duplicate',
-            'delivers some messages of a link twice',
-            `link ${first} ${far} --duplicate 30% --both`,
+            'repeats some messages on all its links',
+            `link ${names} all --duplicate 30% --both`,
           ),
         ]),
   ];

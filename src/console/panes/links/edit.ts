@@ -1,6 +1,6 @@
 /**
  * Edits the fault of the network link under the cursor in place. Several quick key presses are one
- * change, so that one undo reverts all of them.
+ * change, so that one undo reverts all of them. A fault on several links changes on all of them.
  */
 
 import type { NodeId } from '../../../base/brand.ts';
@@ -14,6 +14,7 @@ import {
   type LinkImpairment,
   NO_LINK_IMPAIRMENT,
 } from '../../../ops/explain/link-rule.ts';
+import { formatLinkEnds, type Link, type LinkSet } from '../../../store/fault/link-faults.ts';
 import { act, openCommandLine } from '../../actions/commands.ts';
 import { startTask } from '../../state/messages.ts';
 import { slot } from '../../state/slot.ts';
@@ -30,11 +31,6 @@ const SEEN_LATE_MS = 2_000;
 
 /** A key within this time belongs to the same edit. */
 const EDIT_MS = 350;
-
-interface Link {
-  readonly from: NodeId;
-  readonly to: NodeId;
-}
 
 interface LinkEdit extends Link {
   readonly rule: LinkImpairment;
@@ -81,6 +77,12 @@ function editedRule(state: State, { from, to }: Link): LinkImpairment {
     return edit.rule;
   }
   return fault?.action ?? NO_LINK_IMPAIRMENT;
+}
+
+/** The ends of the fault that an edit of this link replaces; the link's own if it has none. */
+function editedEnds(state: State, { from, to }: Link): Pick<LinkSet, 'from' | 'to'> {
+  const action = findNewestLinkFault(state.status, from, to)?.action;
+  return { from: action?.from ?? [from], to: action?.to ?? [to] };
 }
 
 export function onLink(state: State, run: (state: State, link: Link) => State): State {
@@ -145,16 +147,14 @@ export function sendDraft(state: State): State {
   if (text === (fault === null ? '' : formatLinkImpairment(fault.action))) return dropDraft(state);
   if (text === '' && fault !== null) return healFault(sent, fault.id);
 
-  // A fault in both directions keeps the order in which its command names the nodes.
-  const ends: Link =
-    rule.bothWays && fault?.action.from === to ? { from: to, to: from } : { from, to };
+  const ends = editedEnds(state, draft);
   const forMs =
     fault?.until == null
       ? null
       : Math.max(1_000, Math.round((fault.until - state.wall) / 1_000) * 1_000);
 
   const durationFlag = forMs === null ? '' : ` --for ${formatDuration(forMs)}`;
-  return actBehindOverlay(sent, `link ${ends.from} ${ends.to} ${text} --instead${durationFlag}`, {
+  return actBehindOverlay(sent, `link ${formatLinkEnds(ends)} ${text} --instead${durationFlag}`, {
     ...rule,
     ...ends,
     type: 'link',
@@ -185,7 +185,8 @@ export function toggleCut(state: State, link: Link): State {
 
   const cut: ClusterAction = {
     type: 'link',
-    ...link,
+    from: [link.from],
+    to: [link.to],
     bothWays: false,
     drop: 1,
     delayMs: [0, 0],
@@ -199,5 +200,5 @@ export function toggleCut(state: State, link: Link): State {
 export function writeExactly(state: State, link: Link): State {
   const text = formatLinkImpairment(editedRule(state, link));
   const rest = text === '' ? '--delay 80ms..120ms' : `${text} --instead`;
-  return openCommandLine(state, `link ${link.from} ${link.to} ${rest}`);
+  return openCommandLine(state, `link ${formatLinkEnds(editedEnds(state, link))} ${rest}`);
 }

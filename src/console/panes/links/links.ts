@@ -8,6 +8,7 @@ import {
   findNewestLinkFault,
   formatLinkImpairment,
 } from '../../../ops/explain/link-rule.ts';
+import { formatLinkEnds } from '../../../store/fault/link-faults.ts';
 import {
   bind,
   COPY,
@@ -258,7 +259,9 @@ function setOnLink(state: State, from: NodeId, to: NodeId, glyphs: Glyphs): read
   if (draft?.from === from && draft.to === to) {
     const becomes = formatLinkImpairment(draft.rule) || 'no faults';
     const stays = ` ${glyphs.ellipsis} ${keyFor(keymap, 'back')} cancels`;
-    return [[span(` new setting: ${becomes}`, 'warn'), dim(stays)]];
+    const scope =
+      fault !== null && fault.nodes.length > 2 ? ` of ${formatLinkEnds(fault.action)}` : '';
+    return [[span(` new setting${scope}: ${becomes}`, 'warn'), dim(stays)]];
   }
   if (fault === null) return [];
 

@@ -7,6 +7,7 @@ import { readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
 import { buildFaultRules, type ClusterFaultKind } from '../../../store/fault/cluster-faults.ts';
+import { haveSameLinks } from '../../../store/fault/link-faults.ts';
 import { parseFault } from '../../../store/fault/parse-fault.ts';
 import {
   type ActiveFaultRules,
@@ -18,7 +19,12 @@ import {
 import type { ActiveFault, EndedFault, StoredFault } from '../driver.ts';
 import { clusterFilePaths } from '../files/directory.ts';
 import { readPrivateFile, replacePrivateFile } from '../files/private-files.ts';
-import { MAX_LINK_FAULT_UNDO_STEPS, parseStoredFault, toStoredFault } from './active-fault.ts';
+import {
+  MAX_LINK_FAULT_UNDO_STEPS,
+  MAX_REPLACED_LINK_RULES,
+  parseStoredFault,
+  toStoredFault,
+} from './active-fault.ts';
 import { addEndedFaults, findEndedFaults, parseEndedFault } from './ended-faults.ts';
 
 const LEDGER_BYTES = 1_048_576;
@@ -244,21 +250,22 @@ export function addFaultToLedger(
 }
 
 /**
- * Adds a link fault to the ledger. It replaces the newest fault on the same link, whose setting is
- * kept for `undo`.
+ * Adds a link fault to the ledger. It replaces the newest fault on exactly the same links, whose
+ * setting is kept for `undo`.
  */
 export function addOrReplaceLinkFault(
   ledger: FaultLedger,
   fault: Omit<LedgerEntry, 'id'>,
 ): { readonly ledger: FaultLedger; readonly id: number } {
-  const rules = (links: LedgerEntry['links']): string =>
-    links.map(({ from, to }) => `${from}>${to}`).join(' ');
-  const old = ledger.faults.findLast(
-    ({ kind, links }) => kind === 'link' && rules(links) === rules(fault.links),
-  );
+  const fresh = parseFault(fault.kind, fault.command, fault.nodes);
+  const old = ledger.faults.findLast((each) => {
+    const { action } = toActiveFault(each);
+    return action.type === 'link' && fresh.type === 'link' && haveSameLinks(action, fresh);
+  });
   if (old === undefined) return addFaultToLedger(ledger, fault);
 
-  const { command, links, until } = old;
+  const { command, until } = old;
+  const links = old.links.length > MAX_REPLACED_LINK_RULES ? [] : old.links;
   const replaced = [...(old.replaced ?? []), { command, links, until }].slice(
     -MAX_LINK_FAULT_UNDO_STEPS,
   );
@@ -278,10 +285,13 @@ export function restorePreviousLinkFault(
   const { id: _, replaced = [], ...rest } = changed;
   const former = replaced.at(-1);
   if (former === undefined || (former.until !== null && former.until <= now)) return null;
+
+  const action = parseFault(changed.kind, former.command, changed.nodes);
   const left = removeFaultsFromLedger(ledger, (each) => each === changed);
   return addFaultToLedger(left, {
     ...rest,
     ...former,
+    links: buildFaultRules(action, [], former.until).links,
     since: now,
     replaced: replaced.slice(0, -1),
   });

@@ -20,6 +20,7 @@ import {
   MAX_ACTIVE_FAULTS,
   MAX_FAULT_COMMAND_LENGTH,
   MAX_LINK_FAULT_UNDO_STEPS,
+  MAX_REPLACED_LINK_RULES,
 } from '../faults/active-fault.ts';
 import { isClusterName } from './home.ts';
 
@@ -122,7 +123,7 @@ export const activeFaultLedgerSchema = lazyValue(() =>
             .array(
               z.strictObject({
                 command: z.string().max(MAX_FAULT_COMMAND_LENGTH),
-                links: z.array(linkFaultSchema()).max(2),
+                links: z.array(linkFaultSchema()).max(MAX_REPLACED_LINK_RULES),
                 until: z.int().min(0).nullable(),
               }),
             )

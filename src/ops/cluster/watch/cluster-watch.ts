@@ -6,6 +6,7 @@ import { findLeaderLoss } from '../../../base/text/election-reason.ts';
 import { describeMemberChange } from '../../../base/text/member-text.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
 import { isClientFaultAction } from '../../../store/fault/client-faults.ts';
+import { haveSameLinks } from '../../../store/fault/link-faults.ts';
 import { AddressProbes } from '../../../store/net/address-probes.ts';
 import {
   describeStateDivergence,
@@ -574,11 +575,5 @@ function replaces(
   { id, action: fresh }: ActiveFault,
   { id: oldId, action: old }: ActiveFault,
 ): boolean {
-  return (
-    id > oldId &&
-    fresh.type === 'link' &&
-    old.type === 'link' &&
-    fresh.from === old.from &&
-    fresh.to === old.to
-  );
+  return id > oldId && fresh.type === 'link' && old.type === 'link' && haveSameLinks(fresh, old);
 }

@@ -94,15 +94,15 @@ function parseTargetNodes(
 
 const FROM: CommandParamSpec = {
   name: 'from',
-  kind: 'node',
-  summary: 'the sender: a node, clients or client:NAME',
+  kind: 'node-set',
+  summary: 'the senders: n2, n1,n3, leader, followers, all, clients or client:NAME',
   required: true,
   extraChoices: CLIENT_WORDS,
 };
 const TO: CommandParamSpec = {
   ...FROM,
   name: 'to',
-  summary: 'the receiver; if one end is a client, the other may be several nodes',
+  summary: 'the receivers, written in the same way',
 };
 
 const kill = defineNodeSetFault('kill');
@@ -177,7 +177,7 @@ const link = defineFault(
       ),
       duplicate: flag.probability('probability that a message arrives twice'),
       only: flag.choice('affect only this kind of message', MESSAGE_KINDS),
-      instead: flag.switch('replace the fault on this link; undo restores it'),
+      instead: flag.switch('replace the fault on exactly these links; undo restores it'),
       seed: flag.integer(
         'with clients at one end: repeat the same random delays',
         0,
@@ -212,12 +212,13 @@ const link = defineFault(
 const cut = defineFault(
   {
     name: 'cut',
-    summary: 'Drop every message from one node or client to another.',
+    summary: 'Drop every message from some nodes or clients to others.',
     params: [FROM, TO],
     flags: LINK_FLAGS,
     examples: [
       'cut n1 n5',
       'cut leader n3 --both --for 10s',
+      'cut leader followers',
       'cut clients n1',
       'cut all client:billing',
     ],
@@ -465,19 +466,24 @@ function linkAction(
     throw new UsageError('--seed works only with clients at one end', { next: 'leave it out' });
   }
 
-  const from = parseLinkEnd(context, sender);
-  const to = parseLinkEnd(context, receiver);
-  if (from === to) {
+  const senders = parseLinkEnd(context, sender);
+  const receivers = parseLinkEnd(context, receiver);
+  const from = listLinkedNodes(senders, receivers);
+  const to = listLinkedNodes(receivers, senders);
+  if (from.length === 0) {
     throw new UsageError('a link needs two different nodes', { next: 'name two different nodes' });
   }
 
   return { type: 'link', from, to, ...effect };
 }
 
-function parseLinkEnd(context: CommandContext, text: string): NodeId {
-  let nodes: readonly NodeId[];
+/** A node has no link to itself, so `n1 all` means n1 and the other nodes. */
+const listLinkedNodes = (end: readonly NodeId[], opposite: readonly NodeId[]): readonly NodeId[] =>
+  end.filter((node) => opposite.some((other) => other !== node));
+
+function parseLinkEnd(context: CommandContext, text: string): readonly NodeId[] {
   try {
-    nodes = parseNodeSet(text, faultScope(context));
+    return parseNodeSet(text, faultScope(context));
   } catch (error) {
     const mayBeClient =
       context.driver.actionGroups?.includes('client-faults') &&
@@ -488,13 +494,6 @@ function parseLinkEnd(context: CommandContext, text: string): NodeId {
       next: `${error.next} (for an application, write client:${text})`,
     });
   }
-
-  const [node, ...others] = nodes;
-  if (node !== undefined && others.length === 0) return node;
-
-  throw new UsageError(`"${text}" names several nodes`, {
-    next: 'name one node, or cut several off with isolate or partition',
-  });
 }
 
 function describeActiveFault({ action, label, lostReplies, hits = [] }: ActiveFault): string {

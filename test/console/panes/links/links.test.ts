@@ -45,8 +45,8 @@ describe('the link under the cursor', () => {
     expect(played.effects.find(({ type }) => type === 'act')).toMatchObject({
       action: {
         type: 'link',
-        from: 'n1',
-        to: 'n2',
+        from: ['n1'],
+        to: ['n2'],
         delayMs: [30, 30],
         drop: 0,
         instead: true,
@@ -66,6 +66,8 @@ describe('the link under the cursor', () => {
     ['link n1 n2 --drop 0.9', ['%'], ['heal 1']],
     ['link n1 n2 --drop 0.5 --duplicate 0.1', ['0'], ['heal 1']],
     ['link n2 n1 --delay 10ms --both', ['+'], ['link n2 n1 --delay 20ms --both --instead']],
+    ['link n2,n3 n1 --delay 10ms --both', ['+'], ['link n2,n3 n1 --delay 20ms --both --instead']],
+    ['link n3 n1,n2 --delay 10ms', ['+'], ['link n1 n2 --delay 10ms --instead']],
     ['link n1 n3 --delay 10ms', ['+'], ['link n1 n2 --delay 10ms --instead']],
   ])('%s and %j send %j', (command, pressed, lines) => {
     expect(sent(settled(press(links(command), pressed)))).toEqual(lines);

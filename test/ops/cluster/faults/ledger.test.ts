@@ -22,6 +22,7 @@ import {
   replacePrivateFile,
 } from '../../../../src/ops/cluster/files/private-files.ts';
 import { buildFaultRules, formatFaultCommand } from '../../../../src/store/fault/cluster-faults.ts';
+import { parseFault } from '../../../../src/store/fault/parse-fault.ts';
 import type { LinkFault } from '../../../../src/store/fault/plan.ts';
 import { NO_ACTIVE_FAULT_RULES } from '../../../../src/store/fault/plan.ts';
 import { RPC_METHODS } from '../../../../src/store/wire/methods.ts';
@@ -125,6 +126,28 @@ describe('the ledger', () => {
     expect(await readLedger(dir)).toEqual(ledger);
   });
 
+  it('stores a replaced set as release 0.14.0 can read it, and restores all its links', async () => {
+    const slow = (command: string): Omit<LedgerEntry, 'id'> => ({
+      ...fault('link', ALL),
+      command,
+      until: 99,
+      links: buildFaultRules(parseFault('link', command, ALL), ALL, 99).links,
+    });
+    const first = slow('link n1 n2,n3 --delay 10ms --both');
+    const second = slow('link n2,n3 n1 --delay 20ms --both');
+    await writeLedger(dir, addOrReplaceLinkFault(ledgerOf(first), second).ledger);
+
+    const stored = JSON.parse(await readFile(clusterFilePaths.faults(dir), 'utf8'));
+    expect(stored.faults).toEqual([
+      { ...second, id: 2, replaced: [{ command: first.command, links: [], until: 99 }] },
+    ]);
+
+    const ledger = await readLedger(dir);
+    const restored = restorePreviousLinkFault(ledger, ledger.faults[0] as LedgerEntry, 1);
+    expect(first.links).toHaveLength(4);
+    expect(restored?.ledger.faults).toEqual([{ ...first, id: 3, replaced: [] }]);
+  });
+
   it('never reuses an id', () => {
     const first = addFaultToLedger(EMPTY_LEDGER, fault('kill', [n1]));
     const second = addFaultToLedger(
@@ -197,8 +220,8 @@ describe('the rules of a fault', () => {
   it('are formatted as commands', () => {
     const link = {
       type: 'link',
-      from: n1,
-      to: n2,
+      from: [n1],
+      to: [n2],
       bothWays: true,
       drop: 0.2,
       delayMs: [80, 120],

@@ -90,7 +90,6 @@ it.each([
   ['cut client: n1', 'names no client'],
   ['isolate client:web', 'cut client:web all --both'],
   ['cut web n1', 'client:web'],
-  ['cut leader followers', 'isolate or partition'],
   ['lose-reply web', 'names no client'],
   ['lose-reply --share 0', '--share cannot be 0'],
   ['link clients n1 --drop 30%', 'lose-reply --share 30%'],
@@ -132,5 +131,5 @@ it('takes "clients" for the member of that name, if there is one', async () => {
     signal: new AbortController().signal,
   });
 
-  expect(driver.actions).toMatchObject([{ type: 'link', from: 'clients', to: 'n2' }]);
+  expect(driver.actions).toMatchObject([{ type: 'link', from: ['clients'], to: ['n2'] }]);
 });
