@@ -20,7 +20,7 @@ import { commandResultFromError } from '../ops/commands/failure.ts';
 import { refreshFor } from '../ops/commands/fresh-status.ts';
 import { withFullWidthAdvice } from '../ops/commands/full-width.ts';
 import { prepareCommand } from '../ops/commands/gate.ts';
-import { applyOutputFormat } from '../ops/commands/output.ts';
+import { applyOutputFormat, withOutputFormat } from '../ops/commands/output.ts';
 import { commandLineWordsFromArgv } from '../ops/commands/parse-arguments.ts';
 import { COMMAND_REGISTRY } from '../ops/commands/registry.ts';
 import type { ActionConsequence } from '../ops/explain/consequence.ts';
@@ -28,8 +28,9 @@ import { refuseBareCursor } from '../ops/shell/spellings.ts';
 import { askConsent, canPromptUser, confirm } from '../ops/terminal/ask.ts';
 import { installInterruptHandler } from '../ops/terminal/interrupt.ts';
 import type { CliCommandInvocation, CliIo } from '../ops/terminal/io.ts';
-import { printCommandResult, printPartialResult } from '../ops/terminal/print.ts';
+import { printCommandResult } from '../ops/terminal/print.ts';
 import { ProgressBar } from '../ops/terminal/progress-bar.ts';
+import { ResultPrinter } from '../ops/terminal/result-printer.ts';
 import { readStdinTransaction, readStdinValue } from '../ops/terminal/standard-input.ts';
 import { outputLost } from '../ops/terminal/standard-output.ts';
 import { refuseStopped } from '../ops/terminal/stopped-cluster.ts';
@@ -57,10 +58,10 @@ export async function runOneShot(
   }
 
   const { args, driver } = opened;
+  const printer = new ResultPrinter(io, globals);
+  const format = globals.table === true && !globals.json ? 'table' : 'simple';
   const print = (result: CommandResult): Promise<number> =>
-    printCommandResult(
-      io,
-      globals,
+    printer.print(
       withFullWidthAdvice(result, [spec.name, ...invocation.args, ...invocation.flagWords]),
     );
 
@@ -82,7 +83,7 @@ export async function runOneShot(
       clusterFlags: globals.clusterFlags,
       isInteractive: io.out.isTTY === true && !globals.json,
       signal: interrupt.signal,
-      emit: (part) => printPartialResult(io, globals, part),
+      ...printer.context,
       startProgress: () => new ProgressBar(io.err, globals.quiet),
       runExternalProgram: (command, options) => {
         // While the command runs another program, Ctrl-C ends that program, not the command itself.
@@ -94,7 +95,7 @@ export async function runOneShot(
       }),
       consent,
     };
-    const prepared = prepareCommand(spec, args, context);
+    const prepared = prepareCommand(spec, args, withOutputFormat(context, format));
     const question = await prepared.question(asks ? 'argv' : 'script');
     if (question !== null && !(await consent(question))) {
       io.err.write('nothing was done\n');
@@ -111,7 +112,7 @@ export async function runOneShot(
     if (!isAdd) announce();
     const answer = await prepared.run();
     if (isAdd && answer.exit === 0) announce();
-    const result = await applyOutputFormat(answer, globals.table === true ? 'table' : 'simple');
+    const result = await applyOutputFormat(answer, format);
     const isSignalled = interrupt.signal.aborted && !outputLost.aborted;
     if (isSignalled && !globals.json) io.err.write('interrupted\n');
     return await print(result);

@@ -26,6 +26,8 @@ export interface FakeIoOptions {
   /** Opens the cluster that the flags name, instead of a fake one. */
   readonly opensRealClusters?: boolean;
   readonly tty?: boolean;
+  /** Runs at each write to standard output, as the time that a slow reader takes. */
+  readonly onOutput?: () => void;
   readonly input?: string | Uint8Array | Buffer;
   readonly env?: Readonly<Record<string, string>>;
 }
@@ -34,8 +36,10 @@ class Sink implements TextSink {
   readonly #chunks: Uint8Array[] = [];
   readonly isTTY: boolean;
   readonly columns = 100;
+  readonly #onWrite: (() => void) | undefined;
 
-  constructor(isTTY: boolean) {
+  constructor(isTTY: boolean, onWrite?: () => void) {
+    this.#onWrite = onWrite;
     this.isTTY = isTTY;
   }
 
@@ -45,6 +49,7 @@ class Sink implements TextSink {
 
   write(text: string | Uint8Array): boolean {
     this.#chunks.push(Buffer.from(text));
+    this.#onWrite?.();
     return true;
   }
 
@@ -60,7 +65,7 @@ export async function cli(
   opened: (ClusterTarget & CliDriverOptions)[] = [],
 ): Promise<Run> {
   const cluster = options.cluster ?? fakeCluster();
-  const out = new Sink(options.tty === true);
+  const out = new Sink(options.tty === true, options.onOutput);
   const err = new Sink(options.tty === true);
   const input = Object.assign(new PassThrough(), { isTTY: false, setRawMode: () => {} });
   input.end(options.input ?? '');

@@ -59,15 +59,51 @@ export function previousWhitespaceWordStart(text: string, at: number): number {
 }
 
 /**
- * Truncates plain output to `width` cells, measuring each grapheme as one character. `ellipsis`
- * takes one cell.
+ * Common letters and signs that take one cell or two, and never join their neighbours. Nearly all
+ * text consists of them, and is measured without the costly search for graphemes.
  */
-export function truncateGraphemes(text: string, width: number, ellipsis: string): string {
-  if (stringWidth(text) <= width) return text;
+const NARROW = String.raw` -~\xa0-\xac\xae-\u02ff\u0370-\u0482\u2010-\u2027`;
+const WIDE = String.raw`\u3000-\u3029\u3041-\u3096\u30a0-\u30ff\u4e00-\u9fff\uac00-\ud7a3\uff01-\uff60`;
+const PLAIN_TEXT = new RegExp(`^[${NARROW}${WIDE}]*$`);
+const FIRST_WIDE_UNIT = 0x3000;
+
+const cellsOfPlainUnit = (unit: number): number => (unit < FIRST_WIDE_UNIT ? 1 : 2);
+
+/** Measures plain output, in which each grapheme is one character. */
+export function measureGraphemes(text: string): number {
+  if (!PLAIN_TEXT.test(text)) return stringWidth(text);
   let cells = 0;
-  for (const { segment, index } of segmenter().segment(text)) {
-    cells += stringWidth(segment);
-    if (cells >= width) return text.slice(0, index) + ellipsis;
-  }
-  return text + ellipsis;
+  for (let at = 0; at < text.length; at += 1) cells += cellsOfPlainUnit(text.charCodeAt(at));
+  return cells;
 }
+
+export interface FittedText {
+  readonly text: string;
+  readonly cells: number;
+}
+
+/**
+ * Truncates plain output to `width` cells, and measures it in the same pass. `ellipsis` takes one
+ * cell.
+ */
+export function fitGraphemes(text: string, width: number, ellipsis: string): FittedText {
+  const segments = PLAIN_TEXT.test(text.slice(0, width + 1)) ? null : segmenter().segment(text);
+  let cells = 0;
+  let keptUnits = 0;
+  let keptCells = 0;
+  for (let at = 0; at < text.length;) {
+    if (cells < width) {
+      keptUnits = at;
+      keptCells = cells;
+    }
+    const grapheme = segments?.containing(at)?.segment;
+    cells +=
+      grapheme === undefined ? cellsOfPlainUnit(text.charCodeAt(at)) : measureGraphemes(grapheme);
+    at += grapheme?.length ?? 1;
+    if (cells > width) return { text: text.slice(0, keptUnits) + ellipsis, cells: keptCells + 1 };
+  }
+  return { text, cells };
+}
+
+export const truncateGraphemes = (text: string, width: number, ellipsis: string): string =>
+  fitGraphemes(text, width, ellipsis).text;

@@ -31,25 +31,35 @@ const SIGNATURES: readonly (readonly [string, string])[] = [
 const SIGNATURE_BYTES = 16;
 /** A longer binary value is shown by its size only. */
 const SHOWN_BYTES = 16;
+/** Enough to fill the cell of a table, even with several marks on each letter. */
+const CELL_UNITS = 512;
 
 /**
  * Formats a stored value: text in quotes, as the shell reads it back, or a description such as
  * `(PNG image, 12 KiB)` for binary data and Kubernetes objects.
  */
 export function formatStoredValue(value: string): string {
-  return isNonUtf8ByteText(value) || parseKubernetesObjectName(value) !== null
-    ? `(${describeStoredBinaryValue(value)})`
-    : quoteConsoleShellWord(value);
+  return isText(value) ? quoteConsoleShellWord(value) : `(${describeStoredBinaryValue(value)})`;
 }
+
+/** For the cell of a table: formats only as much of a long text as the cell can show. */
+export function formatStoredValueStart(value: string): string {
+  return value.length <= CELL_UNITS || !isText(value)
+    ? formatStoredValue(value)
+    : `${quoteConsoleShellWord(value.slice(0, CELL_UNITS)).slice(0, -1)}…`;
+}
+
+const isText = (value: string): boolean =>
+  !isNonUtf8ByteText(value) && parseKubernetesObjectName(value) === null;
 
 /**
  * For a person: JSON is indented, and a text whose quotes or line ends would be escaped is shown as
  * it is.
  */
 export function formatReadableValue(value: string): readonly string[] {
-  const isText = !isNonUtf8ByteText(value) && parseKubernetesObjectName(value) === null;
-  if (isText && canIndentJson(value)) return indentJson(value);
-  return isText && /["\\]|\n./.test(value)
+  if (!isText(value)) return [formatStoredValue(value)];
+  if (canIndentJson(value)) return indentJson(value);
+  return /["\\]|\n./.test(value)
     ? value.replace(/\r?\n$/, '').split(/\r?\n/)
     : [formatStoredValue(value)];
 }

@@ -333,6 +333,7 @@ export class EffectRunner {
       console: this.#controls,
       output: this.#output,
       isInteractive: true,
+      printedForms: ['lines'],
       ...(moment === null
         ? { lastFailure }
         : { wall: moment.wall, lastFailure: recentFailure(moment.wall, lastFailure) }),

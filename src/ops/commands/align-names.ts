@@ -13,6 +13,6 @@ export async function alignNames(
   return alignTextColumns(
     rows,
     right,
-    isAscii ? undefined : (await import('string-width')).default,
+    isAscii ? undefined : (await import('../../base/text/graphemes.ts')).measureGraphemes,
   );
 }

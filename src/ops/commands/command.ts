@@ -81,6 +81,16 @@ export interface ProgressDisplay {
   end(): void;
 }
 
+/** The fields of a `CommandResult` of which one is printed. */
+export type ResultForm = 'lines' | 'raw' | 'json' | 'table';
+
+/** Writes the first rows of a long listing. Each call resolves when more can be written. */
+export interface ListWriter {
+  writeText(text: string): Promise<void>;
+  /** Adds to the array `field` of the JSON document, which the command's result completes. */
+  writeItems(field: string, items: readonly unknown[]): Promise<void>;
+}
+
 export interface CommandContext {
   readonly driver: ClusterDriver;
   /**
@@ -97,6 +107,13 @@ export interface CommandContext {
    * results are not shown.
    */
   readonly emit?: (part: PartialCommandResult) => Promise<void> | void;
+  /**
+   * The first of these forms that a result has is printed, and otherwise its `lines`. The command
+   * need not build the others (result-forms.ts). If it is absent, the caller may read all forms.
+   */
+  readonly printedForms?: readonly ResultForm[];
+  /** It is absent where a listing is shown only as a whole. */
+  readonly listWriter?: ListWriter;
   /** Starts a bar on standard error. It is absent at a prompt, which shows partial results. */
   readonly startProgress?: () => ProgressDisplay;
   /**

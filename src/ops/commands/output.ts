@@ -7,6 +7,7 @@ import {
   OUTPUT_FORMATS,
   type OutputFormat,
   type OutputFormatSetting,
+  type PartialCommandResult,
 } from './command.ts';
 import { isFailedCommandResult } from './failure.ts';
 import { stringifyTerminalSafeJson } from './render-result.ts';
@@ -63,15 +64,24 @@ function asText(
     : { ...shown, trailer };
 }
 
-export function createResultEmitter(
-  emit: CommandContext['emit'],
-  format: OutputFormat,
-): CommandContext['emit'] {
-  if (emit === undefined || format !== 'json') return emit;
-  return (part) => {
-    const lines = part.json === null ? [] : [stringifyTerminalSafeJson(part.json)];
-    return emit({ ...part, lines, raw: lines.map((line) => `${line}\n`).join('') });
+/** With `--json`, the printer takes the JSON of each result, whatever the format of its line. */
+export const printsOnlyJson = ({ printedForms }: CommandContext): boolean =>
+  printedForms?.at(-1) === 'json';
+
+/** The context for a command whose result then passes through `applyOutputFormat`. */
+export function withOutputFormat(context: CommandContext, format: OutputFormat): CommandContext {
+  if (format === 'simple') return context;
+  const { emit, printedForms } = context;
+  return {
+    ...context,
+    ...(printedForms !== undefined && { printedForms: [format, ...printedForms] }),
+    ...(emit !== undefined && format === 'json' && { emit: (part) => emit(asJsonPart(part)) }),
   };
+}
+
+function asJsonPart(part: PartialCommandResult): PartialCommandResult {
+  const lines = part.json === null ? [] : [stringifyTerminalSafeJson(part.json)];
+  return { ...part, lines, raw: lines.map((line) => `${line}\n`).join('') };
 }
 
 export const OUTPUT_FORMAT_COMMAND = defineCommand({

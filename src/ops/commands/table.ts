@@ -1,9 +1,7 @@
 /** Formats command results as tables, with one row per item and one column per field. */
 
-import stringWidth from 'string-width';
 import { escapeForTerminal } from '../../base/safe.ts';
-import { alignTextColumns, measureColumns } from '../../base/text/columns.ts';
-import { truncateGraphemes } from '../../base/text/graphemes.ts';
+import { type FittedText, fitGraphemes } from '../../base/text/graphemes.ts';
 import type { CommandResultTable } from './command.ts';
 
 /**
@@ -13,11 +11,19 @@ const MAX_CELLS = 60;
 
 export function formatResultTable({ columns, rows }: CommandResultTable): readonly string[] {
   const all = [columns, ...rows].map((row) =>
-    row.map((text) => truncateGraphemes(escapeForTerminal(text), MAX_CELLS, '…')),
+    row.map((text) => fitGraphemes(escapeForTerminal(text), MAX_CELLS, '…')),
   );
-  const numeric = [...columns.keys()].filter((column) => isNumber(rows, column));
-  const rule = measureColumns(all, stringWidth).map((width) => '-'.repeat(width));
-  return alignTextColumns(all, numeric, stringWidth).toSpliced(1, 0, rule.join('  '));
+  const widths = columns.map((_, column) =>
+    all.reduce((widest, row) => Math.max(widest, row[column]?.cells ?? 0), 0),
+  );
+  const isRightAligned = columns.map((_, column) => isNumber(rows, column));
+  const pad = ({ text, cells }: FittedText, column: number): string => {
+    const padding = ' '.repeat((widths[column] ?? cells) - cells);
+    return isRightAligned[column] ? padding + text : text + padding;
+  };
+
+  const rule = widths.map((width) => '-'.repeat(width)).join('  ');
+  return all.map((row) => row.map(pad).join('  ').trimEnd()).toSpliced(1, 0, rule);
 }
 
 function isNumber(rows: CommandResultTable['rows'], column: number): boolean {

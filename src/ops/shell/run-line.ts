@@ -24,9 +24,10 @@ import { prepareCommandAt, splitTargetNode } from '../commands/keys/send-to-node
 import {
   applyOutputFormat,
   asJsonLine,
-  createResultEmitter,
   isOutputFormat,
   OUTPUT_FORMAT_COMMAND,
+  printsOnlyJson,
+  withOutputFormat,
 } from '../commands/output.ts';
 import { acceptsWords, parseCommandArguments } from '../commands/parse-arguments.ts';
 import { PROGRAM_COMMANDS } from '../commands/program-commands.ts';
@@ -150,7 +151,7 @@ function parseWithPipeAdvice(
 }
 
 function parseWords(
-  { words, format }: ReturnType<typeof extractOutputFormatFlag>,
+  { words, format: typedFormat }: ReturnType<typeof extractOutputFormatFlag>,
   specs: readonly CommandSpec[],
   base: CommandContext,
   notice: string | null,
@@ -164,8 +165,11 @@ function parseWords(
   refuseGuessedArgument(name, rest, base);
   if (spec === null) throw unavailableError([name, ...rest], base);
 
-  const emit = createResultEmitter(base.emit, format);
-  const context = { ...base, ...(emit === undefined ? {} : { emit }), commands: COMMAND_REGISTRY };
+  const format = printsOnlyJson(base) ? 'simple' : typedFormat;
+  const { printedForms, ...withAllForms } = base;
+  // Of a repeated command, only the last result becomes a table.
+  const printing = repeated !== null && format === 'table' ? withAllForms : base;
+  const context = { ...withOutputFormat(printing, format), commands: COMMAND_REGISTRY };
   const args = parseCommandArguments(spec, rest);
   const prepare = (): PreparedCommand => {
     const once =

@@ -19,8 +19,8 @@ import type { LastFailure } from '../explain/explanation-context.ts';
 import { askConsent } from '../terminal/ask.ts';
 import { type InterruptHandler, installInterruptHandler } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
-import { printCommandResult, printPartialResult } from '../terminal/print.ts';
 import { ProgressBar } from '../terminal/progress-bar.ts';
+import { ResultPrinter } from '../terminal/result-printer.ts';
 import { shellHistoryPath } from '../terminal/settings-file.ts';
 import { isComment } from './command-reader.ts';
 import { errorResult, runShellLine } from './run-line.ts';
@@ -88,6 +88,7 @@ async function runScript(
   const interrupt = installInterruptHandler({ finishing: 'finishing the current command' });
   const stopsReading = whenToStopReading(interrupt);
   const output = createOutputFormatSetting(globals);
+  const printer = new ResultPrinter(io, globals);
   const consent: Consent = (question) =>
     askConsent({ io, globals }, question, {
       signal: interrupt.signal,
@@ -125,7 +126,7 @@ async function runScript(
         output,
         lastFailure,
         journal,
-        emit: (part) => printPartialResult(io, globals, part),
+        ...printer.context,
       };
       const result =
         refusal === null ? await runShellLine(text, context) : errorResult(text, refusal, line);
@@ -135,7 +136,7 @@ async function runScript(
       lastFailure = toLastFailure(text, result, Date.now()) ?? lastFailure;
       if (result.lines.length > 0 || result.json !== null) {
         const advised = withLineNumber(withFullWidthAdvice(result, text), line);
-        await printCommandResult(io, globals, withFinalNewline(advised));
+        await printer.print(withFinalNewline(advised));
       }
 
       exit = combineExitCodes(exit, result);

@@ -399,6 +399,7 @@ export class ShellSession {
         output: this.#output,
         lastFailure: this.#lastFailure,
         isInteractive: true,
+        printedForms: ['lines' as const],
         journal: this.#journal,
         editor: this.#editor,
       };

@@ -79,7 +79,7 @@ export async function printPartialResult(
  * Converts a stored value that is not UTF-8 from its text form back to its bytes. Other text stays
  * text.
  */
-function toOutputBytes(text: string): string | Uint8Array {
+export function toOutputBytes(text: string): string | Uint8Array {
   return isNonUtf8ByteText(text) ? textToBytes(text) : text;
 }
 

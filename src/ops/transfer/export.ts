@@ -7,6 +7,7 @@ import { systemErrorCodeOf } from '../../base/cluster-error.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { beginsLikeUtf16 } from '../../base/text/decoding.ts';
+import { FAILED_EXPORT_LINE } from '../../base/text/failed-export-line.ts';
 import { formatPreciseTime } from '../../base/text/measured-time.ts';
 import { quoteForUserShell } from '../../base/text/quote.ts';
 import { storedByteLength } from '../../base/text/stored-value.ts';
@@ -43,7 +44,6 @@ import {
   openExportTarget,
   toTargetError,
 } from './export-target.ts';
-import { FAILED_EXPORT_LINE } from './formats/failed-export.ts';
 import { LeaseLookup } from './lease-lookup.ts';
 import { describeMissingCompression, refuseMisleadingName } from './misleading-name.ts';
 

@@ -1,4 +1,4 @@
-/** The RPC methods with which `backup` and `export` read one revision. */
+/** The RPC methods with which `backup`, `export` and long listings read one revision. */
 import { z } from 'zod';
 import {
   keyRangeBoundSchema,

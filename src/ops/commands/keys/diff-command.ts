@@ -20,6 +20,7 @@ import {
   rowLimit,
 } from '../common-args.ts';
 import { flag } from '../flag.ts';
+import { buildForms } from '../result-forms.ts';
 import { createPlanBudget } from './change/plan.ts';
 import { type KeySelection, rangeOf } from './change/selection.ts';
 import { type KeyPair, type Side, visitPairs } from './compare-sides.ts';
@@ -63,7 +64,7 @@ export const DIFF_COMMAND = defineCommand({
       ? retryReadWhenCompacted(() => compare(context, args))
       : compare(context, args));
     if (comparison.keys === 0) throw await nothingSelectedError(context, args);
-    return resultOf(comparison);
+    return resultOf(context, comparison);
   },
 });
 
@@ -204,10 +205,14 @@ async function nothingSelectedError(context: CommandContext, args: Args): Promis
   });
 }
 
-async function resultOf({ sides, keys, differing, changes }: Comparison): Promise<CommandResult> {
+async function describeChanges({
+  sides: [old, next],
+  changes,
+}: Comparison): Promise<Pick<CommandResult, 'lines'>> {
+  if (changes.length === 0) return { lines: ['Nothing differs.'] };
+
   const { describeChange } = await import('../../../base/text/change-rows.ts');
-  const [old, next] = sides;
-  const rows = changes.flatMap(({ name, before, after }) =>
+  const lines = changes.flatMap(({ name, before, after }) =>
     describeChange({
       // The keys of two folders are named by the part that they share.
       key: old.name === next.name || name === '' ? ((after ?? before)?.key ?? '') : name,
@@ -215,7 +220,12 @@ async function resultOf({ sides, keys, differing, changes }: Comparison): Promis
       after: after?.value ?? null,
     }),
   );
+  return { lines };
+}
 
+async function resultOf(context: CommandContext, comparison: Comparison): Promise<CommandResult> {
+  const { sides, keys, differing, changes } = comparison;
+  const [old, next] = sides;
   const more = differing > changes.length;
   const cut = `only the first ${formatWithCommas(changes.length)} are shown: raise --limit`;
   const count = `${formatWithCommas(differing)} of ${formatCountWithNoun(keys, 'key')} ${differing === 1 ? 'differs' : 'differ'}`;
@@ -224,9 +234,10 @@ async function resultOf({ sides, keys, differing, changes }: Comparison): Promis
       ? `rev ${next.revision}`
       : `from rev ${old.revision} to rev ${next.revision}`;
 
-  return {
-    ...(differing === 0 ? { lines: ['Nothing differs.'], raw: '' } : { lines: rows }),
-    json: {
+  const forms = await buildForms(context, {
+    lines: () => describeChanges(comparison),
+    ...(differing === 0 && { raw: () => '' }),
+    json: () => ({
       oldRevision: old.revision,
       newRevision: next.revision,
       keys,
@@ -237,7 +248,11 @@ async function resultOf({ sides, keys, differing, changes }: Comparison): Promis
         old: before && keyValueToJson(before),
         new: after && keyValueToJson(after),
       })),
-    },
+    }),
+  });
+
+  return {
+    ...forms,
     exit: differing === 0 ? 0 : 3,
     isAnswer: true,
     showsChanges: true,

@@ -7,7 +7,7 @@ import { defined } from '../../../base/defined.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { formatPreciseTime } from '../../../base/text/measured-time.ts';
 import { quoteConsoleShellWord } from '../../../base/text/quote.ts';
-import { formatStoredValue } from '../../../base/text/stored-value.ts';
+import { formatStoredValue, formatStoredValueStart } from '../../../base/text/stored-value.ts';
 import { formatTsvRow } from '../../../base/text/tsv.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type {
@@ -38,15 +38,10 @@ import {
   rowLimit,
 } from '../common-args.ts';
 import { flag, parseIntegerInRange } from '../flag.ts';
+import { buildForms, type ShownLines } from '../result-forms.ts';
 import { describeFolder, explainFolder, listPossibleFolders, withAdvice } from './folder.ts';
 import { noteReadablePart } from './readable-part.ts';
-import {
-  formatChangedValue,
-  formatTime,
-  INCOMPLETE_LIST,
-  readOrigins,
-  readRecentChanges,
-} from './recent-changes.ts';
+import { formatTime, INCOMPLETE_LIST, readOrigins, readRecentChanges } from './recent-changes.ts';
 import { reportOutages } from './report-outages.ts';
 import { requireTransactionalStore } from './transactional-store.ts';
 import { keyVersionToJson, watchEventToJson } from './value-json.ts';
@@ -91,19 +86,22 @@ const history = defineCommand({
       versions.map(({ origin }) => origin),
     );
 
-    const named = versions.map((each) => ({
-      ...keyVersionToJson(each),
-      ...defined({ writer: writerNameOf(names, each.origin) }),
-    }));
+    const buildJson = (): object => ({
+      key,
+      versions: versions.map((each) => ({
+        ...keyVersionToJson(each),
+        ...defined({ writer: writerNameOf(names, each.origin) }),
+      })),
+      ...last,
+    });
 
-    const json = { key, versions: named, ...last };
     const trailer = `rev ${last.revision}  ${describeExtent(last)}  ${formatPreciseTime(performance.now() - started)}`;
     const compacted = !last.more && last.compactedBelow > 0 ? { notice: describeExtent(last) } : {};
     if (versions.length === 0) {
       const nothing: CommandResult = {
         lines: ['(nothing)'],
         raw: '',
-        json,
+        json: buildJson(),
         exit: 3,
         isAnswer: true,
         trailer,
@@ -112,21 +110,31 @@ const history = defineCommand({
       return withAdvice(context, nothing, await adviseOnFolder(context, args, key));
     }
 
-    const raw = versions.map((version) => `${formatTsvRow(fieldsOf(version))}\n`).join('');
-    const shown = context.isInteractive
-      ? await describeVersions(context, args, key, versions, names)
-      : { lines: versions.map((version) => versionLine(version, names)) };
-    return { ...shown, raw, json, exit: 0, trailer, table: tableOf(versions, names), ...compacted };
+    const forms = await buildForms(context, {
+      lines: () =>
+        context.isInteractive
+          ? describeVersions(context, args, key, versions, names)
+          : versions.map((version) => versionLine(version, names)),
+      raw: () => versions.map((version) => `${formatTsvRow(fieldsOf(version))}\n`).join(''),
+      json: buildJson,
+      table: () => tableOf(versions, names),
+    });
+    return { ...forms, exit: 0, trailer, ...compacted };
   },
 });
 
+/** The rows for a pipe have neither times nor writers, which cost further requests. */
+const showsOrigins = ({ printedForms }: CommandContext): boolean => printedForms?.[0] !== 'raw';
+
 /** A scenario would show the further reads as messages, and a past state has no names. */
 async function nameWriters(
-  { driver, wall }: CommandContext,
+  context: CommandContext,
   name: string,
   origins: readonly KeyVersionWithOptionalOrigin['origin'][],
 ): Promise<WriterNames> {
-  return wall === undefined ? readWriterNames(driver, name, origins) : new Map();
+  return context.wall === undefined && showsOrigins(context)
+    ? readWriterNames(context.driver, name, origins)
+    : new Map();
 }
 
 /**
@@ -166,45 +174,54 @@ async function listPrefixHistory(
     options,
   );
 
-  const origins = await readOrigins(context.driver, changes, options);
+  const origins = await readOrigins(context.driver, showsOrigins(context) ? changes : [], options);
   const names = await nameWriters(context, prefix, [...origins.values()]);
   const writerOf = (change: PutOrDeleteEvent): string | undefined =>
     writerNameOf(names, origins.get(change.revision));
-  const named = changes.map((change) => ({
-    ...watchEventToJson(change),
-    ...defined({ writer: writerOf(change) }),
-  }));
+  const timeOf = (change: PutOrDeleteEvent): string => formatTime(origins.get(change.revision));
+  const listRows = (formatValue: (value: string) => string): CommandResultTable['rows'] =>
+    changes.map((change) => [
+      String(change.revision),
+      quoteConsoleShellWord(change.key),
+      change.kv === null ? '(deleted)' : formatValue(change.kv.value),
+      timeOf(change),
+      writerOf(change) ?? '',
+    ]);
 
-  const compacted = since > 1 ? `changes before rev ${since} are compacted` : 'all changes';
-  const older = more ? `for older changes, add --before ${since}` : compacted;
-  const extent = isComplete ? older : INCOMPLETE_LIST;
-  const rows = changes.map((change) => [
-    String(change.revision),
-    quoteConsoleShellWord(change.key),
-    formatChangedValue(change),
-    formatTime(origins.get(change.revision)),
-    writerOf(change) ?? '',
-  ]);
-
-  const remarkOf = (change: PutOrDeleteEvent): string =>
-    `${formatTime(origins.get(change.revision))}  ${writerOf(change) ?? ''}`.trim();
-  const shown = context.isInteractive
-    ? await describeEvents(context, args, changes, (change) => [change.key, remarkOf(change)])
-    : { lines: rows.map((cells) => `rev ${cells.join('  ')}`.trimEnd()) };
-
-  return noteReadablePart(context.driver, prefix, {
-    ...(rows.length === 0 ? { lines: ['(nothing)'] } : shown),
-    raw: changes.map((change) => `${formatTsvRow(eventFields(change))}\n`).join(''),
-    json: {
+  const forms = await buildForms(context, {
+    lines: () => {
+      if (changes.length === 0) return ['(nothing)'];
+      return context.isInteractive
+        ? describeEvents(context, args, changes, (change) => [
+            change.key,
+            `${timeOf(change)}  ${writerOf(change) ?? ''}`.trim(),
+          ])
+        : listRows(formatStoredValue).map((cells) => `rev ${cells.join('  ')}`.trimEnd());
+    },
+    raw: () => changes.map((change) => `${formatTsvRow(eventFields(change))}\n`).join(''),
+    json: () => ({
       prefix,
-      changes: named,
+      changes: changes.map((change) => ({
+        ...watchEventToJson(change),
+        ...defined({ writer: writerOf(change) }),
+      })),
       more,
       since,
       revision,
       ...(!isComplete && { incomplete: true }),
-    },
-    table: { columns: ['REV', 'KEY', 'VALUE', 'TIME', 'WRITER'], rows },
-    exit: rows.length === 0 ? 3 : 0,
+    }),
+    table: () => ({
+      columns: ['REV', 'KEY', 'VALUE', 'TIME', 'WRITER'],
+      rows: listRows(formatStoredValueStart),
+    }),
+  });
+
+  const compacted = since > 1 ? `changes before rev ${since} are compacted` : 'all changes';
+  const older = more ? `for older changes, add --before ${since}` : compacted;
+  const extent = isComplete ? older : INCOMPLETE_LIST;
+  return noteReadablePart(context.driver, prefix, {
+    ...forms,
+    exit: changes.length === 0 ? 3 : 0,
     isAnswer: true,
     trailer: `rev ${revision}  ${extent}  ${formatPreciseTime(performance.now() - started)}`,
     ...(since > 1 && { notice: extent }),
@@ -243,8 +260,6 @@ function describeExtent({
     ? 'all versions'
     : `versions replaced before rev ${compactedBelow} are compacted`;
 }
-
-type ShownLines = Pick<CommandResult, 'lines' | 'showsChanges'>;
 
 async function describeEvents(
   context: CommandContext,
@@ -301,7 +316,7 @@ function tableOf(
     const { revision, origin } = version;
     const [number, value] =
       version.type === 'put'
-        ? [String(version.kv.version), formatStoredValue(version.kv.value)]
+        ? [String(version.kv.version), formatStoredValueStart(version.kv.value)]
         : ['', '(deleted)'];
 
     const writer = [String(origin?.session ?? ''), writerNameOf(names, origin) ?? ''];
@@ -363,14 +378,12 @@ const watch = defineCommand({
       events += 1;
       last = event.revision;
       const { previous: _, ...bare } = event;
-      await emit?.({
-        lines: showsChanges
-          ? (await import('./event-rows.ts')).describeEvent(event, event.key)
-          : [eventLine(event)],
-        ...(showsChanges && { showsChanges }),
-        raw: `${formatTsvRow(eventFields(event))}\n`,
-        json: watchEventToJson(args.flags.previous ? event : bare),
+      const forms = await buildForms(context, {
+        lines: () => (showsChanges ? describeWatchEvent(event) : [eventLine(event)]),
+        raw: () => `${formatTsvRow(eventFields(event))}\n`,
+        json: () => watchEventToJson(args.flags.previous ? event : bare),
       });
+      await emit?.({ raw: '', ...forms });
       if (events >= max) break;
     }
 
@@ -415,6 +428,11 @@ function watchQuery(args: CommandArgs<typeof WATCH_FLAGS>): WatchQuery {
     ...(fromRevision === null ? {} : { fromRevision }),
     ...(args.flags.previous ? { previous: true } : {}),
   };
+}
+
+async function describeWatchEvent(event: PutOrDeleteEvent): Promise<ShownLines> {
+  const { describeEvent } = await import('./event-rows.ts');
+  return { lines: describeEvent(event, event.key), showsChanges: true };
 }
 
 function eventLine({ type, key, revision, kv, previous }: PutOrDeleteEvent): string {

@@ -29,6 +29,7 @@ import {
   readOptions,
 } from '../common-args.ts';
 import { flag } from '../flag.ts';
+import { buildForms } from '../result-forms.ts';
 import { COPY_COMMANDS } from './copy-commands.ts';
 import { DELETE_COMMAND } from './delete-command.ts';
 import { DIFF_COMMAND } from './diff-command.ts';
@@ -194,15 +195,14 @@ const get = defineCommand({
     const elapsed = elapsedSince(started);
     const timeLeft = args.flags.rev == null ? await describeTimeLeft(context, kv) : '';
     const trailer = `${historyOf(kv)}${timeLeft}  ${elapsed}`;
-    return {
-      lines: context.isInteractive ? formatReadableValue(kv.value) : [formatStoredValue(kv.value)],
-      ...(context.console && { storedValue: kv.value }),
-      raw: kv.value,
-      json: { ...keyValueToJson(kv) },
-      exit: 0,
-      trailer,
-      table: buildKeyValueTable([kv], 'both'),
-    };
+    const forms = await buildForms(context, {
+      lines: () =>
+        context.isInteractive ? formatReadableValue(kv.value) : [formatStoredValue(kv.value)],
+      raw: () => kv.value,
+      json: () => ({ ...keyValueToJson(kv) }),
+      table: () => buildKeyValueTable([kv], 'both'),
+    });
+    return { ...forms, ...(context.console && { storedValue: kv.value }), exit: 0, trailer };
   },
 });
 

@@ -15,6 +15,7 @@ import {
   type CommandArgs,
   type CommandContext,
   type CommandResult,
+  type CommandResultTable,
   defineCommand,
 } from '../command.ts';
 import {
@@ -25,8 +26,9 @@ import {
   rowLimit,
 } from '../common-args.ts';
 import { flag } from '../flag.ts';
+import { Listing, type ListingLayout } from '../listing.ts';
 import { describeKeys } from './key-preview.ts';
-import { fetchClusterLeases } from './read-leases.ts';
+import { type ListedLease, readLeasePages } from './read-leases.ts';
 import { parseLeaseId, parseTimeToLive, requireTransactionalStore } from './transactional-store.ts';
 
 const LEASE_ACTIONS = ['grant', 'revoke', 'keep-alive', 'ttl', 'ls'] as const;
@@ -208,12 +210,37 @@ async function showLease(
 
 async function listLeases(context: CommandContext, args: Args): Promise<CommandResult> {
   const max = rowLimit(context, args.flags.limit, DEFAULT_ROWS);
-  const { count, leases } = await fetchClusterLeases(
-    requireTransactionalStore(context),
-    max,
-    callOptions(context, args),
-  );
+  const pages = readLeasePages(requireTransactionalStore(context), max, callOptions(context, args));
+  let count = 0;
+  async function* readRows(): AsyncGenerator<readonly ListedLease[]> {
+    for await (const page of pages) {
+      ({ count } = page);
+      yield page.leases;
+    }
+  }
 
+  const listing = new Listing(context, LEASE_LAYOUT);
+  await listing.read(readRows());
+  const hidden = count - listing.length;
+  return {
+    ...(await listing.finish({ count })),
+    exit: 0,
+    ...(hidden > 0 && { trailer: `${hidden} more: raise --limit` }),
+  };
+}
+
+const LEASE_LAYOUT: ListingLayout<ListedLease> = {
+  field: 'leases',
+  json: ({ id, ...rest }) => ({ lease: id, ...rest }),
+  raw: ({ id, keyCount, remainingMs, ttlMs }) => [id, remainingMs, ttlMs, keyCount].join('\t'),
+  lines: (leases) => {
+    const { columns, rows } = buildLeaseTable(leases);
+    return rows.length === 0 ? ['(empty)'] : alignTextColumns([columns, ...rows], [0, 1, 2, 3]);
+  },
+  table: buildLeaseTable,
+};
+
+function buildLeaseTable(leases: readonly ListedLease[]): CommandResultTable {
   const rows = leases.map(({ id, keyCount, keys = [], remainingMs, ttlMs }) => [
     String(id),
     formatAge(remainingMs),
@@ -222,22 +249,7 @@ async function listLeases(context: CommandContext, args: Args): Promise<CommandR
     keys.slice(0, SHOWN_KEYS).map(quoteConsoleShellWord).join(' ') +
       (keyCount > Math.min(keys.length, SHOWN_KEYS) ? ' …' : ''),
   ]);
-
-  const columns = ['LEASE', 'LEFT', 'TTL', 'KEYS', ''];
-  const hidden = count - leases.length;
-  return {
-    lines: leases.length === 0 ? ['(empty)'] : alignTextColumns([columns, ...rows], [0, 1, 2, 3]),
-    raw: leases
-      .map(
-        ({ id, keyCount, remainingMs, ttlMs }) =>
-          `${[id, remainingMs, ttlMs, keyCount].join('\t')}\n`,
-      )
-      .join(''),
-    json: { leases: leases.map(({ id, ...rest }) => ({ lease: id, ...rest })), count },
-    exit: 0,
-    table: { columns, rows },
-    ...(hidden > 0 && { trailer: `${hidden} more: raise --limit` }),
-  };
+  return { columns: ['LEASE', 'LEFT', 'TTL', 'KEYS', ''], rows };
 }
 
 const leaseToJson = ({ id, remainingMs, ...rest }: LeaseTimeToLive): object => ({

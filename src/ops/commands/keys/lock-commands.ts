@@ -30,11 +30,13 @@ import {
   type CommandContext,
   type CommandParamSpec,
   type CommandResult,
+  type CommandResultTable,
   defineCommand,
 } from '../command.ts';
 import { getRequiredArgument } from '../common-args.ts';
 import { commandResultFromError, failedResult, NO_QUORUM_ADVICE } from '../failure.ts';
 import { flag } from '../flag.ts';
+import { buildForms } from '../result-forms.ts';
 import { fetchClusterLeases, readHeldLocksAndElections } from './read-leases.ts';
 import { noteReadablePart } from './readable-part.ts';
 import { reportOutages } from './report-outages.ts';
@@ -394,57 +396,74 @@ export const LOCKS_COMMAND = defineCommand({
     const { signal } = context;
     const name = args.values.get('name');
     if (name !== undefined) {
-      return listClaimsOn(name, (await listClaims(store, name, { signal })).claims);
+      return listClaimsOn(context, name, (await listClaims(store, name, { signal })).claims);
     }
 
     const leases = await fetchClusterLeases(store, Number.POSITIVE_INFINITY, { signal });
     const names = await readHeldLocksAndElections(store, leases, { signal });
-    const rows = names.map(({ claims, name: owned }) => {
-      const [owner, ...waiting] = claims;
-      return [
-        owned,
-        formatOwner(owner?.value ?? ''),
-        String(owner?.createRevision ?? ''),
-        String(waiting.length),
-      ];
-    });
+    const listRows = (): CommandResultTable['rows'] =>
+      names.map(({ claims, name: owned }) => {
+        const [owner, ...waiting] = claims;
+        return [
+          owned,
+          formatOwner(owner?.value ?? ''),
+          String(owner?.createRevision ?? ''),
+          String(waiting.length),
+        ];
+      });
 
     const columns = ['NAME', 'OWNER', 'TOKEN', 'WAITING'];
-    return noteReadablePart(context.driver, '', {
-      lines: rows.length === 0 ? ['(empty)'] : await alignNames([columns, ...rows], [2, 3]),
-      raw: names
-        .map(
-          ({ claims, name: owned }) =>
-            `${formatTsvRow([owned, claims[0]?.value ?? '', String(claims.length - 1)])}\n`,
-        )
-        .join(''),
-      json: {
+    const forms = await buildForms(context, {
+      lines: async () => ({
+        lines:
+          names.length === 0 ? ['(empty)'] : await alignNames([columns, ...listRows()], [2, 3]),
+      }),
+      raw: () =>
+        names
+          .map(
+            ({ claims, name: owned }) =>
+              `${formatTsvRow([owned, claims[0]?.value ?? '', String(claims.length - 1)])}\n`,
+          )
+          .join(''),
+      json: () => ({
         locks: names.map(({ claims, name: owned }) => ({
           name: owned,
           claims: claims.map(keyValueToJson),
         })),
-      },
-      exit: 0,
-      table: { columns, rows },
+      }),
+      table: () => ({ columns, rows: listRows() }),
     });
+    return noteReadablePart(context.driver, '', { ...forms, exit: 0 });
   },
 });
 
-async function listClaimsOn(name: string, claims: readonly KeyValue[]): Promise<CommandResult> {
-  const rows = claims.map(({ createRevision, lease, value }, at) => [
-    at === 0 ? 'owner' : `waiting, position ${at}`,
-    formatOwner(value),
-    String(createRevision),
-    String(lease ?? ''),
-  ]);
+async function listClaimsOn(
+  context: CommandContext,
+  name: string,
+  claims: readonly KeyValue[],
+): Promise<CommandResult> {
+  const listRows = (): CommandResultTable['rows'] =>
+    claims.map(({ createRevision, lease, value }, at) => [
+      at === 0 ? 'owner' : `waiting, position ${at}`,
+      formatOwner(value),
+      String(createRevision),
+      String(lease ?? ''),
+    ]);
 
   const columns = ['CLAIM', 'BY', 'TOKEN', 'LEASE'];
+  const isFree = claims.length === 0;
+  const forms = await buildForms(context, {
+    lines: async () => ({
+      lines: isFree ? ['(nil)'] : await alignNames([columns, ...listRows()], [2, 3]),
+    }),
+    raw: () => claims.map(({ key, value }) => `${formatTsvRow([key, value])}\n`).join(''),
+    json: () => ({ name, claims: claims.map(keyValueToJson) }),
+    ...(!isFree && { table: () => ({ columns, rows: listRows() }) }),
+  });
   return {
-    lines: rows.length === 0 ? ['(nil)'] : await alignNames([columns, ...rows], [2, 3]),
-    raw: claims.map(({ key, value }) => `${formatTsvRow([key, value])}\n`).join(''),
-    json: { name, claims: claims.map(keyValueToJson) },
-    exit: rows.length === 0 ? 3 : 0,
+    ...forms,
+    exit: isFree ? 3 : 0,
     isAnswer: true,
-    ...(rows.length === 0 ? { trailer: `${name} is free` } : { table: { columns, rows } }),
+    ...(isFree && { trailer: `${name} is free` }),
   };
 }

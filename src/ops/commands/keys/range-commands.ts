@@ -1,14 +1,13 @@
 /** The commands `range` and `keys`: list keys in the order of their bytes. */
 
-import { asRevision } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
+import { FAILED_EXPORT_LINE } from '../../../base/text/failed-export-line.ts';
 import { formatPreciseTime } from '../../../base/text/measured-time.ts';
-import { formatStoredValue } from '../../../base/text/stored-value.ts';
+import { formatStoredValue, formatStoredValueStart } from '../../../base/text/stored-value.ts';
 import { formatTsvRow } from '../../../base/text/tsv.ts';
 import { UsageError } from '../../../base/usage-error.ts';
-import type { KvClient, ReadOptions } from '../../../client/kv-client.ts';
-import { readRangePages, retryReadWhenCompacted } from '../../../client/range-pages.ts';
-import type { KeyValue, RangeQuery, RangeResult } from '../../../store/kv/commands.ts';
+import type { ReadOptions } from '../../../client/kv-client.ts';
+import type { KeyValue, RangeQuery } from '../../../store/kv/commands.ts';
 import {
   type CommandContext,
   type CommandResult,
@@ -24,7 +23,9 @@ import {
   rowLimit,
 } from '../common-args.ts';
 import { flag } from '../flag.ts';
+import { Listing, type ListingLayout } from '../listing.ts';
 import { adviseOnPattern, isKeyGlobPattern, prefixFromGlobPattern } from './key-pattern.ts';
+import { listRange } from './listed-range.ts';
 import { noteReadablePart } from './readable-part.ts';
 import { keyValueToJson } from './value-json.ts';
 
@@ -65,7 +66,7 @@ export const RANGE_COMMAND = defineCommand({
     'range --prefix city: --count',
   ],
   effect: 'reads',
-  run: (context, args) => {
+  run: async (context, args) => {
     const query = {
       start: args.values.get('start') ?? '',
       end: args.values.get('end') ?? null,
@@ -73,12 +74,14 @@ export const RANGE_COMMAND = defineCommand({
       limit: args.flags.limit,
       reverse: args.flags.reverse,
       keysOnly: args.flags.keysOnly,
-      countOnly: args.flags.count,
     };
+
+    const options = readOptions(context, args);
+    if (args.flags.count) return countKeys(context, query, options);
 
     const withKeys = query.keysOnly ? 'keys' : 'both';
     const columns = args.flags.valuesOnly ? 'values' : withKeys;
-    return listRange(context, query, readOptions(context, args), columns);
+    return (await listKeys(context, query, options, columns)).result;
   },
 });
 
@@ -98,15 +101,13 @@ export const KEYS_COMMAND = defineCommand({
   effect: 'reads',
   run: async (context, args) => {
     const limit = args.flags.limit;
-    const list = (prefix: string | null): Promise<CommandResult> =>
-      listRange(context, { prefix, limit, keysOnly: true }, readOptions(context, args), 'keys');
+    const list = (prefix: string | null): Promise<ListedKeys> =>
+      listKeys(context, { prefix, limit, keysOnly: true }, readOptions(context, args), 'keys');
     const text = args.values.get('prefix') ?? null;
     const found = await list(text);
     // `keys` uses its text first as a literal prefix, since keys may contain `*`. Only if no key
     // matches does it read the text as a pattern.
-    if (text === null || !isKeyGlobPattern(text) || found.exit !== 0 || found.raw !== '') {
-      return found;
-    }
+    if (text === null || !isKeyGlobPattern(text) || !found.isEmpty) return found.result;
 
     const prefix = prefixFromGlobPattern(text);
     if (prefix === null) {
@@ -115,7 +116,7 @@ export const KEYS_COMMAND = defineCommand({
       });
     }
 
-    return list(prefix);
+    return (await list(prefix)).result;
   },
 });
 
@@ -126,70 +127,62 @@ interface ListQuery extends Omit<Partial<RangeQuery>, 'limit'> {
   readonly limit: number | null;
 }
 
-async function listRange(
+interface ListedKeys {
+  readonly result: CommandResult;
+  readonly isEmpty: boolean;
+}
+
+async function countKeys(
+  { driver }: CommandContext,
+  { limit, ...query }: ListQuery,
+  options: ReadOptions,
+): Promise<CommandResult> {
+  const started = performance.now();
+  const { count, revision } = await driver.kv.range({ ...query, countOnly: true }, options);
+  return noteReadablePart(driver, query.prefix ?? '', {
+    lines: [`(integer) ${count}`],
+    raw: `${count}\n`,
+    json: { kvs: [], count, more: false, revision },
+    exit: 0,
+    trailer: `rev ${revision}  ${elapsedSince(started)}`,
+  });
+}
+
+async function listKeys(
   context: CommandContext,
   { limit, ...rest }: ListQuery,
   options: ReadOptions,
   columns: RangeColumns,
-): Promise<CommandResult> {
+): Promise<ListedKeys> {
   const started = performance.now();
   const { driver } = context;
   const maxRows = rowLimit(context, limit, DEFAULT_ROWS);
   const query = { ...rest, limit: Number.isFinite(maxRows) ? maxRows : 0 };
-  const { kvs, count, more, revision } = await retryReadWhenCompacted(() =>
-    rowsOf(driver.kv, query, options),
-  );
+  const listing = new Listing(context, layoutOf(columns));
+  const summary = await listRange(listing, { kv: driver.kv, query, options }, (pages) => pages);
 
-  const json = {
-    kvs: kvs.map(keyValueToJson),
-    count,
-    more: query.countOnly === true ? false : more,
-    revision,
-  };
-
-  const trailer = `rev ${revision}  ${elapsedSince(started)}`;
-  if (query.countOnly === true) {
-    return noteReadablePart(driver, query.prefix ?? '', {
-      lines: [`(integer) ${count}`],
-      raw: `${count}\n`,
-      json,
-      exit: 0,
-      trailer,
-    });
-  }
-
-  const raw = kvs.map((kv) => `${formatTsvRow(fieldsOf(kv, columns))}\n`).join('');
-  const left = more ? `${count - kvs.length} more: raise --limit, or start at the last key` : '';
-  return noteReadablePart(driver, query.prefix ?? '', {
-    lines: formatRangeLines(kvs, columns),
-    raw,
-    json,
+  const { count, more, revision } = summary;
+  const left = more
+    ? `${count - listing.length} more: raise --limit, or start at the last key`
+    : '';
+  const remarks = [`${listing.length} of ${count}`, left, `rev ${revision}`, elapsedSince(started)];
+  const result = noteReadablePart(driver, query.prefix ?? '', {
+    ...(await listing.finish(summary)),
     exit: 0,
-    table: buildKeyValueTable(kvs, columns),
-    trailer: [`${kvs.length} of ${count}`, left, trailer].filter(Boolean).join('  '),
+    trailer: remarks.filter(Boolean).join('  '),
   });
+  return { result, isEmpty: listing.length === 0 };
 }
 
-async function rowsOf(
-  kv: KvClient,
-  query: Partial<RangeQuery>,
-  options: ReadOptions,
-): Promise<RangeResult> {
-  const kvs: KeyValue[] = [];
-  let last: RangeResult | null = null;
-  let count: number | null = null;
-  for await (const page of readRangePages(kv, query, options)) {
-    count ??= page.count;
-    for (const each of page.kvs) kvs.push(each);
-    last = page;
-    if (query.countOnly === true) break;
-  }
-
+function layoutOf(columns: RangeColumns): ListingLayout<KeyValue> {
   return {
-    kvs,
-    count: count ?? 0,
-    more: last?.more === true,
-    revision: last?.revision ?? asRevision(0),
+    field: 'kvs',
+    json: keyValueToJson,
+    raw: (kv) => formatTsvRow(fieldsOf(kv, columns)),
+    lines: (kvs) => formatRangeLines(kvs, columns),
+    table: (kvs) => buildKeyValueTable(kvs, columns),
+    // `import` reads these rows.
+    ...(columns === 'both' && { failureLine: FAILED_EXPORT_LINE }),
   };
 }
 
@@ -203,7 +196,7 @@ export function buildKeyValueTable(
 ): CommandResultTable {
   const names = { both: ['KEY', 'VALUE'], keys: ['KEY'], values: ['VALUE'] }[columns];
   const rows = kvs.map((kv) => [
-    ...fieldsOf(kv, columns).map(formatStoredValue),
+    ...fieldsOf(kv, columns).map(formatStoredValueStart),
     String(kv.modRevision),
     String(kv.version),
     String(kv.createRevision),

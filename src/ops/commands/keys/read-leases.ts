@@ -38,33 +38,40 @@ export async function fetchClusterLeases(
   limit: number,
   options: CallOptions,
 ): Promise<LeaseList> {
-  const leases: LeaseTimeToLive[] = [];
-  let count = 0;
-  for (let more = true; more && leases.length < limit;) {
-    const page = await store.listLeases({
+  const pages = await Array.fromAsync(readLeasePages(store, limit, options));
+  return { leases: pages.flatMap(({ leases }) => leases), count: pages.at(-1)?.count ?? 0 };
+}
+
+/** Like `fetchClusterLeases`, page by page. */
+export async function* readLeasePages(
+  store: KvClient,
+  limit: number,
+  options: CallOptions,
+): AsyncGenerator<LeaseList> {
+  for (let read = 0, after = 0; read < limit;) {
+    const { leases, count, more } = await store.listLeases({
       ...options,
-      limit: Math.min(limit - leases.length, LIMITS.leasesPerCall),
-      after: leases.at(-1)?.id ?? 0,
+      limit: Math.min(limit - read, LIMITS.leasesPerCall),
+      after,
     });
-    leases.push(...page.leases);
-    ({ count } = page);
-    more = page.more && page.leases.length > 0;
+
+    const withKeys = leases.slice(0, Math.max(0, LEASES_WITH_KEYS - read));
+    const keys = await Promise.all(withKeys.map((lease) => keysOfLease(store, lease, options)));
+    const listed = leases.map((lease, at): ListedLease => {
+      const own = keys[at];
+      return {
+        ...lease,
+        remainingMs: Math.floor(lease.remainingMs),
+        ...(own === undefined ? {} : { keys: own }),
+      };
+    });
+    yield { leases: listed, count };
+
+    const last = leases.at(-1);
+    if (!more || last === undefined) return;
+    read += leases.length;
+    after = last.id;
   }
-
-  const keys = await Promise.all(
-    leases.slice(0, LEASES_WITH_KEYS).map((lease) => keysOfLease(store, lease, options)),
-  );
-
-  const listed = leases.map((lease, at): ListedLease => {
-    const own = keys[at];
-    return {
-      ...lease,
-      remainingMs: Math.floor(lease.remainingMs),
-      ...(own === undefined ? {} : { keys: own }),
-    };
-  });
-
-  return { leases: listed, count };
 }
 
 async function keysOfLease(

@@ -4,7 +4,6 @@
  */
 
 import { RpcError } from '../../../base/errors.ts';
-import { formatStoredValue } from '../../../base/text/stored-value.ts';
 import type {
   KeyVersionWithOptionalOrigin,
   KvClient,
@@ -163,6 +162,3 @@ export async function readOrigins(
 
 export const formatTime = (origin: Origin | undefined): string =>
   origin == null ? '' : new Date(origin.time).toISOString();
-
-export const formatChangedValue = ({ kv }: PutOrDeleteEvent): string =>
-  kv === null ? '(deleted)' : formatStoredValue(kv.value);

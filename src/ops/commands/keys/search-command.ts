@@ -3,10 +3,9 @@
 import { escapeForTerminal } from '../../../base/safe.ts';
 import { quoteWordIfNeeded } from '../../../base/text/quote.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
-import { readRangePages } from '../../../client/range-pages.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
 import { formatCommand } from '../advised-command.ts';
-import { defineCommand } from '../command.ts';
+import { type CommandContext, defineCommand } from '../command.ts';
 import {
   getRequiredArgument,
   limitFlag,
@@ -14,7 +13,9 @@ import {
   readOptions,
   rowLimit,
 } from '../common-args.ts';
+import { Listing, type ListingLayout } from '../listing.ts';
 import { excerptAround, type KeyMatch, parseKeySearch, toValueSearch } from './key-search.ts';
+import { type KeyPages, listRange } from './listed-range.ts';
 import { noteReadablePart } from './readable-part.ts';
 
 const CONTEXT_UNITS = 24;
@@ -49,63 +50,73 @@ export const SEARCH_COMMAND = defineCommand({
   examples: ['search ann@example.org', "search 'users/*/mail'", "search 'config/* smtp !test'"],
   effect: 'reads',
   run: async (context, args) => {
-    const { prefix, needsValues, match } = parseKeySearch(getRequiredArgument(args, 'text'));
+    const text = getRequiredArgument(args, 'text');
+    const { prefix, needsValues, match } = parseKeySearch(text);
     const limit = rowLimit(context, args.flags.limit, DEFAULT_MATCHES);
-    const matches: Found[] = [];
     let searched = 0;
-    let revision = 0;
     let more = false;
-    const query = { prefix, keysOnly: !needsValues };
-    for await (const page of readRangePages(
-      context.driver.kv,
-      query,
-      readOptions(context, args),
-      undefined,
-      true,
-    )) {
-      revision = page.revision;
-      for (const kv of page.kvs) {
-        const why = match(kv);
-        more = why !== null && matches.length === limit;
-        if (more) break;
-        searched += 1;
-        if (why !== null) matches.push(describeMatch(kv, why));
+
+    async function* findMatches(pages: KeyPages): AsyncGenerator<readonly Found[]> {
+      let left = limit;
+      searched = 0;
+      for await (const kvs of pages) {
+        const matches: Found[] = [];
+        for (const kv of kvs) {
+          const why = match(kv);
+          more = why !== null && matches.length === left;
+          if (more) break;
+          searched += 1;
+          if (why !== null) matches.push(describeMatch(kv, why));
+        }
+        left -= matches.length;
+        yield matches;
+        if (more) return;
       }
-      if (more) break;
     }
 
-    const lines = matches.map(
-      ({ key, excerpt }) => `${quoteWordIfNeeded(key)}${excerpt === null ? '' : `  ${excerpt}`}`,
-    );
-
-    const words =
-      matches.length === 0 && context.isInteractive
-        ? toValueSearch(getRequiredArgument(args, 'text'))
-        : null;
-
-    const offer =
-      words === null
-        ? []
-        : [
-            `A pattern matches only names. For values too: ${formatCommand(context, 'search', [words], {})}`,
-          ];
+    const listing = new Listing(context, layoutOf(context, text));
+    const range = {
+      kv: context.driver.kv,
+      query: { prefix, keysOnly: !needsValues },
+      options: readOptions(context, args),
+      isPinned: true,
+    };
+    const { revision } = await listRange(listing, range, findMatches);
 
     return noteReadablePart(context.driver, prefix, {
-      lines: lines.length === 0 ? ['(no match)', ...offer] : lines,
-      raw: lines.map((line) => `${escapeForTerminal(line)}\n`).join(''),
-      json: { matches, searched, more, revision },
-      table: {
-        columns: ['KEY', 'IN', 'EXCERPT'],
-        rows: matches.map((each) => [each.key, each.in, each.excerpt ?? '']),
-      },
-      exit: matches.length === 0 ? 3 : 0,
+      ...(await listing.finish({ searched, more, revision })),
+      exit: listing.length === 0 ? 3 : 0,
       isAnswer: true,
       trailer: more
         ? `there are more than ${formatWithCommas(limit)} matches; --limit 0 lists all`
-        : `${formatWithCommas(matches.length)} of ${formatCountWithNoun(searched, 'key')}  rev ${revision}`,
+        : `${formatWithCommas(listing.length)} of ${formatCountWithNoun(searched, 'key')}  rev ${revision}`,
     });
   },
 });
+
+function layoutOf(context: CommandContext, text: string): ListingLayout<Found> {
+  return {
+    field: 'matches',
+    json: (found) => found,
+    raw: (found) => escapeForTerminal(formatMatch(found)),
+    lines: (matches) =>
+      matches.length === 0 ? describeNoMatch(context, text) : matches.map(formatMatch),
+    table: (matches) => ({
+      columns: ['KEY', 'IN', 'EXCERPT'],
+      rows: matches.map((each) => [each.key, each.in, each.excerpt ?? '']),
+    }),
+  };
+}
+
+const formatMatch = ({ key, excerpt }: Found): string =>
+  `${quoteWordIfNeeded(key)}${excerpt === null ? '' : `  ${excerpt}`}`;
+
+function describeNoMatch(context: CommandContext, text: string): readonly string[] {
+  const words = context.isInteractive ? toValueSearch(text) : null;
+  if (words === null) return ['(no match)'];
+  const line = formatCommand(context, 'search', [words], {});
+  return ['(no match)', `A pattern matches only names. For values too: ${line}`];
+}
 
 function describeMatch({ key, value, modRevision }: KeyValue, why: KeyMatch): Found {
   if (why.value === null) return { key, modRevision, in: 'name', excerpt: null };

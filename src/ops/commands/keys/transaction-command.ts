@@ -12,6 +12,7 @@ import type {
 } from '../../../client/transaction.ts';
 import { type CommandResult, defineCommand } from '../command.ts';
 import { CALL_FLAGS, callOptions } from '../common-args.ts';
+import { buildForms } from '../result-forms.ts';
 import type { WrittenKeys } from './change/batch.ts';
 import { describeKeys, previewRangeDelete } from './key-preview.ts';
 import { formatRangeLines } from './range-commands.ts';
@@ -62,13 +63,18 @@ export const TRANSACTION_COMMAND = defineCommand({
 
     const steps = (succeeded ? request.success : request.failure) ?? [];
     const verdict = succeeded ? 'SUCCESS' : 'FAILURE';
-    return {
-      lines: [
+    const forms = await buildForms(context, {
+      lines: () => [
         verdict,
         ...numberResults(results.map((result, at) => formatStepResult(steps[at], result))),
       ],
-      raw: `${verdict}\n${results.map((result, at) => rawStepResult(steps[at], result)).join('')}`,
-      json: { succeeded, revision, results: results.map(stepResultToJson) },
+      raw: () =>
+        `${verdict}\n${results.map((result, at) => rawStepResult(steps[at], result)).join('')}`,
+      json: () => ({ succeeded, revision, results: results.map(stepResultToJson) }),
+    });
+
+    return {
+      ...forms,
       written: listWritten(steps, results, revision),
       exit: succeeded ? 0 : 3,
       isAnswer: true,

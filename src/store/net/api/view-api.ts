@@ -67,7 +67,7 @@ export function createViewHandlers(
     if (views.size >= LIMITS.views) {
       throw overloads.error(
         'views',
-        `${node} is already serving ${views.size} backups or exports.`,
+        `${node} is already serving ${views.size} backups, exports or listings.`,
       );
     }
 
