@@ -125,9 +125,16 @@ export interface ErrorData {
    * (store/raft/members/change.ts).
    */
   readonly reason?: string;
-  /** @internal Set if a connection could not be opened. */
+  /** @internal Set if a connection could not be opened, or a call to one node has timed out. */
   readonly failureCause?: ConnectFailureCause;
+  /** @internal Why the node of such a call or connection has not answered, as a clause. */
+  readonly silence?: string;
+  /** @internal Set if `detail` warns that the write may have been applied. */
+  readonly hasWarning?: true;
 }
+
+/** The data of an error for a node that has not answered in time. */
+export const NO_ANSWER = { failureCause: 'silent', silence: 'it does not answer' } as const;
 
 /**
  * A failure that a node reports to its client, with a code of the protocol. A bug throws another
@@ -186,13 +193,10 @@ export interface UnknownOutcome {
   readonly hasWarning: boolean;
 }
 
-/**
- * Null if the outcome is definite. No field of the protocol tells of the warning, so it is read
- * from the message here.
- */
-export function parseUnknownOutcome({ outcome, data, message }: RpcError): UnknownOutcome | null {
+/** Null if the outcome is definite. */
+export function unknownOutcomeOf({ outcome, data, kind }: RpcError): UnknownOutcome | null {
   if (outcome === 'definite') return null;
-  const hasWarning = message.includes('may have been applied');
+  const hasWarning = data.hasWarning ?? (kind === 'UNKNOWN_OUTCOME' && data.detail === undefined);
   if (data.reason === 'member-change') return { request: 'member-change', hasWarning };
   return {
     request: data.reason === 'no-session' ? 'write-without-session' : 'write-with-session',

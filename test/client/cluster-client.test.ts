@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { afterEach, describe, expect, it } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
-import { RPC_ERRORS, RpcError } from '../../src/base/errors.ts';
+import { NO_ANSWER, RPC_ERRORS, RpcError, unknownOutcomeOf } from '../../src/base/errors.ts';
 import { LIMITS } from '../../src/base/limits.ts';
 import { pause } from '../../src/base/wait.ts';
 import { ClusterClient } from '../../src/client/cluster-client.ts';
@@ -342,6 +342,33 @@ describe('when nodes are gone', () => {
   });
 });
 
+describe('a failed call to one node', () => {
+  const askStatus = (dial: NodeDialer): Promise<RpcError> => {
+    const client = clientOf(fakeCluster(1).nodes, dial);
+    client.replaceMembers([{ id: 'n1', url: 'ws://127.0.0.1:1/' }]);
+    return failure(client.status(asNodeId('n1'), { deadlineMs: 200, retry: false }));
+  };
+
+  it('has the cause of its failed connection', async () => {
+    const refused = new RpcError('NO_QUORUM', { detail: 'shut', failureCause: 'not-listening' });
+    const { data } = await askStatus(() => Promise.reject(refused));
+    expect(data).toMatchObject({ failureCause: 'not-listening', silence: 'shut' });
+  });
+
+  itInFakeTime('says so if no connection opens in time', async () => {
+    expect((await askStatus(() => new Promise(() => {}))).data).toMatchObject(NO_ANSWER);
+  });
+
+  itInFakeTime('says so if its request gets no answer', async () => {
+    const { nodes, dial } = fakeCluster(1);
+    const client = clientOf(nodes, dial);
+    await client.put('a', '1');
+    at(nodes, 0).silent = true;
+    const { data } = await failure(client.status(asNodeId('n1'), { deadlineMs: 200 }));
+    expect(data).toMatchObject(NO_ANSWER);
+  });
+});
+
 describe('the outcome of a write', () => {
   itInFakeTime(
     'is unknown when any attempt may have been applied, whatever the later ones said',
@@ -371,8 +398,9 @@ describe('the outcome of a write', () => {
     const client = clientOf(nodes, dial);
     await client.put('a', '1');
     for (const node of nodes) node.script = () => ({ type: 'error', kind: 'UNKNOWN_OUTCOME' });
-    const { message } = await failure(client.put('b', '2', { deadlineMs: 200 }));
-    expect(message.match(/may have been applied/g)).toHaveLength(1);
+    const error = await failure(client.put('b', '2', { deadlineMs: 200 }));
+    expect(error.message.match(/may have been applied/g)).toHaveLength(1);
+    expect(unknownOutcomeOf(error)?.hasWarning).toBe(true);
   });
 
   it('stays unknown when a later attempt meets what no retry can mend', async () => {

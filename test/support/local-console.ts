@@ -6,6 +6,7 @@
 
 import { vi } from 'vitest';
 import { asMillis, type NodeId } from '../../src/base/brand.ts';
+import { NO_ANSWER } from '../../src/base/errors.ts';
 import { QUESTION_DEAD_MS } from '../../src/console/input/key-input.ts';
 import { VirtualEnvironment } from '../../src/lab/scenario/virtual-environment.ts';
 import { VirtualFaultHost } from '../../src/lab/scenario/virtual-fault-host.ts';
@@ -19,7 +20,7 @@ import {
 import { FaultController } from '../../src/ops/cluster/faults/fault-controller.ts';
 import { dateHeal, describeRunChange } from '../../src/ops/cluster/watch/change-events.ts';
 import { EventFormatter } from '../../src/ops/cluster/watch/event-formatter.ts';
-import { judgeSilentNode, NO_ANSWER } from '../../src/ops/cluster/watch/silent-nodes.ts';
+import { judgeSilentNode } from '../../src/ops/cluster/watch/silent-nodes.ts';
 import { ClusterStatusStore } from '../../src/ops/cluster/watch/status-store.ts';
 import { isClientFaultAction } from '../../src/store/fault/client-faults.ts';
 import { ConsoleSession } from './console-session.ts';
@@ -276,7 +277,7 @@ export class LocalConsole {
     }
 
     if (startMs >= START.silentMs || this.late.has(id)) {
-      statuses.updateNode(id, { silence: NO_ANSWER });
+      statuses.updateNode(id, NO_ANSWER);
     }
 
     const status = driver.reportedStatus(id);

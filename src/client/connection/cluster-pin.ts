@@ -151,9 +151,11 @@ export function refuseIfGone(error: RpcError): RpcError {
   if (error.kind !== 'NO_QUORUM' || error.data.failureCause !== 'untrusted') {
     return error;
   }
-  return refuse(
-    `${error.message}. If the cluster was restored, open a new client with its ca.crt and token.`,
-  );
+  return new RpcError('FORBIDDEN', {
+    detail: `${error.message}. If the cluster was restored, open a new client with its ca.crt and token.`,
+    reason: 'other-cluster',
+    failureCause: 'untrusted',
+  });
 }
 
 export const isOtherCluster = (error: unknown): error is RpcError =>

@@ -3,7 +3,7 @@
  * the retry, or the error with which the call ends.
  */
 
-import { type ErrorKind, isClientLimit, RpcError } from '../../base/errors.ts';
+import { type ErrorKind, isClientLimit, NO_ANSWER, RpcError } from '../../base/errors.ts';
 import { estimateJsonUnits } from '../../base/json-size.ts';
 import { CLIENT_CLOSED, toAbortError, wrapRefusal } from '../call-errors.ts';
 import type { ConnectionPool, NodeEndpoint } from '../connection/connection-pool.ts';
@@ -252,6 +252,7 @@ export class Attempts {
       return new RpcError('UNKNOWN_OUTCOME', {
         ...reason,
         detail: `${end} without an answer; the write may have been applied.${detail}`,
+        hasWarning: true,
       });
     }
 
@@ -260,7 +261,9 @@ export class Attempts {
         ? this.#last.kind
         : 'NO_QUORUM';
 
+    const silence = last === undefined ? NO_ANSWER : { silence: last };
     return new RpcError(kind, {
+      ...(typeof this.#call.to === 'object' && silence),
       ...this.#last?.data,
       ...reason,
       detail: `${end}; nothing was changed.${detail}`,

@@ -1,7 +1,14 @@
 /** Sends one call of a client to the cluster: attempts, retries, and the final result or error. */
 
 import { errorMessageOf } from '../../base/cluster-error.ts';
-import { type ErrorKind, isClientLimit, RpcError } from '../../base/errors.ts';
+import { defined } from '../../base/defined.ts';
+import {
+  type ErrorData,
+  type ErrorKind,
+  isClientLimit,
+  NO_ANSWER,
+  RpcError,
+} from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { isOtherCluster } from '../connection/cluster-pin.ts';
 import type { NodeConnection } from '../connection/connection.ts';
@@ -114,10 +121,11 @@ export class Caller {
       const connection = await call.deadline.within(this.#pool.connect(endpoint), FIRST_SURVEY_MS);
       if (connection !== TIMED_OUT) return this.#send(endpoint, connection, call, silenceMs);
       this.#silences.noteUnanswered(endpoint, begunAt);
-      return unreachable(endpoint, 'no connection in time');
+      return unreachable(endpoint, call, 'no connection in time', NO_ANSWER);
     } catch (error) {
       if (isOtherCluster(error) || isClientLimit(error)) return { type: 'unreachable', error };
-      return unreachable(endpoint, errorMessageOf(error), authErrorKindOf(error));
+      const data = error instanceof RpcError ? error.data : {};
+      return unreachable(endpoint, call, errorMessageOf(error), data, authErrorKindOf(error));
     }
   }
 
@@ -222,9 +230,13 @@ export class Caller {
 
 function unreachable(
   endpoint: NodeEndpoint,
+  { to }: ClientCall,
   why: string,
+  { failureCause, silence = why }: ErrorData,
   refusal: ErrorKind | null = null,
 ): AttemptOutcome {
   const detail = `${endpoint.id ?? endpoint.url}: ${why}`;
-  return { type: 'unreachable', error: new RpcError(refusal ?? 'NO_QUORUM', { detail }) };
+  // The failure of one node does not explain a call that others could have answered.
+  const data = { detail, ...(typeof to === 'object' && defined({ failureCause, silence })) };
+  return { type: 'unreachable', error: new RpcError(refusal ?? 'NO_QUORUM', data) };
 }

@@ -2,6 +2,7 @@
 
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { type ErrorKind, isClientLimit, RpcError } from '../../base/errors.ts';
+import { hasReason } from '../call-errors.ts';
 import { isOtherCluster } from '../connection/cluster-pin.ts';
 import type { ConnectionPool, NodeEndpoint } from '../connection/connection-pool.ts';
 import type { RoleAnswer, RoleProbes } from './role-probes.ts';
@@ -162,8 +163,8 @@ function refusalOf(error: unknown): RpcError | null {
   return kind === null ? null : new RpcError(kind);
 }
 
-/** The error text of a dialer which knows that the node has no process. */
-export const describeStoppedNode = (id: NodeEndpoint['id']): string => `${id} is not running`;
+/** The `reason` of a dialer which knows that the node has no process. */
+export const NOT_RUNNING = 'not-running';
 
 /** Groups the nodes that failed by reason, for error messages: `n1, n4: no answer in time`. */
 export function summarizeNodeFailures(
@@ -178,7 +179,7 @@ export function summarizeNodeFailures(
     const text = isSilent
       ? NO_ANSWER
       : (typeof problem === 'string' ? problem : errorMessageOf(problem)).replace(/[.]$/, '');
-    const what = text === describeStoppedNode(endpoint.id) ? 'not running' : text;
+    const what = hasReason(problem, NOT_RUNNING) ? 'not running' : text;
     nodes.set(what, [...(nodes.get(what) ?? []), endpoint.id ?? endpoint.url]);
   }
 

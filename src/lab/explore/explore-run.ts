@@ -17,6 +17,7 @@ import type { Journal, Row } from './journal.ts';
 import { MIRROR_ADVICE } from './mirror-errors.ts';
 import { isolateProcessState } from './process-state.ts';
 import { type CreateClient, Program, type ProgramHost } from './program.ts';
+import type { RealIo } from './real-io.ts';
 import { watchRealIo } from './real-io.ts';
 import { RejectionCatcher } from './rejection-catcher.ts';
 import { RunLeases } from './run-leases.ts';
@@ -72,6 +73,7 @@ export type RunFailure =
       readonly type: 'stuck' | 'real-io' | 'not-awaited';
       readonly reason: string;
       readonly waits: readonly string[];
+      readonly realIo?: readonly RealIo[];
     };
 
 export interface RunResult extends Journal {
@@ -95,8 +97,8 @@ export interface RunResult extends Journal {
   readonly sharedExitCode: number;
   /** The programs that have caught the exception of `process.exit`. */
   readonly caughtExits: readonly string[];
-  /** A sentence for each program that has started real I/O, in a run that looks for it. */
-  readonly realIo: readonly string[];
+  /** The real I/O that programs have started, in a run that looks for it. */
+  readonly realIo: readonly RealIo[];
   /** A virtual timer or clock that the test has replaced. */
   readonly overriddenGlobal: string | null;
 }
@@ -219,7 +221,7 @@ export class ExploreRun {
         caughtExits: [
           ...new Set(processes.flatMap(({ name, hasCaughtExit }) => (hasCaughtExit ? name : []))),
         ],
-        realIo: [...new Set(processes.flatMap(describeRealIo))],
+        realIo: processes.flatMap(describeRealIo),
         overriddenGlobal: globals.findOverridden(),
       };
       if (!checksTest || result.failure !== null || this.#hasMetFault()) return result;
@@ -478,7 +480,7 @@ export class ExploreRun {
     const mayAwaitLease =
       hasLease && this.#quietMs > this.#setting.timeoutMs && this.#quietMs < this.#leaseWaitMs;
     const isExcused = this.#resizedMs > 0 || mayAwaitLease;
-    if (isExcused) this.#schedule.shortfalls.push({ reason: TOO_MANY_CALLS });
+    if (isExcused) this.#schedule.shortfalls.push({ reason: TOO_MANY_CALLS, endsRun: true });
     this.#end(isExcused ? null : { type: 'stuck', reason: TOO_MANY_CALLS, waits: [] });
   }
 
@@ -515,23 +517,25 @@ export class ExploreRun {
   #findRealIo(isStuck = false): RunFailure | null {
     const isIdle = ({ name, waits: calls, timers }: Program): boolean =>
       calls.size === 0 && (isStuck || (name !== TEST && !timers.hasPending));
-    const waits = this.#running().filter(isIdle).flatMap(describeRealIo);
-    return waits.length === 0
+    const realIo = this.#running().filter(isIdle).flatMap(describeRealIo);
+    return realIo.length === 0
       ? null
       : {
           type: 'real-io',
           reason: 'The test waits for real I/O, which cannot finish in virtual time.',
-          waits,
+          waits: realIo.map(({ sentence }) => sentence),
+          realIo,
         };
   }
 }
 
 const isRunning = ({ isAlive, isMainRunning }: Program): boolean => isAlive && isMainRunning;
 
-function describeRealIo({ name, realIo }: Program): readonly string[] {
-  return realIo === null
-    ? []
-    : [`${name} has started ${realIo.what} at ${sourceLineOf(realIo.site) || 'an unknown line'}.`];
+function describeRealIo({ name, realIo }: Program): readonly RealIo[] {
+  if (realIo === null) return [];
+  const { isTimer, site, what } = realIo;
+  const line = sourceLineOf(site) || 'an unknown line';
+  return [{ sentence: `${name} has started ${what} at ${line}.`, isTimer }];
 }
 
 function describeWait({ name, waits, timers }: Program): readonly string[] {

@@ -17,6 +17,8 @@ export interface Shortfall {
   readonly reason?: string;
   /** The same fault with a length that would do. */
   readonly resized?: Fault;
+  /** Set if the run itself was cut short. */
+  readonly endsRun?: true;
 }
 
 /** `ms` is the length that a replay line has to state. */

@@ -19,7 +19,7 @@ export interface ProgramContext {
   /** For node:crypto, so that an id does not shift the values of `Math.random`. */
   readonly idRandom: RandomSource;
   /** The real I/O that the program has started last, in a run that looks for it. */
-  realIo: { readonly what: string; readonly site: Site } | null;
+  realIo: { readonly what: string; readonly isTimer: boolean; readonly site: Site } | null;
   /** Handles an error that the program has not caught. */
   fail(error: unknown): void;
   /** Ends the program for its call of `process.exit`, which throws `exception`. */

@@ -3,9 +3,8 @@ import { createHook } from 'node:async_hooks';
 import { currentProgram } from './globals.ts';
 import { captureSite } from './source-line.ts';
 
-const REAL_TIMER = 'a real timer';
 /** By the types of Node's asynchronous resources. */
-const REAL_IO: readonly (readonly [type: RegExp, what: string])[] = [
+const REAL_IO: readonly (readonly [type: RegExp, what: string, isTimer?: true])[] = [
   [/^(?:FSREQ|FILEHANDLE)/, 'a file operation'],
   [
     /^(?:TCP|UDP|TLS|HTTP|GETADDRINFO|GETNAMEINFO|QUERYWRAP|PIPECONNECT|UNDICI)/,
@@ -14,7 +13,7 @@ const REAL_IO: readonly (readonly [type: RegExp, what: string])[] = [
   [/^(?:PROCESSWRAP|WORKER)/, 'another process or thread'],
   // The synchronous functions for random bytes create a resource too.
   [/^(?:ZLIB|(?!RANDOMBYTES)[A-Z0-9]+REQUEST)$/, "a job in Node's thread pool"],
-  [/^(?:Timeout|Immediate)$/, REAL_TIMER],
+  [/^(?:Timeout|Immediate)$/, 'a real timer', true],
 ];
 
 const TIMER_ADVICE = [
@@ -22,14 +21,18 @@ const TIMER_ADVICE = [
   'For bluebird, first call Bluebird.config({ asyncHooks: true }) and Bluebird.setScheduler((run) => Promise.resolve().then(run)).',
 ];
 
-/** Returns the remedies for the real I/O that `sentences` describe. */
-export function adviseOnRealIo(sentences: readonly string[]): readonly string[] {
-  const isTimer = (sentence: string): boolean => sentence.includes(REAL_TIMER);
+/** Real I/O that a program has started. */
+export interface RealIo {
+  readonly sentence: string;
+  readonly isTimer: boolean;
+}
+
+export function adviseOnRealIo(started: readonly RealIo[]): readonly string[] {
   return [
-    ...(sentences.every(isTimer)
+    ...(started.every(({ isTimer }) => isTimer)
       ? []
       : ['Replace it with a fake in memory, or do it before explore().']),
-    ...(sentences.some(isTimer) ? TIMER_ADVICE : []),
+    ...(started.some(({ isTimer }) => isTimer) ? TIMER_ADVICE : []),
   ];
 }
 
@@ -40,11 +43,13 @@ export function adviseOnRealIo(sentences: readonly string[]): readonly string[] 
 export function watchRealIo(): () => void {
   const init = (_id: number, type: string): void => {
     const program = type === 'PROMISE' ? undefined : currentProgram.getStore();
-    const what = program && REAL_IO.find(([pattern]) => pattern.test(type))?.[1];
-    if (program === undefined || what === undefined) return;
+    const found = program && REAL_IO.find(([pattern]) => pattern.test(type));
+    if (program === undefined || found === undefined) return;
+
+    const [, what, isTimer = false] = found;
     const site = captureSite(init);
     // Test runners collect the output of `console` with timers, for which no program waits.
-    if (!/\bat \w*console\./i.test(site.stack ?? '')) program.realIo = { what, site };
+    if (!/\bat \w*console\./i.test(site.stack ?? '')) program.realIo = { what, isTimer, site };
   };
   const hook = createHook({ init, trackPromises: false }).enable();
   return () => hook.disable();

@@ -93,7 +93,7 @@ export function describeCaughtExits({ caughtExits }: RunResult): readonly string
  * What the test has done that virtual time does not cover, and that may have decided the outcome.
  */
 export function describeCaveats({ overriddenGlobal, realIo }: RunResult): readonly string[] {
-  const lines = realIo.map((sentence) => `  ${sentence}`);
+  const lines = [...new Set(realIo.map(({ sentence }) => `  ${sentence}`))];
   if (lines.length > 0) {
     lines.unshift('Real I/O never finishes in virtual time, which may have decided this result.');
   }

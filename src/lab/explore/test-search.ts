@@ -192,7 +192,7 @@ export class TestSearch {
       );
     }
 
-    const isCut = shortfalls.some(({ reason }) => reason === TOO_MANY_CALLS);
+    const isCut = shortfalls.some(({ endsRun }) => endsRun);
     const outcome = isCut ? `was CUT SHORT. ${TOO_MANY_CALLS}` : 'passed.';
     const summary = `explore replayed one run with ${formatFaults(faults)}, and it ${outcome} Remove the option replay to search again.`;
     return this.#pass({
@@ -246,7 +246,7 @@ export class TestSearch {
     const failure = result.failure as RunFailure;
     const verdict = describeFailure(failure);
     if (failure.type === 'real-io') {
-      return new ExploreError([...verdict, ...adviseOnRealIo(failure.waits)].join('\n'));
+      return new ExploreError([...verdict, ...adviseOnRealIo(failure.realIo ?? [])].join('\n'));
     }
     if (failure.type === 'not-awaited') return new ExploreError(failure.reason);
 

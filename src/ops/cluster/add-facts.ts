@@ -7,7 +7,7 @@
 
 import { asNodeId } from '../../base/brand.ts';
 import { defined } from '../../base/defined.ts';
-import type { ConnectFailureCause } from '../../base/errors.ts';
+import { type ConnectFailureCause, NO_ANSWER } from '../../base/errors.ts';
 import { nodeIdSchema } from '../../base/field-schemas.ts';
 import { parseDuration } from '../../base/text/duration.ts';
 import { causeOfCode, chooseMainCause } from '../../store/net/connect-problem.ts';
@@ -18,7 +18,7 @@ import type {
   MemberStatus,
   PeerConnectionStatus,
 } from '../../store/replica/status.ts';
-import { withoutLossAdvice } from '../../store/storage/storage-error.ts';
+import { type ExitCause, withoutLossAdvice } from '../../store/storage/storage-error.ts';
 import { addRaftEventFacts } from './add-reason-facts.ts';
 import type { ClusterEvent, NodeRoute, ObservedNode } from './driver.ts';
 
@@ -79,16 +79,20 @@ function addLinkFacts(link: PeerConnectionStatus): PeerConnectionStatus {
   };
 }
 
+const RELAY_TIMEOUT = /^no answer within \d+ ms$/;
+
 export function addNodeFacts(node: ObservedNode): ObservedNode {
-  const { failureCause, ...others } = node;
-  const { route, silence, unknown } = node;
+  const { exitCause, failureCause, ...others } = node;
+  const { exitReason, route, silence, unknown } = node;
   const failure = silence ?? unknown;
   return {
     ...others,
     ...defined({
-      silence: silence && withoutTlsHint(silence),
+      silence:
+        silence && (RELAY_TIMEOUT.test(silence) ? NO_ANSWER.silence : withoutTlsHint(silence)),
       unknown: unknown && withoutTlsHint(unknown),
       failureCause: failure === undefined ? undefined : (failureCause ?? causeOfFailure(failure)),
+      exitCause: exitReason === undefined ? undefined : (exitCause ?? causeOfExit(exitReason)),
       route: route && addRouteFacts(route),
     }),
   };
@@ -114,8 +118,7 @@ const FAILURES: readonly (readonly [RegExp, ConnectFailureCause])[] = [
   [/does not answer|no answer|in time|no sign of life|timed? ?out/i, 'silent'],
 ];
 
-/** Also for the failures of etcd's connections, which quote the error code of the system. */
-export function causeOfFailure(text: string): ConnectFailureCause {
+function causeOfFailure(text: string): ConnectFailureCause {
   const codes = text.match(/\b[A-Z][A-Z_]{4,}\b/g) ?? [];
   const stated = FAILURES.filter(([pattern]) => pattern.test(text)).map(([, cause]) => cause);
   return chooseMainCause([...codes.map(causeOfCode), ...stated]);
@@ -124,6 +127,20 @@ export function causeOfFailure(text: string): ConnectFailureCause {
 function kindOfFailure(peer: string, failure: string): PeerConnectionStatus['failureKind'] {
   if (failure.startsWith(`${peer} does not serve`)) return 'halted';
   return failure.includes('HTTP 403') ? 'refused' : 'other';
+}
+
+function causeOfExit(reason: string): ExitCause | undefined {
+  if (reason.includes('--accept-data-loss')) return 'refused-data';
+  if (reason.startsWith('its data is missing, and a member of etcd')) return 'etcd-data-lost';
+  return reason.includes('EIO') ? 'disk-error' : undefined;
+}
+
+/** For a line of `node.log`. */
+export function addLogFileFacts<Line extends { message: string; error?: string | undefined }>(
+  line: Line,
+): Line {
+  const progress = /^starting: (.+)/.exec(line.message)?.[1];
+  return { ...defined({ progress, cause: causeOfExit(line.error ?? '') }), ...line };
 }
 
 export const addLogLineFacts = (line: LoggedError): LoggedError => ({

@@ -13,6 +13,7 @@ import type { NamedRules } from '../../store/net/access/key-rights.ts';
 import type { ClientSummary } from '../../store/net/api/service.ts';
 import type { RaftEvent } from '../../store/raft/messages.ts';
 import type { AddressAnswer, LogRow, MemberStatus } from '../../store/replica/status.ts';
+import type { ExitCause } from '../../store/storage/storage-error.ts';
 import type { ActionGroup, ActionOptions, ClusterAction, ClusterActionResult } from './actions.ts';
 import type { ClusterAudit, LogReadOptions } from './audit-report.ts';
 import type { Deployment } from './deployment/platform.ts';
@@ -139,6 +140,7 @@ export interface ObservedNode {
   readonly failureCause?: ConnectFailureCause | undefined;
   /** The error with which the process of a node on this machine ended, from its log. */
   readonly exitReason?: string | undefined;
+  readonly exitCause?: ExitCause | undefined;
   /** How this program reaches the node; absent if it asks the node directly. */
   readonly route?: NodeRoute | undefined;
   /** What this program has found at the node's address, while its connections fail. */

@@ -5,7 +5,7 @@ import { type ClientOptions, ClusterClient } from '../../client/cluster-client.t
 import { CLUSTER_GONE } from '../../client/connection/cluster-pin.ts';
 import type { NodeDialer } from '../../client/connection/connection.ts';
 import { asOperator, dialNode } from '../../client/connection/dial.ts';
-import { describeStoppedNode } from '../../client/routing/survey.ts';
+import { NOT_RUNNING } from '../../client/routing/survey.ts';
 import { readAccessToken, readUncheckedClusterConfig } from './files/directory.ts';
 import type { ClusterConfig } from './files/file-schemas.ts';
 import { findNodeProcess } from './processes/processes.ts';
@@ -48,7 +48,7 @@ function dialOwn(dir: string, config: ClusterConfig): NodeDialer {
     const id = ids.get(new URL(request.url).host);
     try {
       if (id !== undefined && (await findNodeProcess(dir, id)).state === 'down') {
-        throw new RpcError('NO_QUORUM', { detail: describeStoppedNode(id) });
+        throw new RpcError('NO_QUORUM', { detail: `${id} is not running`, reason: NOT_RUNNING });
       }
       return await dialNode(request);
     } catch (error) {

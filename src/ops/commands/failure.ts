@@ -6,10 +6,10 @@
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import {
   type ErrorKind,
-  parseUnknownOutcome,
   RPC_ERRORS,
   RpcError,
   type UnknownOutcome,
+  unknownOutcomeOf,
 } from '../../base/errors.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { LastFailure } from '../explain/explanation-context.ts';
@@ -103,7 +103,7 @@ export function commandResultFromError(
     return failedResult('FAILED', 'definite', errorMessageOf(error), null, 1);
   }
 
-  const unknown = parseUnknownOutcome(error);
+  const unknown = unknownOutcomeOf(error);
   if (unknown !== null && changes) return describeUnknownOutcome(error, unknown, diagnosis);
 
   const outcome = changes ? error.outcome : 'definite';

@@ -5,6 +5,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { NodeId } from '../../base/brand.ts';
+import type { ConnectFailureCause } from '../../base/errors.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';
 import type { Member, StatusResponse } from '../../store/etcd-proto/generated/messages.ts';
 import { describeTcpReachability, parseUrlHostAndPort } from '../cluster/connection-steps.ts';
@@ -34,7 +35,12 @@ import {
 import { describeMembers, type EtcdMember, namesOf } from './members.ts';
 import { parseEtcdMetrics } from './metrics-page.ts';
 import { parseRaftPage } from './raft-page.ts';
-import { EtcdCallError, nullIfRefused, reasonOf } from './transport/call-error.ts';
+import {
+  causeOfEtcdFailure,
+  EtcdCallError,
+  nullIfRefused,
+  reasonOf,
+} from './transport/call-error.ts';
 import { type EtcdTransport, toHex } from './transport/transport.ts';
 
 const REMEMBERED_EVENTS = 512;
@@ -55,7 +61,7 @@ const NOT_POLLED = 'it has not been asked yet';
  */
 export type EtcdMemberProcessFinder = (
   node: NodeId,
-) => Promise<Pick<ObservedNode, 'state' | 'pid' | 'exitReason'> | null>;
+) => Promise<Pick<ObservedNode, 'state' | 'pid' | 'exitReason' | 'exitCause'> | null>;
 
 export interface EtcdClusterObserverOptions {
   readonly name: string;
@@ -69,6 +75,7 @@ export interface EtcdClusterObserverOptions {
 interface Silence {
   readonly state: NodeProcessState;
   readonly reason: string;
+  readonly failureCause?: ConnectFailureCause;
 }
 
 export function describeListedMembers(
@@ -108,7 +115,9 @@ export class EtcdClusterObserver {
     this.store.updatePolling({ requestsPerSecond: 0, isSlowedDown: false });
     if (!caller.transport.tls.rejectUnauthorized) this.store.markUnverified();
     if (options.findProcess === null) {
-      for (const { id } of caller.members) this.store.updateNode(id, { unknown: NOT_POLLED });
+      for (const { id } of caller.members) {
+        this.store.updateNode(id, { unknown: NOT_POLLED, failureCause: 'other' });
+      }
     }
 
     this.#showMembers();
@@ -347,11 +356,12 @@ export class EtcdClusterObserver {
    */
   #silentState(
     { id, memberId, name, url }: EtcdMember,
-    { state, reason }: Silence,
+    { state, reason, failureCause = 'other' }: Silence,
   ): Partial<ObservedNode> {
     const wasReached =
       this.#options.caller.transport.endpoints.includes(url) || this.store.node(id)?.seenAt != null;
-    if (wasReached || name === '') return { state, silence: reason, unknown: undefined };
+    const silent = { state, silence: reason, unknown: undefined, failureCause };
+    if (wasReached || name === '') return silent;
 
     const links = [...this.#reports].flatMap(([other, { metrics }]) =>
       metrics?.activePeers == null || this.#silences.has(other)
@@ -364,12 +374,14 @@ export class EtcdClusterObserver {
         state: 'down',
         silence: undefined,
         unknown: url === '' ? what : `at ${url}, ${what}`,
+        failureCause,
       };
     }
-    if (state === 'paused') return { state, silence: reason, unknown: undefined };
+    if (state === 'paused') return silent;
 
     const witnesses = joinWithConjunction(links.map(({ other }) => other));
-    return { state: 'down', silence: `it is not connected to ${witnesses}`, unknown: undefined };
+    const silence = `it is not connected to ${witnesses}`;
+    return { state: 'down', silence, unknown: undefined, failureCause: 'other' };
   }
 
   /** Shows what is known of members without their own answer. */
@@ -424,13 +436,13 @@ export class EtcdClusterObserver {
 async function explainSilence(url: string, error: unknown): Promise<Silence> {
   const reason = reasonOf(error, url);
   if (!(error instanceof EtcdCallError) || error.problem !== 'timeout') {
-    return { state: 'down', reason };
+    return { state: 'down', reason, failureCause: causeOfEtcdFailure(error) };
   }
   return describeTcpReachability(parseUrlHostAndPort(url, TCP_CHECK_MS)).then(
     () => ({
       state: 'paused',
       reason: 'it accepts connections, so its process is paused, or its disk hangs',
     }),
-    () => ({ state: 'down', reason: 'connections time out' }),
+    () => ({ state: 'down', reason: 'connections time out', failureCause: 'silent' }),
   );
 }

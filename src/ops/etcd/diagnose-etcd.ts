@@ -49,7 +49,7 @@ export async function diagnoseEtcdConnection(
     return await runConnectionChecks(checks, (error) => {
       if (error instanceof Error && 'code' in error) return describeConnectionFailure(url, error);
       const text = reasonOf(classifyEtcdFailure(error, false).error, url);
-      return needsLogin(text)
+      return needsLogin(error)
         ? `${text}: this cluster requires a login; add --user NAME --password-file FILE`
         : text;
     });

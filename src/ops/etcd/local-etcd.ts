@@ -26,7 +26,7 @@ import type { ClusterConfig } from '../cluster/files/file-schemas.ts';
 import { cliCommandForCluster } from '../cluster/files/home.ts';
 import type { LocalClusterEngine } from '../cluster/launch/engine.ts';
 import { stopAllNodes } from '../cluster/launch/lifecycle.ts';
-import { findEtcdExitReason, findFailedEtcdStarts } from '../cluster/launch/lost-files.ts';
+import { findEtcdExit, findFailedEtcdStarts } from '../cluster/launch/lost-files.ts';
 import { assertMajorityAvailable, findEndedNodes } from '../cluster/launch/unavailable-nodes.ts';
 import { choosePorts } from '../cluster/launch/usable-ports.ts';
 import { findNodeProcess } from '../cluster/processes/processes.ts';
@@ -153,10 +153,8 @@ export async function openLocalEtcdCluster(
   const findProcess: EtcdMemberProcessFinder = async (id) => {
     if (!own.has(id)) return null;
     const found = await findNodeProcess(dir, id);
-    return {
-      ...found,
-      exitReason: found.state === 'down' ? await findEtcdExitReason(dir, id) : undefined,
-    };
+    const exit = found.state === 'down' ? await findEtcdExit(dir, id) : undefined;
+    return { ...found, exitReason: exit?.reason, exitCause: exit?.cause };
   };
 
   const driver = new EtcdDriver({

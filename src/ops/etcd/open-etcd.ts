@@ -4,11 +4,12 @@ import { ClusterError, NoAnswerError } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { ClientDeadline } from '../../client/waiting/deadline.ts';
 import type { Int64, MemberListResponse } from '../../store/etcd-proto/generated/messages.ts';
-import { causeOfFailure } from '../cluster/add-facts.ts';
+import { chooseMainCause } from '../../store/net/connect-problem.ts';
 import { EtcdCaller } from './caller.ts';
 import { describeListedMembers } from './cluster-observer.ts';
 import { EtcdDriver } from './etcd-driver.ts';
 import {
+  causeOfEtcdFailure,
   classifyEtcdFailure,
   EtcdCallError,
   isRefusal,
@@ -88,7 +89,7 @@ async function listMembers(transport: EtcdTransport): Promise<MemberListResponse
 
   throw new NoAnswerError(
     `No etcd member answers: ${reasons.join('; ')}. ${ADVICE}`,
-    causeOfFailure(reasons.join('; ')),
+    chooseMainCause([...failures.values()].map(causeOfEtcdFailure)),
   );
 }
 

@@ -214,9 +214,9 @@ function awaitsStart(
 /** The operation that a fault has made fail, if the node has stopped because of that. */
 export function findFailedOperation(
   { faults }: ClusterStatus,
-  { exitReason, id }: ObservedNode,
+  { exitCause, id }: ObservedNode,
 ): string | null {
-  if (!exitReason?.includes('EIO')) return null;
+  if (exitCause !== 'disk-error') return null;
   return (
     faults.flatMap(({ action, nodes }) =>
       action.type === 'disk' && nodes.includes(id) ? (action.effect.fail ?? []) : [],

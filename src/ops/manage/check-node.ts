@@ -1,7 +1,6 @@
 /** `node --check`: prints what stands in the way of a node's next start. */
 import { resolveNames } from '../../store/node/check/address.ts';
-import { checkNextStart, isUnfinished } from '../../store/node/check/start-check.ts';
-import { describeTimeout } from '../../store/node/check/timeout.ts';
+import { checkNextStart } from '../../store/node/check/start-check.ts';
 import type { StartProblem } from '../../store/replica/status.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
@@ -29,7 +28,7 @@ export async function runNodeCheck(
 ): Promise<number> {
   const { loaded, problems: found } = await checkNextStart(file, undefined, TIMEOUT_MS);
   const isDataUsable = !found.some(
-    (problem) => problem.topic === 'data' && (isFailure(problem) || isUnfinished(problem)),
+    (problem) => problem.topic === 'data' && (isFailure(problem) || problem.isUnfinished),
   );
 
   const stored = loaded !== null && isDataUsable ? await checkStoredData(loaded) : [];
@@ -45,8 +44,7 @@ export async function runNodeCheck(
     );
 
   const problems = [...found, ...stored, ...unresolved];
-  const isComplete =
-    !found.some(isUnfinished) && names.every(({ error }) => error !== describeTimeout(TIMEOUT_MS));
+  const isComplete = ![...found, ...names].some(({ isUnfinished }) => isUnfinished);
   const verdict =
     VERDICTS.find(({ level }) => problems.some((problem) => problem.level === level)) ??
     (isComplete ? PASSED : UNFINISHED);

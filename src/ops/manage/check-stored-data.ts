@@ -12,7 +12,6 @@ import { readRecoveryRecord } from '../../store/node/recovery/record.ts';
 import type { StartProblem } from '../../store/replica/status.ts';
 import { HARD_STATE_FILE_BYTES, HARD_STATE_FILE_NAMES } from '../../store/storage/hard-state.ts';
 import type { DataDirectoryInspection, StorageDamage } from '../../store/storage/inspection.ts';
-import { ENDS_WITHIN_SNAPSHOT } from '../../store/storage/snapshots/snapshot-format.ts';
 import {
   LOG_RECORD_HEADER_BYTES,
   logRecordEnd,
@@ -88,11 +87,12 @@ function describeDamage(damage: StorageDamage, dataDir: string): string {
   return `${file}: ${detail}`;
 }
 
-function isCutShort({ detail, file, offset }: StorageDamage, size: number): boolean {
+function isCutShort(damage: StorageDamage, size: number): boolean {
+  const { file, offset } = damage;
   if (HARD_STATE_FILE_NAMES.some((name) => file.endsWith(name))) {
     return size < HARD_STATE_FILE_BYTES;
   }
-  if (!isSegment(file)) return detail === ENDS_WITHIN_SNAPSHOT;
+  if (!isSegment(file)) return damage.isCutShort === true;
   return (
     size < LOG_SEGMENT_HEADER_BYTES ||
     (offset !== null && endsWithinRecord(readFileSync(file), offset))

@@ -98,9 +98,12 @@ export const describeReplacedNode = (clusterId: string | undefined): string =>
 
 /** Describes why a call to the node at `url` failed, as a clause without the URL. */
 export function describeDialFailure(url: string, error: unknown): string {
-  const detail =
-    (error instanceof RpcError ? error.data.detail : undefined) ?? errorMessageOf(error);
-  return detail
+  return withoutUrl(url, errorMessageOf(error));
+}
+
+/** For a place that names the node already. */
+export function withoutUrl(url: string, failure: string): string {
+  return failure
     .replace(`cannot reach ${url}: `, '')
     .replace(`${url} `, '')
     .replace(/\.$/, '')

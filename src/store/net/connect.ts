@@ -5,7 +5,12 @@ import { WebSocket } from 'ws';
 import type { NodeId } from '../../base/brand.ts';
 import { type Clock, realClock } from '../../base/clock.ts';
 import { defined } from '../../base/defined.ts';
-import { type ConnectFailureCause, type ErrorKind, RpcError } from '../../base/errors.ts';
+import {
+  type ConnectFailureCause,
+  type ErrorKind,
+  NO_ANSWER,
+  RpcError,
+} from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import {
@@ -21,6 +26,7 @@ import {
   RELAY_CAUSE_HEADER,
   RELAY_FAILED,
   RELAY_FAILURE_HEADER,
+  RELAY_TIMEOUT_HEADER,
 } from './relay-protocol.ts';
 import {
   CLIENT_FEATURE_HEADERS,
@@ -118,7 +124,7 @@ export function dialWebSocket<Taken>(
     // One timeout covers the DNS lookup, the connection, TLS and the WebSocket upgrade.
     const limit = setTimeout(() => {
       settled();
-      reject(unreachableNode(url, `no answer within ${timeoutMs} ms`, 'silent'));
+      reject(dialTimeoutError(url, timeoutMs));
       socket.terminate();
     }, timeoutMs);
 
@@ -202,6 +208,11 @@ export function unreachableNode(
   return new RpcError('NO_QUORUM', { detail: `cannot reach ${url}: ${problem}`, failureCause });
 }
 
+export function dialTimeoutError(url: string, timeoutMs: number): RpcError {
+  const detail = `cannot reach ${url}: no answer within ${timeoutMs} ms`;
+  return new RpcError('NO_QUORUM', { detail, ...NO_ANSWER });
+}
+
 /** `error` is from the system, from TLS or from the HTTP parser. */
 export const connectError = (url: string, error: unknown): RpcError =>
   unreachableNode(url, describeConnectError(url, error), causeOfConnectError(error));
@@ -218,6 +229,7 @@ export function relayError(url: string, headers: IncomingHttpHeaders): RpcError 
     detail: `cannot reach ${url}: ${failure}`,
     reason: RELAY_FAILED,
     ...defined({ failureCause: toKnownCause(headers[RELAY_CAUSE_HEADER]) }),
+    ...(headers[RELAY_TIMEOUT_HEADER] !== undefined && NO_ANSWER),
   });
 }
 

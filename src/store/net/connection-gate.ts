@@ -226,6 +226,11 @@ export class ConnectionGate {
 
     this.#refusals.add(key);
     const name = typeof node === 'string' ? { peer: node.slice(0, 64) } : {};
-    this.#options.log('info', 'handshake refused', { status, hint, address, ...name });
+    this.#options.log(
+      'info',
+      'handshake refused',
+      { status, hint, address, ...name },
+      'handshake-refused',
+    );
   }
 }

@@ -10,7 +10,12 @@ import {
 import type { ConnectionTable } from './connection-table.ts';
 import type { ClientIdentity } from './handshake-authenticator.ts';
 import { lookup } from './real-lookup.ts';
-import { RELAY_CAUSE_HEADER, RELAY_FAILURE_HEADER, RELAY_HEADER } from './relay-protocol.ts';
+import {
+  RELAY_CAUSE_HEADER,
+  RELAY_FAILURE_HEADER,
+  RELAY_HEADER,
+  RELAY_TIMEOUT_HEADER,
+} from './relay-protocol.ts';
 import { LIMIT_HEADER } from './rpc/connection-features.ts';
 
 /**
@@ -91,7 +96,7 @@ export class MemberRelay {
     });
 
     const timer = setTimeout(
-      () => fail(`no answer within ${UPSTREAM_TIMEOUT_MS} ms`, 'silent'),
+      () => fail(`no answer within ${UPSTREAM_TIMEOUT_MS} ms`, 'silent', true),
       UPSTREAM_TIMEOUT_MS,
     );
 
@@ -103,10 +108,11 @@ export class MemberRelay {
       upstream.destroy();
     };
 
-    const fail = (problem: string, cause: ConnectFailureCause = 'other'): void =>
+    const fail = (problem: string, cause: ConnectFailureCause = 'other', isTimeout = false): void =>
       refuseOnce(502, problem, {
         [RELAY_FAILURE_HEADER]: problem.replace(/[^ -~]/g, ' '),
         [RELAY_CAUSE_HEADER]: cause,
+        ...(isTimeout && { [RELAY_TIMEOUT_HEADER]: '1' }),
       });
     this.#open.set(socket, [headers.authorization, role]);
     socket.once('close', () => {

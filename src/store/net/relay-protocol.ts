@@ -9,6 +9,8 @@ export const RELAY_HEADER = 'x-raftkv-relay';
 export const RELAY_FAILURE_HEADER = 'x-raftkv-relay-failure';
 /** Beside it: the `ConnectFailureCause`, if a connection was tried. */
 export const RELAY_CAUSE_HEADER = 'x-raftkv-relay-cause';
+/** Present if the member has not answered the relay in time. */
+export const RELAY_TIMEOUT_HEADER = 'x-raftkv-relay-timeout';
 
 /** The `reason` of the error if the node could not connect to the member. */
 export const RELAY_FAILED = 'relay-failed';

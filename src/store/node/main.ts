@@ -4,6 +4,7 @@ import { realClock } from '../../base/clock.ts';
 import { toError } from '../../base/cluster-error.ts';
 import { HAS_SIGNALS } from '../../base/platform.ts';
 import type { NodeCheck, StartProblem } from '../replica/status.ts';
+import { exitCauseOf } from '../storage/storage-error.ts';
 import { listPorts, resolveNames } from './check/address.ts';
 import { reportFailedStart } from './check/failed-start.ts';
 import { checkLoaded, checkNextStart } from './check/start-check.ts';
@@ -39,7 +40,7 @@ export async function runNodeUntilSignal(
   let log = createNodeLogger(configFile);
   const fatal = (error: Error): void => {
     const bug = error instanceof InvariantViolation || error.name === 'TypeError';
-    log('error', 'fatal', { error: error.message, stack: error.stack });
+    log('error', 'fatal', { error: error.message, cause: exitCauseOf(error), stack: error.stack });
     runs?.end(error);
     // Exits immediately, without closing anything: a node must acknowledge nothing more after a
     // disk error or a bug.
@@ -104,7 +105,7 @@ export async function runNodeUntilSignal(
     await Promise.race([starting, stopped.promise]);
   } catch (error) {
     const { message } = toError(error);
-    log('error', 'cannot start', { error: message });
+    log('error', 'cannot start', { error: message, cause: exitCauseOf(error) });
     await reportFailedStart(configFile, message, problems);
     if (error instanceof NodeConfigError) return EXIT.config;
     return isDiskError(error) ? EXIT.disk : EXIT.failed;

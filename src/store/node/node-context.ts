@@ -76,8 +76,8 @@ export function createNodeContext(
 ): NodeContext {
   const { host, loaded, opened, log } = given;
   const id = asNodeId(loaded.config.id);
-  const wireLog: NetworkLogger = (level, message, detail) => {
-    if (level !== 'debug') log(level, message, detail);
+  const wireLog: NetworkLogger = (level, ...entry) => {
+    if (level !== 'debug') log(level, ...entry);
   };
 
   const credentials = new NodeCredentials(loaded, log, host.clock);

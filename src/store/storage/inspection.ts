@@ -36,6 +36,8 @@ export interface StorageDamage {
   readonly detail: string;
   /** Present if a start does not need the damaged bytes, so that nothing is lost. */
   readonly harmless?: true;
+  /** Present if the file ends within a snapshot. */
+  readonly isCutShort?: true;
 }
 
 /**
@@ -239,10 +241,11 @@ function* checkOlderSnapshots(
   return checked;
 }
 
-const damageOf = ({ file, offset, detail }: StorageError): StorageDamage => ({
+const damageOf = ({ file, offset, detail, isCutShort }: StorageError): StorageDamage => ({
   file,
   offset,
   detail,
+  ...(isCutShort && { isCutShort }),
 });
 
 const markHarmless = (damage: StorageDamage, isHarmless: boolean): StorageDamage =>

@@ -9,6 +9,8 @@ const RECOVER =
 
 const LAST_RESORT = `Run ${RECOVER}. It uses the intact entries where it can, and first says what is lost. You can also restore a backup, or run \`raftkv-tui node --config FILE --accept-data-loss\` once, where FILE is its node.json. The log then ends before the damage, and the later entries are moved to quarantine/.`;
 
+const LOSS_KINDS: readonly StorageErrorKind[] = ['corrupt', 'suspect', 'vote'];
+
 const NEXT_STEP: Readonly<Record<StorageErrorKind, string>> = {
   corrupt: `Nothing was changed, and no other node has the lost entries. ${LAST_RESORT}`,
   suspect: `Nothing was changed. It is unknown whether these bytes were ever acknowledged. ${LAST_RESORT}`,
@@ -35,12 +37,6 @@ export function withLocalCommands(
 }
 
 /**
- * Whether a node has refused to start for lost entries or a lost vote. In every release, only those
- * errors name this flag.
- */
-export const offersDataLoss = (message: string): boolean => message.includes('--accept-data-loss');
-
-/**
  * Matches the next steps that end in LAST_RESORT, in every release, and also in a text that was
  * shortened.
  */
@@ -61,6 +57,10 @@ interface StorageErrorParts {
   readonly detail: string;
   /** Replaces the usual next step for this kind. */
   readonly nextStep?: string;
+  /** The code of the system call that has failed. */
+  readonly systemCode?: string;
+  /** Set if the file ends within a snapshot. */
+  readonly isCutShort?: boolean;
 }
 
 /**
@@ -73,14 +73,36 @@ export class StorageError extends Error {
   readonly file: string;
   readonly offset: number | null;
   readonly detail: string;
+  readonly systemCode: string | undefined;
+  readonly isCutShort: boolean;
+  /** Whether the next step is to give up lost entries or a lost vote. */
+  readonly offersDataLoss: boolean;
 
-  constructor({ kind, file, offset, detail, nextStep = NEXT_STEP[kind] }: StorageErrorParts) {
+  constructor(parts: StorageErrorParts) {
+    const { kind, file, offset, detail, nextStep = NEXT_STEP[kind] } = parts;
     super(`${file}${offset === null ? '' : ` at byte ${offset}`}: ${detail}. ${nextStep}`);
     this.kind = kind;
     this.file = file;
     this.offset = offset;
     this.detail = detail;
+    this.systemCode = parts.systemCode;
+    this.isCutShort = parts.isCutShort ?? false;
+    this.offersDataLoss = parts.nextStep === undefined && LOSS_KINDS.includes(kind);
   }
+}
+
+/**
+ * Why a node has ended. `refused-data`: it does not start with lost entries or a lost vote.
+ * `disk-error`: its disk has returned EIO. `etcd-data-lost`: a member of etcd has no data.
+ */
+export const EXIT_CAUSES = ['refused-data', 'disk-error', 'etcd-data-lost'] as const;
+export type ExitCause = (typeof EXIT_CAUSES)[number];
+
+export function exitCauseOf(error: unknown): ExitCause | undefined {
+  const isStorage = error instanceof StorageError;
+  if (isStorage && error.offersDataLoss) return 'refused-data';
+  const code = isStorage ? error.systemCode : systemErrorCodeOf(error);
+  return code === 'EIO' ? 'disk-error' : undefined;
 }
 
 /** Disk full, user quota exceeded, or maximum file size reached. */
@@ -94,5 +116,5 @@ export function toStorageError(error: Error, file: string): StorageError {
   const code = systemErrorCodeOf(error) ?? '';
   const kind = isOutOfRoom(error) ? 'full' : 'io';
   const detail = code === 'ELOOP' ? 'it is a symbolic link, which is refused' : error.message;
-  return new StorageError({ kind, file, offset: null, detail });
+  return new StorageError({ kind, file, offset: null, detail, systemCode: code });
 }

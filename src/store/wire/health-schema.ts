@@ -30,6 +30,10 @@ export const startProblem = lazyValue(() =>
       ),
     text: shortTextSchema,
     remedy: shortTextSchema.optional(),
+    isUnfinished: z
+      .boolean()
+      .optional()
+      .describe('This part of the check has timed out or failed, and so has found nothing.'),
   }),
 );
 
@@ -38,6 +42,7 @@ export const resolvedName = lazyValue(() =>
     host: shortTextSchema,
     ips: z.array(shortTextSchema),
     error: shortTextSchema.optional(),
+    isUnfinished: z.boolean().optional().describe('The lookup has timed out.'),
   }),
 );
 

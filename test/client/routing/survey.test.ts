@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { RpcError } from '../../../src/base/errors.ts';
-import { summarizeNodeFailures } from '../../../src/client/routing/survey.ts';
+import { NOT_RUNNING, summarizeNodeFailures } from '../../../src/client/routing/survey.ts';
 
 it('names nodes in the same problem together, and does not speak of what a question could have applied', () => {
   const at = (id: string | null, problem: unknown) => ({
@@ -22,7 +22,7 @@ it('names nodes in the same problem together, and does not speak of what a quest
 it('names each stopped node once', () => {
   const stopped = (id: string) => ({
     endpoint: { url: 'ws://127.0.0.1:1/', id },
-    problem: new Error(`${id} is not running`),
+    problem: new RpcError('NO_QUORUM', { detail: `${id} has no process`, reason: NOT_RUNNING }),
   });
   expect(summarizeNodeFailures(['n3', 'n4', 'n5'].map(stopped))).toEqual([
     'n3, n4, n5: not running',

@@ -3,6 +3,7 @@ import { LIMITS } from '../../../base/limits.ts';
 import {
   connectError,
   type DialHost,
+  dialTimeoutError,
   handshakeHeadersOf,
   refusalError,
   relayError,
@@ -141,7 +142,7 @@ export class SimPorts {
 
     const abort = (): void => giveUp(unreachableNode(url, 'the connection was given up', 'other'));
     const cancelTimeout = owner.clock.after(timeoutMs, () =>
-      giveUp(unreachableNode(url, `no answer within ${timeoutMs} ms`, 'silent')),
+      giveUp(dialTimeoutError(url, timeoutMs)),
     );
 
     const settle = (): void => {

@@ -14,9 +14,8 @@ import {
 } from '../files/directory.ts';
 import { etcdWalPath } from '../files/etcd-config.ts';
 import { cliCommandForCluster } from '../files/home.ts';
-import { findEtcdFatalError, readNodeExitReason } from '../processes/node-log-file.ts';
+import { findEtcdFatalError, type NodeExit, readNodeExit } from '../processes/node-log-file.ts';
 import { findNodeProcess } from '../processes/processes.ts';
-import { ETCD_DATA_LOST } from './etcd-data-lost.ts';
 import type { UnavailableNode } from './unavailable-nodes.ts';
 
 const BOOTSTRAP_TIMEOUT_MS = 15_000;
@@ -84,11 +83,11 @@ export function findMissingConfig(dir: string, id: string): StartProblem | null 
 }
 
 /** For a member of etcd that is down. Undefined if it has ended without an error. */
-export async function findEtcdExitReason(dir: string, id: string): Promise<string | undefined> {
-  const error = await findEtcdFatalError(dir, id);
-  return isFolderLost(dir, id) || error?.endsWith('has already been bootstrapped')
-    ? ETCD_DATA_LOST
-    : error;
+export async function findEtcdExit(dir: string, id: string): Promise<NodeExit | undefined> {
+  const exit = await findEtcdFatalError(dir, id);
+  if (!isFolderLost(dir, id) && exit?.cause !== 'etcd-data-lost') return exit;
+  const reason = 'its data is missing, and a member of etcd cannot rejoin without it';
+  return { reason, cause: 'etcd-data-lost' };
 }
 
 /**
@@ -107,9 +106,9 @@ export async function findFailedEtcdStarts(
         timeoutMs: BOOTSTRAP_TIMEOUT_MS,
       });
       if (!(await isDown())) return [];
-      const reason = (await findEtcdExitReason(dir, node)) ?? (await readNodeExitReason(dir, node));
+      const { cause, reason } = (await findEtcdExit(dir, node)) ?? (await readNodeExit(dir, node));
       const advice =
-        reason === ETCD_DATA_LOST ? `. If ${describeRepair(dir, node, removeCommand)}` : '';
+        cause === 'etcd-data-lost' ? `. If ${describeRepair(dir, node, removeCommand)}` : '';
       return [{ node, reason: `cannot start: ${reason}${advice}` }];
     }),
   );

@@ -1,13 +1,15 @@
 /** Finds the nodes of a cluster that do not run, and the reason for each. */
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { majority } from '../../../base/majority.ts';
-import { readNodeExitReason } from '../processes/node-log-file.ts';
+import type { ExitCause } from '../../../store/storage/storage-error.ts';
+import { readNodeExit } from '../processes/node-log-file.ts';
 import { findNodeProcess } from '../processes/processes.ts';
 
 export interface UnavailableNode {
   readonly node: string;
   /** Why the node does not run, as the predicate of a sentence: `cannot start: …`. */
   readonly reason: string;
+  readonly cause?: ExitCause | undefined;
 }
 
 /**
@@ -32,10 +34,8 @@ export async function findEndedNodes(
   const found = await Promise.all(
     ids.map(async (node) => {
       if ((await findNodeProcess(dir, node)).state !== 'down') return null;
-      return {
-        node,
-        reason: `exited while the cluster was starting: ${await readNodeExitReason(dir, node)}`,
-      };
+      const { cause, reason } = await readNodeExit(dir, node);
+      return { node, cause, reason: `exited while the cluster was starting: ${reason}` };
     }),
   );
   return found.filter((node) => node !== null);

@@ -7,7 +7,6 @@ import { formatCountWithNoun, formatWithCommas } from '../../../base/text/wordin
 import type { ClusterClient } from '../../../client/cluster-client.ts';
 import { isVerdict } from '../../../store/replica/halt.ts';
 import { hasDamagedLog, type MemberStatus, whyNotServing } from '../../../store/replica/status.ts';
-import { offersDataLoss } from '../../../store/storage/storage-error.ts';
 import { readLedger, toActiveFault } from '../faults/ledger.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { cliCommandForCluster } from '../files/home.ts';
@@ -351,9 +350,7 @@ function describeFailure(
   problems: readonly UnavailableNode[],
   otherChoices: readonly string[],
 ): ClusterError {
-  const refusing = problems
-    .filter((problem) => offersDataLoss(problem.reason))
-    .map(({ node }) => node);
+  const refusing = problems.filter(({ cause }) => cause === 'refused-data').map(({ node }) => node);
   const lost = [...refusing, ...statuses.filter(hasLostData).map(({ id }) => id)];
   if (lost.length === 0) return new ClusterError(reason);
 

@@ -4,8 +4,12 @@
 
 import { type FileHandle, open } from 'node:fs/promises';
 import { z } from 'zod';
-import { STARTUP_LOG_PREFIX } from '../../../store/node/log/node-log.ts';
-import { withLocalCommands } from '../../../store/storage/storage-error.ts';
+import {
+  EXIT_CAUSES,
+  type ExitCause,
+  withLocalCommands,
+} from '../../../store/storage/storage-error.ts';
+import { addLogFileFacts } from '../add-facts.ts';
 import { clusterFilePaths } from '../files/directory.ts';
 import { parseJsonFileTextOrNull } from '../files/file-schemas.ts';
 import { cliCommandForCluster } from '../files/home.ts';
@@ -18,6 +22,11 @@ const LogLine = z.looseObject({
   message: z.string(),
   time: z.string().optional(),
   error: z.string().optional(),
+  cause: z.enum(EXIT_CAUSES).optional().catch(undefined),
+  /** The step of a slow start. */
+  progress: z.string().optional().catch(undefined),
+  /** The signal that has told the node to stop. */
+  signal: z.string().optional().catch(undefined),
 });
 const EtcdFatalLine = z.looseObject({
   level: z.literal('fatal'),
@@ -25,30 +34,42 @@ const EtcdFatalLine = z.looseObject({
   error: z.string().optional(),
 });
 
-/**
- * Returns the error message with which the node ended, or after a crash the log line that names the
- * cause.
- */
-export async function readNodeExitReason(dir: string, id: string): Promise<string> {
-  return (await findNodeExitError(dir, id)) ?? `${clusterFilePaths.log(dir, id)} does not say why`;
+export interface NodeExit {
+  /** The error with which the node ended, or after a crash the log line that names the cause. */
+  readonly reason: string;
+  readonly cause?: ExitCause | undefined;
 }
 
-/** The same, but undefined if the log does not end with an error, as after a signal. */
-export async function findNodeExitError(dir: string, id: string): Promise<string | undefined> {
+export async function readNodeExit(dir: string, id: string): Promise<NodeExit> {
+  const exit = await findNodeExitError(dir, id);
+  return exit ?? { reason: `${clusterFilePaths.log(dir, id)} does not say why` };
+}
+
+export async function readNodeExitReason(dir: string, id: string): Promise<string> {
+  return (await readNodeExit(dir, id)).reason;
+}
+
+/** Undefined if the log does not end with an error, as after a signal. */
+export async function findNodeExitError(dir: string, id: string): Promise<NodeExit | undefined> {
   const lines = await readLastLogFileLines(dir, id, EXIT_REASON_LINES);
   const last = parseLogLine(lines.at(-1));
-  if (last === null) return findCrashReasonLine(lines) ?? 'its log is empty';
+  if (last === null) return { reason: findCrashReasonLine(lines) ?? 'its log is empty' };
   if (last.level !== 'error' || last.error === undefined) return undefined;
-  return withLocalCommands(last.error, id, (command) => cliCommandForCluster(dir, command));
+
+  const reason = withLocalCommands(last.error, id, (command) => cliCommandForCluster(dir, command));
+  return { reason, cause: last.cause };
 }
 
 /** Undefined unless the log of this member of etcd ends with a fatal error. */
-export async function findEtcdFatalError(dir: string, id: string): Promise<string | undefined> {
-  const line = parseJsonFileTextOrNull(
-    EtcdFatalLine,
-    (await readLastLogFileLines(dir, id, 1))[0] ?? '',
-  );
-  return (line?.error ?? line?.msg)?.slice(0, 1_000);
+export async function findEtcdFatalError(dir: string, id: string): Promise<NodeExit | undefined> {
+  const [last = ''] = await readLastLogFileLines(dir, id, 1);
+  const line = parseJsonFileTextOrNull(EtcdFatalLine, last);
+  if (line === null) return undefined;
+
+  const reason = line.error ?? line.msg;
+  // etcd gives this error no code.
+  const hasLostData = reason.endsWith('has already been bootstrapped');
+  return { reason: reason.slice(0, 1_000), cause: hasLostData ? 'etcd-data-lost' : undefined };
 }
 
 /**
@@ -62,7 +83,7 @@ export async function hasNodeStoppedInOrder(
 ): Promise<boolean> {
   const lines = (await readLastLogFileLines(dir, id, EXIT_REASON_LINES)).map(parseLogLine);
   const at = lines.findLastIndex(
-    (line) => line?.message === 'stopping' && Date.parse(line.time ?? '') >= startedAt,
+    (line) => line?.signal !== undefined && Date.parse(line.time ?? '') >= startedAt,
   );
   return at >= 0 && lines.slice(at).every((line) => line !== null && line.level !== 'error');
 }
@@ -72,9 +93,7 @@ export async function hasNodeStoppedInOrder(
  * something else.
  */
 export async function readNodeStartupProgress(dir: string, id: string): Promise<string | null> {
-  const message = parseLogLine((await readLastLogFileLines(dir, id, 1))[0])?.message;
-  const prefix = `${STARTUP_LOG_PREFIX}: `;
-  return message?.startsWith(prefix) === true ? message.slice(prefix.length) : null;
+  return parseLogLine((await readLastLogFileLines(dir, id, 1))[0])?.progress ?? null;
 }
 
 export async function readLastLogFileLines(
@@ -102,7 +121,7 @@ export async function readLastLogFileLines(
 
 function parseLogLine(line: string | undefined): z.infer<typeof LogLine> | null {
   try {
-    return LogLine.parse(JSON.parse(line ?? ''));
+    return addLogFileFacts(LogLine.parse(JSON.parse(line ?? '')));
   } catch {
     return null;
   }

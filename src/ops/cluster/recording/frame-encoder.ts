@@ -131,6 +131,7 @@ function reachabilityChange(old: ObservedNode | null, node: ObservedNode): Chang
     ...(old?.silence === node.silence ? {} : { silence: node.silence ?? null }),
     ...(old?.unknown === node.unknown ? {} : { unknown: node.unknown ?? null }),
     ...(old?.exitReason === node.exitReason ? {} : { exitReason: node.exitReason ?? null }),
+    ...(old?.exitReason !== node.exitReason && node.exitCause && { exitCause: node.exitCause }),
     ...(old?.route === node.route ? {} : { route: node.route ?? null }),
     ...(old?.answer === node.answer ? {} : { answer: node.answer ?? null }),
   };

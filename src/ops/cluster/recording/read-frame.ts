@@ -15,6 +15,7 @@ import {
 import { LIMITS } from '../../../base/limits.ts';
 import { lazyValue } from '../../../base/once.ts';
 import type { ClusterFaultKind } from '../../../store/fault/cluster-faults.ts';
+import { EXIT_CAUSES } from '../../../store/storage/storage-error.ts';
 import { addressAnswerSchema } from '../../../store/wire/link-schema.ts';
 import { memberStatusSchema, raftEventSchema } from '../../../store/wire/status-schema.ts';
 import { traceRecordsSchema } from '../../../store/wire/trace-methods.ts';
@@ -126,6 +127,7 @@ const nodeChange = lazyValue(() =>
     unknown: words.nullable().optional(),
     failureCause: failureCause(),
     exitReason: words.nullable().optional(),
+    exitCause: z.enum(EXIT_CAUSES).optional().catch(undefined),
     route: z
       .object({
         via: shortTextSchema,
@@ -261,5 +263,6 @@ function applyChange(old: ObservedNode | null, change: RecordedNodeChange): Obse
     ...(route == null ? {} : { route }),
     ...(answer == null ? {} : { answer }),
     failureCause: isNewFailure ? change.failureCause : old?.failureCause,
+    exitCause: change.exitReason === undefined ? old?.exitCause : change.exitCause,
   });
 }

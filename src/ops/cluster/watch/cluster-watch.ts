@@ -1,7 +1,7 @@
 /** Combines node reports, process states and the fault ledger into cluster statuses and events. */
 
 import type { NodeId } from '../../../base/brand.ts';
-import { type ConnectFailureCause, RpcError } from '../../../base/errors.ts';
+import { type ConnectFailureCause, NO_ANSWER, RpcError } from '../../../base/errors.ts';
 import { findLeaderLoss } from '../../../base/text/election-reason.ts';
 import { describeMemberChange } from '../../../base/text/member-text.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
@@ -13,7 +13,6 @@ import {
   type StateDivergence,
 } from '../../../store/replica/state-comparison.ts';
 import type { MemberStatus, NodeEvent } from '../../../store/replica/status.ts';
-import { causeOfFailure } from '../add-facts.ts';
 import { addRaftEventFacts } from '../add-reason-facts.ts';
 import type { ActiveFault, ClusterEvent, EndedFault, NodeRoute, ObservedNode } from '../driver.ts';
 import { readActiveFaults, readEndedFaults } from '../faults/ledger.ts';
@@ -26,7 +25,7 @@ import { FolderWatch } from './folder-watch.ts';
 import type { LiveChecks } from './live-checks.ts';
 import type { MemberTracker } from './member-tracker.ts';
 import { NodeWatch } from './node-watch.ts';
-import { describeSilence, judgeSilentNode, NO_ANSWER } from './silent-nodes.ts';
+import { describeSilence, judgeSilentNode } from './silent-nodes.ts';
 import type { ClusterStatusStore } from './status-store.ts';
 
 /** Used if the system has no file notifications, or if a fault expires by itself. */
@@ -116,7 +115,7 @@ export class ClusterWatch {
       const onConnected = (connected: boolean): void => this.#onConnection(id, connected);
       const onEvent = (event: NodeEvent): void => this.#onEvent(event);
       const onFailure = (error: unknown): void => this.noteFailure(id, error);
-      const onLate = (): void => this.#noteSilence(id, NO_ANSWER, 'silent');
+      const onLate = (): void => this.#noteSilence(id, NO_ANSWER.silence, 'silent');
       this.#nodes.set(
         id,
         new NodeWatch({
@@ -169,15 +168,15 @@ export class ClusterWatch {
 
   noteFailure(id: NodeId, error: unknown): void {
     const { dir, statuses } = this.#options;
-    const silence = describeSilence(id, statuses.node(id)?.url ?? '', error);
+    const silence = describeSilence(statuses.node(id)?.url ?? '', error);
     const stated = error instanceof RpcError ? error.data.failureCause : undefined;
-    const cause = stated ?? causeOfFailure(silence);
     // A process on this machine that does not listen is starting or has ended.
-    if (dir !== null && cause === 'not-listening') return;
+    if (dir !== null && stated === 'not-listening') return;
 
-    this.#noteSilence(id, silence, cause);
+    this.#noteSilence(id, silence, stated);
     // The peers probe an address that only they reach.
     const node = statuses.node(id);
+    const cause = node?.failureCause ?? 'other';
     if (
       dir === null &&
       node?.silence !== undefined &&
@@ -203,7 +202,7 @@ export class ClusterWatch {
     });
   }
 
-  #noteSilence(id: NodeId, silence: string, failureCause: ConnectFailureCause): void {
+  #noteSilence(id: NodeId, silence: string, failureCause: ConnectFailureCause | undefined): void {
     this.#options.statuses.updateNode(id, {
       silence,
       failureCause,
@@ -313,10 +312,12 @@ export class ClusterWatch {
         this.#nodes.get(id)?.connected ?? false,
       );
       if (state !== 'down') {
-        statuses.updateNode(id, { exitReason: undefined });
+        statuses.updateNode(id, { exitReason: undefined, exitCause: undefined });
       } else if (!isStopped) {
+        const exit = await findNodeExitError(dir, id);
         statuses.updateNode(id, {
-          exitReason: (await findNodeExitError(dir, id))?.slice(0, 1_000),
+          exitReason: exit?.reason.slice(0, 1_000),
+          exitCause: exit?.cause,
         });
       }
       if (!first) await this.#reportProcess(old, { state, pid });
@@ -410,7 +411,7 @@ export class ClusterWatch {
     if (isOrderly) return this.#emit(id, 'process', 'warn', `stopped (pid ${pid})`, details);
 
     const last = await findNodeExitError(dir, id);
-    const cause = last === undefined ? '' : `; its log says: ${last.slice(0, 200)}`;
+    const cause = last === undefined ? '' : `; its log says: ${last.reason.slice(0, 200)}`;
     this.#emit(id, 'process', 'error', `ended (pid ${pid})${cause}`, details);
   }
 

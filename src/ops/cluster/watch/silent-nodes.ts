@@ -1,18 +1,16 @@
 /**
  * Decides the state of a node that this program cannot ask, from what the other nodes report of it.
  */
-import { describeDialFailure } from '../../../store/net/connect-problem.ts';
+import { errorMessageOf } from '../../../base/cluster-error.ts';
+import { RpcError } from '../../../base/errors.ts';
+import { withoutUrl } from '../../../store/net/connect-problem.ts';
 import { isPeerHeard } from '../../../store/replica/status.ts';
 import type { ObservedNode } from '../driver.ts';
 
-export const NO_ANSWER = 'it does not answer';
-
-/** Describes the error of a call to one node as a clause. */
-export function describeSilence(id: string, url: string, error: unknown): string {
-  const text = describeDialFailure(url, error)
-    .replace(/^.*Last error: /, '')
-    .replace(`${id}: `, '');
-  return /^Timed out|\bin time$|no time left|no answer/i.test(text) ? NO_ANSWER : text;
+/** Describes the error of a call to the node at `url` as a clause. */
+export function describeSilence(url: string, error: unknown): string {
+  const silence = error instanceof RpcError ? error.data.silence : undefined;
+  return withoutUrl(url, silence ?? errorMessageOf(error));
 }
 
 /** `isLocal`: the node's `state` comes from its process, and stays. */

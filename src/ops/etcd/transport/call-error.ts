@@ -2,7 +2,7 @@
  * Converts failed calls of etcd to errors of this program, which say whether the outcome is known.
  */
 import { errorMessageOf } from '../../../base/cluster-error.ts';
-import { type ErrorKind, RpcError } from '../../../base/errors.ts';
+import { type ConnectFailureCause, type ErrorKind, RpcError } from '../../../base/errors.ts';
 
 export const GRPC_CODES = {
   unknown: 2,
@@ -16,6 +16,32 @@ export const GRPC_CODES = {
   unauthenticated: 16,
 } as const;
 
+/**
+ * Errors of etcd and of gRPC that are known only by their text, since the code is shared or differs
+ * between releases and services. The first match counts.
+ */
+const KINDS = [
+  [
+    'needs-login',
+    /user name is empty|invalid auth token|revision (?:of auth store|in header) is old/,
+  ],
+  ['wrong-login', /authentication failed/],
+  ['login-off', /authentication is not enabled/],
+  ['denied', /permission denied/],
+  ['quota', /space exceeded/],
+  ['too-large', /too large|larger than max|too many operations/],
+  ['compacted', /has been compacted/],
+  ['no-lease', /lease not found/],
+  ['unhealthy', /unhealthy cluster|not enough started members/],
+  ['corrupt', /corrupt cluster/],
+  ['no-leader', /no leader/],
+  [
+    'not-proposed',
+    /rpc not supported for learner|not capable|raft proposal dropped|there is no connection available/,
+  ],
+] as const;
+type EtcdErrorKind = (typeof KINDS)[number][0] | 'other';
+
 interface CallDetails {
   /** False if the member cannot have received the request. */
   readonly wasSent: boolean;
@@ -26,6 +52,10 @@ interface CallDetails {
    * the response.
    */
   readonly problem?: 'timeout' | 'final' | 'oversized' | 'other-cluster' | null;
+  /** An error that rewords another passes its kind on. Otherwise, it comes from the message. */
+  readonly kind?: EtcdErrorKind;
+  /** Why the connection could not be opened. */
+  readonly failureCause?: ConnectFailureCause;
 }
 
 export class EtcdCallError extends Error {
@@ -33,19 +63,27 @@ export class EtcdCallError extends Error {
   readonly wasSent: boolean;
   readonly grpcCode: number | null;
   readonly problem: NonNullable<CallDetails['problem']> | null;
+  readonly kind: EtcdErrorKind;
+  readonly failureCause: ConnectFailureCause;
 
-  constructor(message: string, { wasSent, grpcCode = null, problem = null }: CallDetails) {
+  constructor(message: string, details: CallDetails) {
     super(message);
-    this.wasSent = wasSent;
-    this.grpcCode = grpcCode;
-    this.problem = problem;
+    this.wasSent = details.wasSent;
+    this.grpcCode = details.grpcCode ?? null;
+    this.problem = details.problem ?? null;
+    this.kind = details.kind ?? KINDS.find(([, text]) => text.test(message))?.[0] ?? 'other';
+    this.failureCause = details.failureCause ?? 'other';
   }
 }
+
+export const causeOfEtcdFailure = (error: unknown): ConnectFailureCause =>
+  error instanceof EtcdCallError ? error.failureCause : 'other';
 
 export function timeoutError(url: string, timeoutMs: number, wasSent: boolean): EtcdCallError {
   return new EtcdCallError(`${url}: no answer within ${Math.round(timeoutMs)} ms`, {
     wasSent,
     problem: 'timeout',
+    failureCause: 'silent',
   });
 }
 
@@ -65,34 +103,30 @@ export function nullIfRefused(error: unknown): null {
 }
 
 /** Whether etcd refused a call for lack of a valid token, so that a new login may help. */
-export function needsLogin(message: string): boolean {
-  return /user name is empty|invalid auth token|revision (?:of auth store|in header) is old/.test(
-    message,
-  );
-}
+export const needsLogin = (error: unknown): boolean =>
+  isRefusal(error) && error.kind === 'needs-login';
 
 export function lacksLeader(error: unknown): error is EtcdCallError {
-  return isRefusal(error) && /no leader/.test(error.message);
+  return isRefusal(error) && error.kind === 'no-leader';
 }
 
 /**
  * Requests that etcd refused before it proposed them. They have the status code of a lost
  * connection.
  */
-const NOT_PROPOSED =
-  /no leader|rpc not supported for learner|not capable|raft proposal dropped|there is no connection available/;
+const NOT_PROPOSED: readonly EtcdErrorKind[] = ['no-leader', 'not-proposed'];
 
-/** Refusals that are known by their text, since the code differs between releases and services. */
-const BY_TEXT: readonly (readonly [RegExp, ErrorKind, reason?: string])[] = [
-  [/authentication failed/, 'UNAUTHENTICATED', 'etcd-login'],
-  [/permission denied/, 'FORBIDDEN', 'etcd-permission'],
-  [/space exceeded/, 'STORAGE_FULL', 'database-quota'],
-  [/too large|larger than max|too many operations/, 'TOO_LARGE'],
-  [/has been compacted/, 'COMPACTED'],
-  [/lease not found/, 'LEASE_NOT_FOUND'],
-  [/unhealthy cluster|not enough started members/, 'MEMBERSHIP_REFUSED'],
-  [/corrupt cluster/, 'FORBIDDEN', 'etcd-corrupt'],
-];
+const BY_KIND: Partial<Record<EtcdErrorKind, readonly [ErrorKind, reason?: string]>> = {
+  'needs-login': ['UNAUTHENTICATED', 'etcd-login'],
+  'wrong-login': ['UNAUTHENTICATED', 'etcd-login'],
+  denied: ['FORBIDDEN', 'etcd-permission'],
+  quota: ['STORAGE_FULL', 'database-quota'],
+  'too-large': ['TOO_LARGE'],
+  compacted: ['COMPACTED'],
+  'no-lease': ['LEASE_NOT_FOUND'],
+  unhealthy: ['MEMBERSHIP_REFUSED'],
+  corrupt: ['FORBIDDEN', 'etcd-corrupt'],
+};
 
 const BY_CODE: Readonly<Record<number, ErrorKind>> = {
   [GRPC_CODES.invalidArgument]: 'INVALID_PARAMS',
@@ -122,9 +156,9 @@ export function classifyEtcdFailure(error: unknown, changes: boolean): EtcdCallF
     };
   }
 
-  const refusal = error.grpcCode === null ? null : definiteError(error.grpcCode, detail);
+  const refusal = definiteError(error);
   if (refusal !== null) return { error: refusal, mayRetry: refusal.kind === 'OVERLOADED' };
-  if (changes && error.wasSent && !NOT_PROPOSED.test(detail)) {
+  if (changes && error.wasSent && !NOT_PROPOSED.includes(error.kind)) {
     return {
       error: new RpcError('UNKNOWN_OUTCOME', { detail, reason: 'no-session' }),
       mayRetry: false,
@@ -137,10 +171,10 @@ export function classifyEtcdFailure(error: unknown, changes: boolean): EtcdCallF
   return { error: new RpcError('NO_QUORUM', { detail }), mayRetry: error.problem !== 'final' };
 }
 
-function definiteError(code: number, detail: string): RpcError | null {
-  if (needsLogin(detail)) return new RpcError('UNAUTHENTICATED', { detail, reason: 'etcd-login' });
-  const [, kind = BY_CODE[code], reason] = BY_TEXT.find(([pattern]) => pattern.test(detail)) ?? [];
-  return kind === undefined
+function definiteError({ grpcCode, kind, message: detail }: EtcdCallError): RpcError | null {
+  if (grpcCode === null) return null;
+  const [rpcKind = BY_CODE[grpcCode], reason] = BY_KIND[kind] ?? [];
+  return rpcKind === undefined
     ? null
-    : new RpcError(kind, reason === undefined ? { detail } : { detail, reason });
+    : new RpcError(rpcKind, reason === undefined ? { detail } : { detail, reason });
 }

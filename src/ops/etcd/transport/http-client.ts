@@ -102,6 +102,7 @@ function responseTo(
           new EtcdCallError(`${url}: ${describeConnectionFailure(url, cause)}`, {
             wasSent,
             problem,
+            failureCause: causeOfCode(systemErrorCodeOf(cause) ?? ''),
           }),
         );
       }

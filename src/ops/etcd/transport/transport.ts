@@ -358,7 +358,7 @@ export class EtcdTransport {
         await channel.call('Authenticate', this.#login ?? {}, { ...timing, needsLeader: true })
       ).token;
     } catch (error) {
-      if (isRefusal(error) && /authentication is not enabled/.test(error.message)) return null;
+      if (isRefusal(error) && error.kind === 'login-off') return null;
       if (lacksLeader(error)) {
         throw new EtcdCallError(`${url}: it answers, but has no leader, so the login fails`, error);
       }
@@ -368,7 +368,7 @@ export class EtcdTransport {
 
   /** True if `error` asks for a new login, and there is a user. */
   #dropToken(error: unknown, used: string | null): boolean {
-    if (this.#login === null || !isRefusal(error) || !error.wasSent || !needsLogin(error.message)) {
+    if (this.#login === null || !isRefusal(error) || !error.wasSent || !needsLogin(error)) {
       return false;
     }
     if (this.#token === used) this.#token = undefined;

@@ -4,9 +4,7 @@ import type { NodeId } from '../../../base/brand.ts';
 import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import { isPeerHeard, isPeerSilent } from '../../../store/replica/status.ts';
-import { offersDataLoss } from '../../../store/storage/storage-error.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
-import { ETCD_DATA_LOST } from '../../cluster/launch/etcd-data-lost.ts';
 import { isServing, listVoters } from '../connectivity.ts';
 import { byHand, type Cut, type Finding, type RemedyStep, runCommand } from '../finding.ts';
 import { countLaggingEntries, findLeaderNode } from '../log-cells.ts';
@@ -164,9 +162,9 @@ function bringBack(
   node: ObservedNode,
   hasFailedStart: boolean,
 ): readonly RemedyStep[] {
-  const { exitReason, id } = node;
+  const { exitCause, exitReason, id } = node;
   const start = startNodes(cluster, [id]);
-  if (exitReason === ETCD_DATA_LOST) return [removeMember(cluster, id)];
+  if (exitCause === 'etcd-data-lost') return [removeMember(cluster, id)];
   if (isLocal(cluster) && refusesOwnData(node)) return replaceRefusedData(cluster, id);
   if (exitReason) return [byHand(`make sure that the cause of that error of ${id} is gone`), start];
   if (!hasFailedStart) return [start];
@@ -181,8 +179,8 @@ function bringBack(
   ];
 }
 
-const refusesOwnData = ({ exitReason, state }: ObservedNode): boolean =>
-  state === 'down' && offersDataLoss(exitReason ?? '');
+const refusesOwnData = ({ exitCause, state }: ObservedNode): boolean =>
+  state === 'down' && exitCause === 'refused-data';
 
 /** No restart helps a node that has lost its vote, or the only log. */
 function replaceRefusedData(cluster: ClusterStatus, id: string): readonly RemedyStep[] {

@@ -33,6 +33,8 @@ export interface Problem {
   readonly key?: string;
   /** The rest of the file cannot be read. */
   readonly isFatal?: true;
+  /** Set for a row of a table that looks like a header, a comment or a total. */
+  readonly isOddRow?: true;
   /** The record, if it breaks only limits of this store that etcd does not have. */
   readonly forEtcd?: ImportRecord;
 }

@@ -51,7 +51,7 @@ export function checkFirstRows(sample: TableSample, options: TableOptions): Impo
   for (const { cells, style, line } of sample.rows) {
     const parsed = table.read(cells, style);
     if (parsed?.type !== 'problem') continue;
-    if (parsed.isFatal === true || (!options.skipBad && parsed.message.startsWith(ODD_ROW))) {
+    if (parsed.isFatal === true || (!options.skipBad && parsed.isOddRow)) {
       return { line, message: parsed.message };
     }
   }
@@ -128,7 +128,8 @@ export class Table {
     }
     if (headerRows !== null || !this.#isOdd(row)) return null;
 
-    return problem(`${ODD_ROW} ${this.#header === null ? 0 : 1} stores it`, key);
+    const message = `${ODD_ROW} ${this.#header === null ? 0 : 1} stores it`;
+    return { ...problem(message, key), isOddRow: true };
   }
 
   #isOdd(row: Cells): boolean {

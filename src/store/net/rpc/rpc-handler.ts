@@ -37,6 +37,7 @@ export type NetworkLogger = (
   level: 'debug' | 'info' | 'warn' | 'error',
   message: string,
   detail?: Readonly<Record<string, unknown>>,
+  kind?: 'handshake-refused',
 ) => void;
 
 export interface RpcSocketOptions {

@@ -4,7 +4,7 @@ import { errorMessageOf, systemErrorCodeOf } from '../../../base/cluster-error.t
 import { resolveHost } from '../../net/real-lookup.ts';
 import type { ResolvedName, StartProblem } from '../../replica/status.ts';
 import type { NodeConfig } from '../config/config.ts';
-import { withinTimeout } from './timeout.ts';
+import { CheckTimeoutError, withinTimeout } from './timeout.ts';
 
 const REMEDIES: Readonly<Record<string, string>> = {
   EADDRINUSE: 'end the program that uses this port; ss -ltnp names it',
@@ -81,7 +81,12 @@ export function resolveNames(urls: readonly string[], timeoutMs?: number): Promi
   const resolveName = (host: string): Promise<ResolvedName> =>
     withinTimeout(resolveHost(host), timeoutMs).then(
       (found) => ({ host, ips: [...new Set(found.map(({ address }) => address))].sort() }),
-      (error) => ({ host, ips: [], error: systemErrorCodeOf(error) ?? errorMessageOf(error) }),
+      (error) => ({
+        host,
+        ips: [],
+        error: systemErrorCodeOf(error) ?? errorMessageOf(error),
+        ...(error instanceof CheckTimeoutError && { isUnfinished: true }),
+      }),
     );
   return Promise.all(hosts.map(resolveName));
 }

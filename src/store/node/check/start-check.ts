@@ -69,7 +69,12 @@ export async function checkLoaded(
 
   const results = parts.map(([topic, part]) =>
     withinTimeout(part, timeoutMs).catch((error): readonly StartProblem[] => [
-      { topic, level: 'note', text: `${describeUnfinished(topic)}: ${errorMessageOf(error)}` },
+      {
+        topic,
+        level: 'note',
+        text: `the ${topic} check has not finished: ${errorMessageOf(error)}`,
+        isUnfinished: true,
+      },
     ]),
   );
 
@@ -88,16 +93,6 @@ export async function checkLoaded(
 
   return [...damaged, ...doubts, ...(await Promise.all(results)).flat()];
 }
-
-const describeUnfinished = (topic: StartProblem['topic']): string =>
-  `the ${topic} check has not finished`;
-
-/**
- * Whether this stands for a part of the check that has timed out or failed, and so has found
- * nothing.
- */
-export const isUnfinished = ({ text, topic }: StartProblem): boolean =>
-  text.startsWith(describeUnfinished(topic));
 
 const isRunning = ({ dataDir }: LoadedNodeConfig): Promise<boolean> =>
   assertDirectoryUnlocked(dataDir, 'node').then(

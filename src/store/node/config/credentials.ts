@@ -4,7 +4,7 @@ import { X509Certificate } from 'node:crypto';
 import type { CancelTimer, Clock } from '../../../base/clock.ts';
 import type { CredentialFingerprint } from '../../net/api/service.ts';
 import type { TlsCredentials } from '../../net/server.ts';
-import { type NodeLogger, RELOADED_MESSAGE } from '../log/node-log.ts';
+import type { NodeLogger } from '../log/node-log.ts';
 import { fingerprintAuthorities, fingerprintTokens, parseCertificates } from './fingerprints.ts';
 import type { LoadedNodeConfig } from './load-config.ts';
 
@@ -59,7 +59,8 @@ export class NodeCredentials {
   replace(credentials: Credentials): void {
     if (this.#current.tls !== null) assertSameAuthority(this.#current.tls, credentials.tls);
     this.#current = credentials;
-    this.#log('info', RELOADED_MESSAGE, { tokens: credentials.accessTokens.length });
+    const tokens = credentials.accessTokens.length;
+    this.#log('info', 'reloaded tokens and certificates', { tokens }, 'reloaded');
     this.#warn();
   }
 

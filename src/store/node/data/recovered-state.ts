@@ -2,7 +2,6 @@
 import { originOf } from '../../replica/origin.ts';
 import type { RecoveredNodeState } from '../../replica/ports.ts';
 import { type LoadedNodeConfig, NodeConfigError } from '../config/load-config.ts';
-import { REPAIRING } from '../health/recent-errors.ts';
 import type { NodeLogger } from '../log/node-log.ts';
 
 /**
@@ -40,7 +39,8 @@ export function logDamageFoundInStorage(
     log('warn', 'damaged log: the entries after the damage are kept in quarantine', { ...damage });
   }
   if (repairFrom !== null) {
-    log('warn', REPAIRING, { since: repairFrom });
+    const message = 'repairing: no vote until the lost entries are restored';
+    log('warn', message, { since: repairFrom }, 'repairing');
   } else if (damage !== null && term > 0) {
     log('warn', 'data loss accepted by the operator', { firstLost: damage.firstLost, term });
   }

@@ -1,9 +1,6 @@
 import type { LoggedError } from '../../replica/status.ts';
 import type { NodeLogger } from '../log/node-log.ts';
 
-export const REPAIRING = 'repairing: no vote until the lost entries are restored';
-export const REPAIRED = 'repaired: the log is complete again';
-
 const MAX_LINES = 3;
 const MAX_LENGTH = 500;
 
@@ -20,14 +17,15 @@ export class RecentErrors {
   /** Returns a logger that also writes to `log`. */
   observe(log: NodeLogger): NodeLogger {
     return (...entry) => {
-      const [level, message] = entry;
+      const [level, message, , kind] = entry;
+      const key = kind ?? message;
       // The end of a repair takes the place of its start.
-      const isRepaired = message === REPAIRED && this.#lines.delete(REPAIRING);
-      if (level !== 'info' || isRepaired || message === 'handshake refused') {
-        this.#lines.delete(message);
-        this.#lines.set(message, { at: performance.now(), entry });
+      const isRepaired = kind === 'repaired' && this.#lines.delete('repairing');
+      if (level !== 'info' || isRepaired || kind === 'handshake-refused') {
+        this.#lines.delete(key);
+        this.#lines.set(key, { at: performance.now(), entry });
         if (this.#lines.size > MAX_LINES) {
-          this.#lines.delete(this.#lines.keys().next().value ?? message);
+          this.#lines.delete(this.#lines.keys().next().value ?? key);
         }
       }
       log(...entry);

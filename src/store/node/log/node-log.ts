@@ -9,22 +9,13 @@ interface Output {
   write(text: string, done: (error?: Error | null) => void): unknown;
 }
 
+/** `kind` marks the lines that other loggers of the node treat specially. It is not written. */
 export type NodeLogger = (
   level: 'info' | 'warn' | 'error',
   message: string,
   detail?: Readonly<Record<string, unknown>>,
+  kind?: 'reloaded' | 'repairing' | 'repaired' | 'handshake-refused',
 ) => void;
-
-/**
- * Prefix of log messages about reading the store at startup. The launcher shows these messages to
- * the user.
- */
-export const STARTUP_LOG_PREFIX = 'starting';
-
-/**
- * The line that confirms a reload. Operators wait for it, so it is never left out as a repetition.
- */
-export const RELOADED_MESSAGE = 'reloaded tokens and certificates';
 
 /**
  * A line that cannot be written is lost and counted: neither a full disk nor a closed pipe ends the

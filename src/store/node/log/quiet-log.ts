@@ -2,7 +2,7 @@
  * A logger that keeps a node's log small: it omits lines below a level, and writes a repeated line
  * less and less often.
  */
-import { type NodeLogger, RELOADED_MESSAGE } from './node-log.ts';
+import type { NodeLogger } from './node-log.ts';
 
 export const LOG_LEVELS = ['info', 'warn', 'error'] as const;
 export type LogLevel = (typeof LOG_LEVELS)[number];
@@ -55,7 +55,7 @@ export function createQuietLogger(
 ): NodeLogger {
   const write = limitLinesPerMinute(log, now);
   const seen = new Map<string, RepeatedLine>();
-  return (level, message, detail = {}) => {
+  return (level, message, detail = {}, kind) => {
     if (LOG_LEVELS.indexOf(level) < LOG_LEVELS.indexOf(lowest)) return;
     const key = `${level} ${message} ${kindOf(detail)}`;
     const before = seen.get(key);
@@ -64,7 +64,8 @@ export function createQuietLogger(
     seen.delete(key);
     seen.set(key, { count, lastAt: now() });
     if (seen.size > MAX_REMEMBERED) seen.delete(seen.keys().next().value ?? key);
-    if (message === RELOADED_MESSAGE) {
+    if (kind === 'reloaded') {
+      // Operators wait for the line that confirms a reload.
       log(level, message, detail);
     } else if (count <= WRITTEN_IN_FULL) {
       write(level, message, detail);

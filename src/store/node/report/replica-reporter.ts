@@ -11,7 +11,6 @@ import { isDiskFullError } from '../../storage/disk-full-retry.ts';
 import { StorageError } from '../../storage/storage-error.ts';
 import { writeDivergenceFile } from '../data/divergence-file.ts';
 import type { NodeStorageHandles } from '../data/open-disk.ts';
-import { REPAIRED } from '../health/recent-errors.ts';
 import type { NodeLogger } from '../log/node-log.ts';
 import type { LazyMetrics } from './lazy-metrics.ts';
 
@@ -37,7 +36,7 @@ export class ReplicaReporter {
     const { log, metrics } = this.#options;
     metrics.loaded?.observeRaftEvent(event);
     if (event.type === 'repair' && event.state === 'done') {
-      log('info', REPAIRED, { since: event.since });
+      log('info', 'repaired: the log is complete again', { since: event.since }, 'repaired');
     }
     if (event.type === 'role') log('info', 'role', { ...event, type: undefined, cause: undefined });
     if (event.type === 'snapshot') this.#onSnapshot(event);

@@ -451,12 +451,16 @@ export interface StartProblem {
   readonly level: "fatal" | "error" | "warning" | "note";
   readonly text: string;
   readonly remedy?: string | undefined;
+  /** This part of the check has timed out or failed, and so has found nothing. */
+  readonly isUnfinished?: boolean | undefined;
 }
 
 export interface ResolvedName {
   readonly host: string;
   readonly ips: readonly string[];
   readonly error?: string | undefined;
+  /** The lookup has timed out. */
+  readonly isUnfinished?: boolean | undefined;
 }
 
 export interface LoggedError {

@@ -19,6 +19,7 @@ import {
   encodeSnapshotFrame,
   encodeSnapshotHeader,
   SnapshotCorruptionError,
+  SnapshotCutShortError,
   SnapshotParser,
 } from './snapshot-format.ts';
 
@@ -297,6 +298,13 @@ class SnapshotReading {
   #damageError(error: unknown, at: number): Error {
     const detail = errorMessageOf(error);
     const offset = error instanceof SnapshotCorruptionError ? error.offset : at;
-    return new StorageError({ kind: 'corrupt', file: this.#options.path, offset, detail });
+    const isCutShort = error instanceof SnapshotCutShortError;
+    return new StorageError({
+      kind: 'corrupt',
+      file: this.#options.path,
+      offset,
+      detail,
+      isCutShort,
+    });
   }
 }

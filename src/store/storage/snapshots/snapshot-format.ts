@@ -145,8 +145,6 @@ function frame(
   return { bytes, chain };
 }
 
-export const ENDS_WITHIN_SNAPSHOT = 'the file ends within the snapshot';
-
 /** Error for invalid bytes in a snapshot; `offset` counts from the start of the file. */
 export class SnapshotCorruptionError extends Error {
   override readonly name = 'SnapshotDamage';
@@ -157,6 +155,8 @@ export class SnapshotCorruptionError extends Error {
     this.offset = offset;
   }
 }
+
+export class SnapshotCutShortError extends SnapshotCorruptionError {}
 
 /**
  * Parses a snapshot from portions of any size, and passes on each chunk whose checksum is valid. It
@@ -223,7 +223,9 @@ export class SnapshotParser {
    * snapshot is incomplete.
    */
   end(): SnapshotFooter {
-    if (this.#footer === null || this.#restBytes > 0) this.#fail(ENDS_WITHIN_SNAPSHOT);
+    if (this.#footer === null || this.#restBytes > 0) {
+      throw new SnapshotCutShortError(this.#offset, 'the file ends within the snapshot');
+    }
     return this.#footer;
   }
 

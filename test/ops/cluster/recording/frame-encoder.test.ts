@@ -12,7 +12,7 @@ it('records when a problem begins, ends and comes back', () => {
   const ill = withNode(
     healthy,
     'n1',
-    { unknown: 'it does not answer', exitReason: 'EIO' },
+    { unknown: 'it does not answer', exitReason: 'reworded', exitCause: 'disk-error' },
     { fullDisk: { dir: '/data' } },
   );
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../../src/base/brand.ts';
-import { RpcError } from '../../../../src/base/errors.ts';
+import { NO_ANSWER, RpcError } from '../../../../src/base/errors.ts';
 import type { ClusterClient } from '../../../../src/client/cluster-client.ts';
 import type { ClusterEvent } from '../../../../src/ops/cluster/driver.ts';
 import { ClusterWatch } from '../../../../src/ops/cluster/watch/cluster-watch.ts';
@@ -97,6 +97,16 @@ describe('watching a cluster', () => {
 
     watch.noteStatus(n2, fakeStatus(n2));
     expect(statuses.node(n2)?.failureCause).toBeUndefined();
+  });
+
+  it.each([
+    ['a timeout', { detail: 'reworded', ...NO_ANSWER }],
+    ['a relay of 0.14.0', { detail: 'cannot reach ws://127.0.0.1/n2: no answer within 1500 ms' }],
+  ])('says that a node does not answer after %s', (_, data) => {
+    const { statuses, watch } = watchTwo();
+    onTestFinished(() => watch.stop());
+    watch.noteFailure(n2, new RpcError('NO_QUORUM', data));
+    expect(statuses.node(n2)).toMatchObject(NO_ANSWER);
   });
 
   it('says once that a node has other data, and when it has them no more', () => {

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import {
   classifyEtcdFailure,
   EtcdCallError,
+  lacksLeader,
 } from '../../../../src/ops/etcd/transport/call-error.ts';
 
 const sent = (grpcCode: number | undefined, message: string): EtcdCallError =>
@@ -54,4 +55,8 @@ describe('a failed write', () => {
 it('a read that failed may always be tried again, and changed nothing', () => {
   const { error, mayRetry } = classifyEtcdFailure(sent(14, 'etcdserver: request timed out'), false);
   expect([error.outcome, mayRetry]).toEqual(['definite', true]);
+});
+
+it('keeps the kind of an error that is reworded', () => {
+  expect(lacksLeader(new EtcdCallError('reworded', sent(14, 'etcdserver: no leader')))).toBe(true);
 });

@@ -252,13 +252,13 @@ it('shows the logged cause as well as its consequence, and drops a repair that h
   const shown = (): readonly string[] =>
     listRecentErrors(three, checked({ errors: errors.list() }));
   log('warn', 'damaged log');
-  log('warn', 'repairing: no vote until the lost entries are restored');
+  log('warn', 'repairing: no vote until the lost entries are restored', {}, 'repairing');
   expect(shown()).toEqual([
     expect.stringContaining('damaged log'),
     expect.stringContaining('repairing'),
   ]);
 
-  log('info', 'repaired: the log is complete again');
+  log('info', 'repaired: the log is complete again', {}, 'repaired');
   expect(shown()).toEqual([
     expect.stringContaining('damaged log'),
     expect.stringContaining('repaired'),
