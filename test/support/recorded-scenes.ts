@@ -13,6 +13,7 @@ import type { LessonPage } from '../../src/lab/lesson/shown.ts';
 import { addEventFacts } from '../../src/ops/cluster/add-facts.ts';
 import { addReasonFacts } from '../../src/ops/cluster/add-reason-facts.ts';
 import type { ClusterEvent, ClusterStatus } from '../../src/ops/cluster/driver.ts';
+import { parseStoredFault } from '../../src/ops/cluster/faults/active-fault.ts';
 import type { SafetyChecks } from '../../src/ops/cluster/safety-checks.ts';
 import { EMPTY_MESSAGE_TRACE, type TraceRow } from '../../src/ops/cluster/trace/message-log.ts';
 import type { KeyValue } from '../../src/store/kv/commands.ts';
@@ -88,7 +89,12 @@ function serializeScene(name: string): string {
     if (field === 'seenAt') return value - last.time;
     return WALL_TIMES.has(field) ? Math.floor(value - last.time) + FAKE_NOW : value;
   };
-  const loaded = frames.map((frame) => ({ ...frame, events: frame.events.map(addEventFacts) }));
+  const loaded = frames.map(({ time, status, events }) => ({
+    time,
+    // As in a recording, a fault is read from its command.
+    status: { ...status, faults: status.faults.map(parseStoredFault) },
+    events: events.map(addEventFacts),
+  }));
   const logs = Object.fromEntries(
     Object.entries(scene.logs).map(([id, rows]) => [id, rows.map(withCommands)]),
   );
@@ -96,7 +102,10 @@ function serializeScene(name: string): string {
     ...scene.lesson,
     messages: scene.lesson.messages.map((row) => (row.type === 'role' ? addReasonFacts(row) : row)),
   };
-  return JSON.stringify({ ...scene, logs, lesson, frames: loaded, status: last.status }, shift);
+  return JSON.stringify(
+    { ...scene, logs, lesson, frames: loaded, status: loaded.at(-1)?.status },
+    shift,
+  );
 }
 
 /** A cluster that stands still in the scene, and repeats its events to a new listener. */
