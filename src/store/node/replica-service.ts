@@ -151,6 +151,7 @@ export function replicaStatus(
     ...(replica.isStuck && { isStuck: true }),
     ...(replica.isCatchingUp && core.leader !== null && { isCatchingUp: true }),
     queues: replica.gauges.queues(),
+    commitTimeMs: replica.gauges.commitTimeMs(),
     ...(replica.gauges.isSnapshotOverdue && { isSnapshotOverdue: true }),
     ...(diskMs < MIN_REPORTED_WAIT_MS ? {} : { diskWaitMs: Math.round(diskMs) }),
     ...(commitMs < MIN_REPORTED_WAIT_MS ? {} : { commitWaitMs: Math.round(commitMs) }),

@@ -8,6 +8,7 @@ import type { RaftCore } from '../raft/core.ts';
 import type { ReplicaAppliedState, StoreCounts } from './applied-state.ts';
 import type { StateHashCheckpoint } from './checkpoints.ts';
 import type { ClientCalls } from './client-calls.ts';
+import { CommitTimer } from './commit-timer.ts';
 import { CommitWait } from './commit-wait.ts';
 import type { Persister } from './persister.ts';
 import type { ReplicaClock } from './ports.ts';
@@ -24,6 +25,7 @@ export interface GaugedParts {
 export class ReplicaGauges {
   readonly #parts: GaugedParts;
   readonly #commitWait = new CommitWait();
+  readonly #commitTimer = new CommitTimer();
 
   constructor(parts: GaugedParts) {
     this.#parts = parts;
@@ -31,6 +33,13 @@ export class ReplicaGauges {
 
   noteCommits(core: RaftCore, now: Millis): void {
     this.#commitWait.update(core, now);
+    this.#commitTimer.update(core, now);
+  }
+
+  /** The median time from append to commit, rounded up; null unless it leads and has writes. */
+  commitTimeMs(): number | null {
+    const ms = this.#commitTimer.medianMs(this.#parts.clock.now());
+    return ms === null ? null : Math.ceil(ms);
   }
 
   get appliedCounts(): StoreCounts {

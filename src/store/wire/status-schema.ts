@@ -322,6 +322,12 @@ export const memberStatusSchema = lazyValue(() =>
           .describe('The longest delay of the last two seconds.'),
       }),
       sync: syncTimes(),
+      commitTimeMs: nonNegativeIntSchema
+        .nullable()
+        .optional()
+        .describe(
+          'The median time from append to commit in the last four seconds. Null unless the node leads and has had writes in that time.',
+        ),
       memoryBytes: nonNegativeIntSchema,
       processor: z
         .object({ userMs: finiteNumberSchema, systemMs: finiteNumberSchema })

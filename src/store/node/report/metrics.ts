@@ -92,6 +92,11 @@ const STATUS_GAUGES: readonly StatusGauge[] = [
     read: ({ commitWaitMs = 0 }) => commitWaitMs / 1_000,
   },
   {
+    name: 'raftkv_commit_time_seconds',
+    help: 'Median time from append to commit in the last 4 seconds. Only on a leader with writes.',
+    read: ({ commitTimeMs }) => (commitTimeMs == null ? undefined : commitTimeMs / 1_000),
+  },
+  {
     name: 'raftkv_snapshot_failing',
     help: '1 from a failed snapshot until one succeeds.',
     read: ({ snapshotFailure }) => Number(snapshotFailure !== undefined),

@@ -90,6 +90,8 @@ export interface MemberStatus {
     /** The longest sync that ended in the last two seconds; null if none did. */
     readonly recentMaxMs?: number | null | undefined;
   };
+  /** The median time from append to commit in the last four seconds. Null unless the node leads and has had writes in that time. */
+  readonly commitTimeMs?: number | null | undefined;
   readonly memoryBytes: number;
   /** Processor time that the process has used since its start. */
   readonly processor?: {

@@ -135,6 +135,15 @@ it('counts each refusal once by its cause, and as a failed request unless a hand
   });
 });
 
+it('has the commit time only while the node reports one', async () => {
+  let commitTimeMs: number | null = 909;
+  const metrics = new NodeMetrics(() => fakeStatus('n1', { commitTimeMs }));
+  const read = async () => samplesOf(await metrics.text()).get('raftkv_commit_time_seconds');
+  expect(await read()).toBe(0.909);
+  commitTimeMs = null;
+  expect(await read()).toBeUndefined();
+});
+
 it('counts and times calls by method, and passes their results and errors on', async () => {
   const lazy = new LazyMetrics(() => fakeStatus('n1'));
   const metrics = await lazy.load();
