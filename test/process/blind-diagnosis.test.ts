@@ -30,7 +30,15 @@ const PATIENCE = { timeout: 60_000, interval: 700 };
  */
 const RESTARTS = 'restarts';
 /** A busy machine causes these, and so do the elections and restarts of earlier troubles. */
-const NOISE = ['slow-disk', 'busy-node', 'poor-link', 'leader-flaps', 'clock', RESTARTS];
+const NOISE = [
+  'slow-disk',
+  'slow-commits',
+  'busy-node',
+  'poor-link',
+  'leader-flaps',
+  'clock',
+  RESTARTS,
+];
 
 interface Reported {
   readonly id: string;

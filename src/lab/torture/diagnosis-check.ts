@@ -41,8 +41,8 @@ export class DiagnosisCheck {
   }
 
   /**
-   * Findings that a healed cluster must not have. A failed snapshot and exits from disk faults are
-   * rightly reported for a while.
+   * Findings that a healed cluster must not have. A failed snapshot, exits from disk faults and
+   * slow commits are rightly reported for a while.
    */
   problems(): readonly Finding[] {
     const status = { ...this.#driver.status(), faults: [] };
@@ -51,7 +51,7 @@ export class DiagnosisCheck {
       (finding) =>
         finding.severity !== 'info' &&
         !isAdvice(finding) &&
-        !['snapshot', 'restarts'].includes(finding.kind),
+        !['snapshot', 'restarts', 'slow-commits'].includes(finding.kind),
     );
   }
 

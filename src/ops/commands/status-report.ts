@@ -4,6 +4,7 @@
  */
 
 import { alignTextColumns } from '../../base/text/columns.ts';
+import { formatRoundedTime } from '../../base/text/measured-time.ts';
 import { whyNotServing } from '../../store/replica/status.ts';
 import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 import { adviseOnStopped } from '../cluster/files/home.ts';
@@ -11,6 +12,7 @@ import { isServing } from '../explain/connectivity.ts';
 import { foreignEngineOf } from '../explain/diagnosis/foreign-engine.ts';
 import { findNamedLeader, isReporting } from '../explain/diagnosis/reports.ts';
 import { describeSecondHand } from '../explain/diagnosis/second-hand.ts';
+import { commitTimeOf } from '../explain/diagnosis/slow-commits.ts';
 import { isAdvice } from '../explain/diagnosis/summary.ts';
 import { describeFinding, type Finding, isOutage } from '../explain/finding.ts';
 import { listFindings } from '../explain/findings.ts';
@@ -24,6 +26,7 @@ export function clusterStatusJson(status: ClusterStatus): Readonly<Record<string
     dir: status.dir,
     leader: status.leader,
     term: status.term,
+    commitTimeMs: commitTimeOf(status),
     nodes: status.nodes.map((node) => ({
       id: node.id,
       url: node.url,
@@ -139,6 +142,11 @@ const isOutOfContact = ({ nodes }: ClusterStatus): boolean =>
 const formatTerm = (cluster: ClusterStatus): string =>
   cluster.nodes.every(({ status }) => status === null) ? '' : `T${cluster.term}  `;
 
+function formatCommitTime(cluster: ClusterStatus): string {
+  const ms = commitTimeOf(cluster);
+  return ms === null ? '' : `  commits take ${formatRoundedTime(ms)}`;
+}
+
 export function formatLeader(cluster: ClusterStatus): string {
   const leader = findNamedLeader(cluster);
   if (leader !== null) return `${leader} leads`;
@@ -170,7 +178,7 @@ export function formatClusterStatus(cluster: ClusterStatus): readonly string[] {
   const faults = cluster.faults.map((fault) => `fault ${fault.id}: ${fault.label}`);
   const versions = describeVersions(cluster);
   return [
-    `${cluster.name}  ${up}/${cluster.nodes.length} up${formatUnknownCount(cluster)}  ${formatTerm(cluster)}${formatLeader(cluster)}${versions.suffix}`,
+    `${cluster.name}  ${up}/${cluster.nodes.length} up${formatUnknownCount(cluster)}  ${formatTerm(cluster)}${formatLeader(cluster)}${versions.suffix}${formatCommitTime(cluster)}`,
     ...alignTextColumns(
       [['NODE', 'ROLE', 'TERM', 'COMMIT', 'APPLIED', 'LAST', 'KEYS', 'PID', 'URL'], ...rows],
       [2, 3, 4, 5, 6, 7],

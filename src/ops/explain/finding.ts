@@ -47,6 +47,7 @@ export const FINDING_MEANINGS = {
   'disk-low':
     "Less than 5 % of a disk's space is free, and less than 20 GiB. Or the next snapshot will not fit.",
   memory: "A node's cgroup, or a parent, uses 90 % of its limit.",
+  'slow-commits': 'A commit [takes 200 ms or more](#slow-commits) because of slow disks or links.',
   'client-fault': 'An injected [fault of clients](client-faults.md#faults) is active.',
   repairing: 'A node has lost log entries, and needs them back from the leader.',
   reload: 'A node could not load changed tokens or certificates.',
@@ -55,7 +56,7 @@ export const FINDING_MEANINGS = {
   uncompared:
     'The data of a member of etcd could not be [compared with the others](etcd-attach.md#doctor).',
   'slow-disk':
-    'A node syncs its log much more slowly than the others, or slowly enough to cause an election.',
+    'Nodes sync their logs much more slowly than the others, or slowly enough to cause an election.',
   'busy-node': "A node's event loop is over 200 ms late, or stalls for a fifth of the time.",
   overloaded:
     'A node has [refused](limits.md#overload) 100 calls in the last minute. Refusals for `order` and `transfer` do not count.',

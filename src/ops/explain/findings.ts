@@ -26,6 +26,7 @@ import { findPoorLinks } from './diagnosis/poor-links.ts';
 import { describeCuts, findUnreachableNodes } from './diagnosis/reachability.ts';
 import { isInOldCluster } from './diagnosis/reports.ts';
 import { findRestartLoops } from './diagnosis/restarts.ts';
+import { findSlowCommits, joinSlowDisks } from './diagnosis/slow-commits.ts';
 import { findStorageProblems, findUnreadyFollowers } from './diagnosis/storage.ts';
 import { type DiagnosisContext, findUpkeep } from './diagnosis/upkeep.ts';
 import { type Finding, rankFindings } from './finding.ts';
@@ -74,6 +75,7 @@ export function listFindings(context: DiagnosisContext): readonly Finding[] {
     ...findStorageProblems(status),
     // Only doctor has an audit. The console would show this for a moment after many healed faults.
     ...(audit === undefined ? [] : findUnreadyFollowers(status)),
+    ...findSlowCommits(status),
     ...findClientLimits(status),
     ...findOverloads(status),
     ...findOldMachines(status, audit),
@@ -87,7 +89,8 @@ export function listFindings(context: DiagnosisContext): readonly Finding[] {
     addAddresses(status, audit, finding),
   );
 
-  const causes = rankFindings(examined.map((finding) => attributeToFaults(finding, context)));
+  const attributed = examined.map((finding) => attributeToFaults(finding, context));
+  const causes = rankFindings(joinSlowDisks(status, attributed));
   const outage = findOutage(status, causes, audit);
   return outage === null ? causes : rankFindings([outage, ...causes]);
 }

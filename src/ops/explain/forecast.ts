@@ -7,6 +7,7 @@ import type { NodeId } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { majority } from '../../base/majority.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';
+import { isClientFaultAction } from '../../store/fault/client-faults.ts';
 import { isNodeFaultAction } from '../../store/fault/cluster-faults.ts';
 import { operationsBlockedBy } from '../../store/fault/node-fault-effect.ts';
 import { whyNotServing } from '../../store/replica/status.ts';
@@ -41,6 +42,8 @@ export interface FaultForecast {
    */
   readonly withinMs: number;
   readonly writes: 'go on' | 'pause' | 'stop' | 'stay stopped';
+  /** The fault lies between clients and nodes, so writes may never reach the cluster. */
+  readonly isOnClients?: true;
 }
 
 /**
@@ -100,7 +103,8 @@ export const canForecastWith = (faults: readonly ActiveFault[]): boolean =>
 /** Predicts the outcome of an active fault from the cluster status just before it was injected. */
 export function forecastFault(before: ClusterStatus, fault: ActiveFault): FaultForecast {
   const after = connectivityAfterAction(computeConnectivity(before), before, fault.action);
-  return forecastImpact(before, after, noticeOf(fault.action), isUnsure(before, fault));
+  const forecast = forecastImpact(before, after, noticeOf(fault.action), isUnsure(before, fault));
+  return isClientFaultAction(fault.action) ? { ...forecast, isOnClients: true } : forecast;
 }
 
 export function forecastImpact(
@@ -189,6 +193,7 @@ export function formatFaultForecast(forecast: FaultForecast): string {
     return `${lost}${formatElectionForecast(forecast)}, writes pause meanwhile`;
   }
   if (forecast.writes === 'pause') return `${lost}writes continue once there is a leader`;
+  if (forecast.isOnClients) return 'no election, the writes that reach a node commit';
 
   return forecast.election === null
     ? `${lost}writes continue; an election is possible`

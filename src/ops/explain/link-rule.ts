@@ -78,3 +78,11 @@ export function formatLinkImpairment({
     ...(bothWays ? ['--both'] : []),
   ].join(' ');
 }
+
+/** The delays of several faults add up. */
+export function meanDelayMs(status: ClusterStatus, from: NodeId, to: NodeId): number {
+  const bounds = listLinkFaults(status, from, to).flatMap(({ action }) =>
+    action.only === undefined ? action.delayMs : [],
+  );
+  return bounds.reduce((sum, bound) => sum + bound / 2, 0);
+}

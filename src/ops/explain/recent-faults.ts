@@ -10,6 +10,7 @@ import { majority } from '../../base/majority.ts';
 import { isClientFaultAction } from '../../store/fault/client-faults.ts';
 import { listLinksCutByFault } from '../../store/fault/cluster-faults.ts';
 import { connectsNodes } from '../../store/fault/link-faults.ts';
+import { COMMIT_TIME_WINDOW_MS } from '../../store/replica/commit-timer.ts';
 import { MAX_SILENT_MS } from '../../store/replica/status.ts';
 import type { ActiveFault, ClusterStatus, EndedFault, ObservedNode } from '../cluster/driver.ts';
 import { listVoters } from './connectivity.ts';
@@ -43,6 +44,7 @@ const CAUSED_BY: Partial<Record<FindingKind, Partial<Record<Effect, number>>>> =
   'disk-full': { full: REPORT_MS },
   'disk-stalled': { hang: REPORT_MS, slow: REPORT_MS, full: REPORT_MS, pause: REPORT_MS },
   'slow-disk': { slow: HISTORY_MS, hang: HISTORY_MS, pause: STALLS_MS, rate: STALLS_MS },
+  'slow-commits': { slow: COMMIT_TIME_WINDOW_MS + REPORT_MS, hang: COMMIT_TIME_WINDOW_MS },
   'busy-node': { pause: STALLS_MS },
   clock: { jump: REPORT_MS, rate: REPORT_MS },
   snapshot: { slow: REPORT_MS, hang: REPORT_MS, full: STALLS_MS, fail: STALLS_MS },

@@ -9,6 +9,7 @@ import { explainTerm, suggestTerm } from '../../explain/glossary.ts';
 import { findLessonFaqEntries, type LessonFaqEntry } from '../../explain/lesson-topics.ts';
 import { applyRecentFaults } from '../../explain/recent-faults.ts';
 import { explainLogEntry } from '../../explain/why-entry.ts';
+import { explainFaultCost } from '../../explain/why-faults.ts';
 import { explainLeadership } from '../../explain/why-leader.ts';
 import { explainNodeState } from '../../explain/why-node.ts';
 import { explainRefusedRequest } from '../../explain/why-refused.ts';
@@ -40,7 +41,13 @@ export function answerWhyQuestion(
     ({ kind, severity }) =>
       severity === 'error' || kind === 'slow-heartbeat' || problems.some(isOutage),
   );
-  if (about === null) return [...whyNow(context), ...linesFor(() => true)];
+  if (about === null) {
+    return [
+      ...whyNow(context),
+      ...explainFaultCost(context.status, findings),
+      ...linesFor(() => true),
+    ];
+  }
   if (about === 'leader' || about === 'election') return [...explainLeadership(context), ...alarms];
   if (about === 'refused' || about === 'request') {
     return [...explainRefusedRequest(context), ...alarms];

@@ -2,6 +2,7 @@
  * Reports the injected faults of clients. No node's status shows them, since the cluster itself
  * stays healthy.
  */
+import { formatRoundedTime } from '../../../base/text/measured-time.ts';
 import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import { type ClientFaultAction, isClientFaultAction } from '../../../store/fault/client-faults.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
@@ -38,10 +39,13 @@ function describe(action: ClientFaultAction, lostReplies: number | undefined): s
     return `Writes of ${clients} on ${nodes} may commit without a reply.`;
   }
 
-  const effect = action.delayMs === null ? 'lost' : 'delayed';
+  const effect = action.delayMs === null ? 'lost' : `delayed by ${describeDelay(action.delayMs)}`;
   if (action.bothWays) return `Messages between ${clients} and ${nodes} are ${effect}.`;
 
   return action.direction === 'requests'
     ? `Requests from ${clients} to ${nodes} are ${effect}.`
     : `Replies from ${nodes} to ${clients} are ${effect}.`;
 }
+
+const describeDelay = ([min, max]: readonly [number, number]): string =>
+  min === max ? formatRoundedTime(max) : `${formatRoundedTime(min)} to ${formatRoundedTime(max)}`;
