@@ -123,7 +123,7 @@ describe('the console', () => {
     );
 
     await passWithTraffic(cluster, 2_000);
-    expect(await cluster.press('6')).toMatch(/COMMIT TIME ─+ estimated/);
+    expect(await cluster.press('6')).toMatch(/COMMIT TIME ─/);
     const { events } = cluster.session.state;
     const since = cluster.driver.status().faults[0]?.since ?? 0;
     const attempts = events.items.filter(

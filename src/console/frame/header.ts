@@ -1,14 +1,15 @@
 /** The first row: a summary of the cluster. */
 
 import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
-import { formatAge } from '../../base/text/measured-time.ts';
+import { formatAge, formatRoundedTime } from '../../base/text/measured-time.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import { formatLeader, formatUnknownCount } from '../../ops/commands/status-report.ts';
 import { isServing } from '../../ops/explain/connectivity.ts';
 import { findNamedLeader, isLoading, isReporting } from '../../ops/explain/diagnosis/reports.ts';
+import { commitTimeOf } from '../../ops/explain/diagnosis/slow-commits.ts';
 import type { FindingKind } from '../../ops/explain/finding.ts';
 import { findLeaderNode } from '../../ops/explain/log-cells.ts';
-import { fitRow, plainText, type Row, rowWidth, span, spread, withText } from '../drawing/rows.ts';
+import { fitRow, plainText, type Row, rowWidth, span, spread } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 import { findingsOf } from '../state/diagnosis.ts';
 import { lateAfterMs } from '../state/liveness.ts';
@@ -19,8 +20,6 @@ import { clusterCommit } from '../state/rate.ts';
 import type { State } from '../state/state.ts';
 import { nodeLabel } from '../widgets/nodes.ts';
 import { renderDebugLabel } from './virtual-time.ts';
-
-const RATE_NOUN = ' commits';
 
 /**
  * Draws the cluster summary, as a red band while writes are stopped. On a narrow screen, the last
@@ -65,20 +64,27 @@ export function renderHeader(state: State, width: number, glyphs: Glyphs): Row {
   }
 
   const right = width < 80 ? label : [...faults, ...label];
-  const parts = [
+  const first = [
     ...broken,
     ...alarmPart(state),
     ...readablePart(state),
     ...summaryParts(state, glyphs),
   ];
+  const last = verdictPart(state, glyphs);
+  const fits = (parts: Row): boolean =>
+    rowWidth([name, ...parts, ...right]) + 2 * parts.length + 2 <= width;
 
-  const missing = rowWidth([name, ...parts, ...right]) + 2 * parts.length + 2 - width;
-  // The rate loses its noun if the last part fits then.
-  const isTight = missing > 0 && missing <= RATE_NOUN.length;
+  // The commits take a shorter form if the last part fits then. Under a fault, their time matters
+  // more than that part.
+  const forms = listCommitForms(state);
+  const wanted = faults.length > 0 && commitTimeOf(status) !== null ? forms.slice(0, 2) : forms;
+  const commits =
+    wanted.find((form) => fits([...first, form, ...last])) ??
+    forms.find((form) => fits([...first, form])) ??
+    [];
+
   let line: Row = [name];
-  for (const part of isTight
-    ? parts.map((each) => withText(each, each.text.replace(`${RATE_NOUN}/s`, '/s')))
-    : parts) {
+  for (const part of [first, commits, last].flat()) {
     if (rowWidth([...line, part, ...right]) + 4 <= width) line = [...line, span('  '), part];
   }
 
@@ -94,7 +100,7 @@ function readablePart({ status }: State): Row {
 }
 
 function summaryParts(state: State, glyphs: Glyphs): Row {
-  const { status, rate, moment, checks } = state;
+  const { status } = state;
   const running = status.nodes.filter(isServing);
   const up = running.filter(isReporting).length;
   const starting = running.filter(isLoading).length;
@@ -113,15 +119,28 @@ function summaryParts(state: State, glyphs: Glyphs): Row {
           'leader',
         ),
     ...(state.view === homeOf(state) ? [] : [span(`commit ${clusterCommit(state)}`)]),
-    // The rate describes the present.
-    ...(moment === null && rate.perSecond >= 1
-      ? [span(`${formatWithCommas(rate.perSecond)}${RATE_NOUN}/s`)]
-      : []),
-    ...(checks?.traffic.verdict === 'linearizable'
-      ? [span(`${glyphs.holds} linearizable`, 'good')]
-      : []),
   ];
 }
+
+/** The rate and the time of the commits in several lengths, the most telling first. */
+function listCommitForms(state: State): Row {
+  const { status, rate, moment } = state;
+  const ms = commitTimeOf(status);
+  const time = ms === null ? null : `in ${formatRoundedTime(ms)}`;
+  const isSlow = findingsOf(state).some(({ kind }) => kind === 'slow-commits');
+  const draw = (texts: readonly string[]): Row =>
+    texts.map((text) => span(text, isSlow ? 'warn' : undefined));
+
+  // The rate describes the present.
+  if (moment !== null || rate.perSecond < 1) return draw(isSlow ? [`commits ${time}`] : []);
+
+  const count = formatWithCommas(rate.perSecond);
+  const rates = [`${count} commits/s`, `${count}/s`];
+  return draw(time === null ? rates : [...rates.map((text) => `${text} ${time}`), ...rates]);
+}
+
+const verdictPart = ({ checks }: State, glyphs: Glyphs): Row =>
+  checks?.traffic.verdict === 'linearizable' ? [span(`${glyphs.holds} linearizable`, 'good')] : [];
 
 /** Whether any invariant is violated, so that the header must show an alarm; view 9 shows which. */
 function isViolated({ checks }: State): boolean {

@@ -72,6 +72,7 @@ const RUNNING = [
   'revision',
   'keys',
   'sessions',
+  'commitTimeMs',
 ] as const satisfies readonly (keyof MemberStatus)[];
 
 function statusMotion(before: MemberStatus, after: MemberStatus): Motion {

@@ -70,7 +70,7 @@ export function createPredictionAnnouncer(
       { events, phases },
       wall(),
     )) {
-      predictions = markReported(predictions, prediction, verdict);
+      predictions = markReported(predictions, prediction, verdict, outcome);
       say(`Outcome ${formatOutcome(prediction, outcome)}.`);
     }
 

@@ -9,7 +9,7 @@ import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import { computeConnectivity } from '../../ops/explain/connectivity.ts';
 import { foreignEngineOf } from '../../ops/explain/diagnosis/foreign-engine.ts';
 import { isLoading, isStarting, observeLink } from '../../ops/explain/diagnosis/reports.ts';
-import { findNewestLinkFault, listLinkFaults } from '../../ops/explain/link-rule.ts';
+import { findNewestLinkFault, meanDelayMs } from '../../ops/explain/link-rule.ts';
 import { memoize } from './memoize.ts';
 
 /**
@@ -114,11 +114,3 @@ export const canExchange = (
 ): boolean =>
   !BLOCKED.includes(linkStateOf(status, one, other)) &&
   !BLOCKED.includes(linkStateOf(status, other, one));
-
-/** The delays of several faults add up. */
-function meanDelayMs(status: ClusterStatus, from: NodeId, to: NodeId): number {
-  const bounds = listLinkFaults(status, from, to).flatMap(({ action }) =>
-    action.only === undefined ? action.delayMs : [],
-  );
-  return bounds.reduce((sum, bound) => sum + bound / 2, 0);
-}

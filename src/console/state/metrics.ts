@@ -2,6 +2,7 @@
 import { majority } from '../../base/majority.ts';
 import type { ClusterEvent, ClusterStatus } from '../../ops/cluster/driver.ts';
 import { listVoters } from '../../ops/explain/connectivity.ts';
+import { commitTimeOf, findSlowCommits } from '../../ops/explain/diagnosis/slow-commits.ts';
 import { findLeaderNode } from '../../ops/explain/log-cells.ts';
 import { type NodeReadings, readNodes } from './node-readings.ts';
 import { addPhase, type Phase } from './phases.ts';
@@ -46,10 +47,13 @@ export interface MetricsSample {
   /** Whether one leader committed entries in that second, or had entries waiting. */
   readonly isBusy: boolean;
   /**
-   * Estimated commit delay by Little's law: waiting entries divided by the commit rate. Null
-   * without steady writes.
+   * The commit time that the leader has measured; null without recent writes. If the leader does not
+   * measure it, this is an estimate by Little's law: waiting entries divided by the commit rate.
    */
   readonly commitMs: number | null;
+  readonly isCommitTimeMeasured: boolean;
+  /** Whether the finding `slow-commits` held at the end of that second. */
+  readonly areCommitsSlow: boolean;
   /** The figures of each node that reported in that second. */
   readonly nodes: ReadonlyMap<string, NodeReadings>;
   /** Calls of etcd's API at all nodes; absent if none serves it. */
@@ -224,8 +228,26 @@ function sampleOf(
   const isBusy = (commitsPerSecond > 0 || waiting > 0) && open.leader === cluster.leader;
 
   const busySeconds = [...listBusySeconds(earlier, open.second), { waiting, commitsPerSecond }];
-  const commitMs = isBusy && commitsPerSecond > 0 ? estimateCommitMs(cluster, busySeconds) : null;
-  return { second: open.second, commit: open.commit, commitsPerSecond, waiting, isBusy, commitMs };
+  const isCommitTimeMeasured = measuresCommitTime(cluster);
+  const canEstimate = !isCommitTimeMeasured && isBusy && commitsPerSecond > 0;
+  return {
+    second: open.second,
+    commit: open.commit,
+    commitsPerSecond,
+    waiting,
+    isBusy,
+    commitMs: canEstimate ? estimateCommitMs(cluster, busySeconds) : commitTimeOf(cluster),
+    isCommitTimeMeasured,
+    areCommitsSlow: findSlowCommits(cluster).length > 0,
+  };
+}
+
+/** Members of etcd and older nodes lack the field. Without a leader, any node tells. */
+function measuresCommitTime(cluster: ClusterStatus): boolean {
+  const leader = findLeaderNode(cluster);
+  return (leader === null ? cluster.nodes : [leader]).some(
+    ({ status }) => status?.commitTimeMs !== undefined,
+  );
 }
 
 /** The recent busy seconds that lead up to `second` without an idle one between them. */

@@ -9,6 +9,7 @@ import { formatRoundedTime } from '../../base/text/measured-time.ts';
 import type { ActiveFault, ClusterEvent } from '../../ops/cluster/driver.ts';
 import { isRaftEventOfType } from '../../ops/explain/explanation-context.ts';
 import { formatFaultForecast } from '../../ops/explain/forecast.ts';
+import { type CommitTimes, compareCommitTimes, formatCommitTimes } from './commit-times.ts';
 import { formatOutageLength, listOutages, type Outage, type Phase } from './phases.ts';
 import { type CommitSample, FAULT_OBSERVATION_MS, type Prediction } from './predictions.ts';
 
@@ -27,6 +28,11 @@ const SETTLED_MS = 2_500;
  * second.
  */
 const STEADY_GAP_MS = 400;
+/**
+ * After this long without a write, it would mislead to say that writes continued. The revision of a
+ * polled cluster is read only every three seconds.
+ */
+const SILENCE_MS = { subscribed: 2_000, polled: 7_000 };
 const INTERFERING_ACTIONS = ['transfer', 'campaign', 'restart', 'resume', 'stop', 'stall', 'rot'];
 
 /**
@@ -55,6 +61,8 @@ export interface PredictionOutcome {
   readonly isOnlyLate: boolean;
   /** Whether the outage that `observed` names continues. */
   readonly isStopped: boolean;
+  /** Whether `observed` says that commits took clearly longer than before the fault. */
+  readonly isSlower: boolean;
 }
 
 /** The observed effects of a fault until the time `end`. */
@@ -80,6 +88,7 @@ interface Observation {
    * Whether commits before the fault were so frequent that a later gap is an effect of the fault.
    */
   readonly steady: boolean;
+  readonly times: CommitTimes | null;
 }
 
 /** What has happened, at least since the fault began. Both lists are sorted by time. */
@@ -105,6 +114,7 @@ export function evaluatePrediction(
     wrong,
     isOnlyLate: deviations.length > 0 && deviations.every(({ isLate }) => isLate),
     isStopped: seen.outages.at(-1)?.to === null,
+    isSlower: seen.times?.isSlower ?? false,
   };
 }
 
@@ -159,6 +169,7 @@ function observe(
     outages,
     endsStopped,
     steady,
+    times: compareCommitTimes(samples, since),
   };
 }
 
@@ -296,7 +307,10 @@ function isInGap({ end, grown, steady, waits, endsStopped }: Observation): boole
 }
 
 function observedText(seen: Observation): string {
-  return [electedText(seen), commitsText(seen)].filter((part) => part !== '').join(', ');
+  // The commit time leaves out the way between a client and its node.
+  const isTelling = seen.times?.isSlower || !seen.prediction.forecast.isOnClients;
+  const times = seen.times !== null && isTelling ? formatCommitTimes(seen.times) : '';
+  return [electedText(seen), commitsText(seen), times].filter((part) => part !== '').join(', ');
 }
 
 function electedText({ prediction, elected, end }: Observation): string {
@@ -310,7 +324,7 @@ function electedText({ prediction, elected, end }: Observation): string {
 }
 
 function commitsText(seen: Observation): string {
-  const { prediction, grown, end, steady, written, outages } = seen;
+  const { prediction, grown, outages } = seen;
   const outage = outages.at(-1);
   const { since } = prediction.fault;
   const after = grown.filter((at) => at > since + GRACE_MS);
@@ -323,23 +337,39 @@ function commitsText(seen: Observation): string {
   if (prediction.forecast.writes === 'stop' || prediction.forecast.writes === 'stay stopped') {
     return after.length > 0 ? 'commits continued' : 'no commits';
   }
-  if (!grown.some((at) => at > since)) {
-    if (end - since < SETTLED_MS) return '';
-    return steady ? 'no more commits' : 'no writes meanwhile';
-  }
-  if (!steady) return written.some((at) => at > since) ? 'writes continued' : 'no writes meanwhile';
-
-  const gap = longestGap(grown, since);
-  return gap < STEADY_GAP_MS
-    ? 'no gap in commits'
-    : `longest gap in commits ${formatRoundedTime(gap)}`;
+  return flowText(seen);
 }
 
-function longestGap(grown: readonly number[], since: number): number {
-  return grown.reduce(
-    (most, at, i) => (at <= since ? most : Math.max(most, at - (grown[i - 1] ?? since))),
-    0,
-  );
+/** Describes the writes of a cluster that had no outage. */
+function flowText({ prediction, grown, end, steady, written, times }: Observation): string {
+  const { since } = prediction.fault;
+  const isEarly = end - since < SETTLED_MS;
+  if (written.length === 0 && !steady) return isEarly ? '' : 'no writes meanwhile';
+
+  const silenceMs = longestGap([...written, end], since);
+  if (silenceMs >= SILENCE_MS[prediction.isPolled ? 'polled' : 'subscribed']) {
+    return `no write for ${formatRoundedTime(silenceMs)}`;
+  }
+
+  // Slow commits have gaps of their own length, which are no news.
+  const gapMs = longestGap(end - (grown.at(-1) ?? end) < GRACE_MS ? grown : [...grown, end], since);
+  if (times?.isSlower && gapMs < 2 * times.duringMs + STEADY_GAP_MS) return '';
+  // A write that was in flight when the fault began does not show that writes continued.
+  if (!steady) return written.some((at) => at > since + GRACE_MS) ? 'writes continued' : '';
+  if (!grown.some((at) => at > since)) return isEarly ? '' : 'no more commits';
+
+  return gapMs < STEADY_GAP_MS
+    ? 'no gap in commits'
+    : `longest gap in commits ${formatRoundedTime(gapMs)}`;
+}
+
+/** A gap that began long before the fault counts from the fault. */
+function longestGap(times: readonly number[], since: number): number {
+  return times.reduce((most, at, i) => {
+    const previous = times[i - 1] ?? since;
+    const from = previous < since - STEADY_GAP_MS ? since : previous;
+    return at <= since ? most : Math.max(most, at - from);
+  }, 0);
 }
 
 /**

@@ -34,13 +34,11 @@ export function unreportedOutcomes(
     .flatMap((prediction) => {
       const outcome = evaluatePrediction(prediction, history, wall);
       const { verdict } = outcome;
-      if (
-        (verdict !== 'kept' && verdict !== 'broken') ||
-        verdict === prediction.reported ||
-        prediction.reported === 'broken'
-      ) {
-        return [];
-      }
+      if (verdict !== 'kept' && verdict !== 'broken') return [];
+
+      // The commit time is known a few seconds after most verdicts.
+      const isNewVerdict = verdict !== prediction.reported && prediction.reported !== 'broken';
+      if (!isNewVerdict && (!outcome.isSlower || prediction.isSlowdownReported)) return [];
 
       // During the outage of a later fault, a report that writes continued would read as news.
       if (!outcome.isStopped && findOpenOutage(history.phases) !== null) return [];
@@ -56,11 +54,18 @@ export function markReported(
   predictions: Predictions,
   reported: Prediction,
   verdict: 'kept' | 'broken',
+  { isSlower }: PredictionOutcome,
 ): Predictions {
   return {
     ...predictions,
     list: predictions.list.map((prediction) =>
-      prediction === reported ? { ...prediction, reported: verdict } : prediction,
+      prediction === reported
+        ? {
+            ...prediction,
+            reported: verdict,
+            isSlowdownReported: prediction.isSlowdownReported || isSlower,
+          }
+        : prediction,
     ),
   };
 }
@@ -78,8 +83,8 @@ export function reportOutcomes(state: State): State {
     // On a busy machine an election is often a little late. The Faults view says so, but it is no
     // news.
     if (outcome.isOnlyLate) continue;
-    const severity = verdict === 'kept' ? 'info' : 'warn';
-    next = { ...next, predictions: markReported(next.predictions, prediction, verdict) };
+    const severity = verdict === 'kept' && !outcome.isSlower ? 'info' : 'warn';
+    next = { ...next, predictions: markReported(next.predictions, prediction, verdict, outcome) };
     next = addOwnEvent(next, {
       time: state.wall,
       kind: 'note',

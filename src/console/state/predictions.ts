@@ -2,8 +2,9 @@
  * Observes the effects of each injected fault, to compare them with the forecast made before it.
  */
 import type { ActiveFault, ClusterStatus } from '../../ops/cluster/driver.ts';
+import { commitTimeOf } from '../../ops/explain/diagnosis/slow-commits.ts';
 import { canForecastWith, type FaultForecast, forecastFault } from '../../ops/explain/forecast.ts';
-import { findLeaderNode } from '../../ops/explain/log-cells.ts';
+import { doesClusterReportLogEntries, findLeaderNode } from '../../ops/explain/log-cells.ts';
 
 /**
  * Milliseconds for which the effects of an injected fault are observed: later events have other
@@ -27,6 +28,8 @@ export interface CommitSample {
    */
   readonly revision: number;
   readonly waits: boolean;
+  /** The commit time that the leader reported with it. */
+  readonly commitMs: number | null;
 }
 
 export interface Prediction {
@@ -41,8 +44,12 @@ export interface Prediction {
    * Samples of the commit index from one second before the fault until the end of its observation.
    */
   readonly samples: readonly CommitSample[];
+  /** Whether the cluster is polled, so that its writes are seen some seconds late. */
+  readonly isPolled: boolean;
   /** The verdict that the event list last reported. */
   readonly reported: 'kept' | 'broken' | null;
+  /** Whether that report said that commits had become slower. */
+  readonly isSlowdownReported: boolean;
 }
 
 export interface Predictions {
@@ -94,7 +101,7 @@ function withCommit(
   if (newest !== undefined && newest.commit === commit && newest.waits === waits) return samples;
   return [
     ...samples.filter(({ at }) => wall - at <= FAULT_OBSERVATION_MS),
-    { at: wall, commit, revision, waits },
+    { at: wall, commit, revision, waits, commitMs: commitTimeOf(cluster) },
   ];
 }
 
@@ -161,7 +168,9 @@ function begin(
         forecast,
         over: endOf(fault, status.faults, fault.since),
         samples: samplesSince(samples, fault.since),
+        isPolled: !doesClusterReportLogEntries(before),
         reported: null,
+        isSlowdownReported: false,
       },
     ];
   });

@@ -89,6 +89,9 @@ const drawTimeAt = memoize(
           writesPerSecond === null ? [] : [[second, writesPerSecond]],
         ),
       ),
+      slowSeconds: new Set(
+        samples.flatMap(({ areCommitsSlow, second }) => (areCommitsSlow ? second : [])),
+      ),
       failures: failed.map(
         ({ wall, refused, unknown }) =>
           [wall - 1, refused > unknown ? 'refused' : 'unknown'] as const,

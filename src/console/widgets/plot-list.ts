@@ -89,11 +89,16 @@ const ETCD_CALLS: Plot = {
 };
 const COMMIT_TIME: Plot = {
   title: 'COMMIT TIME',
-  isEstimate: true,
-  pick: ({ commitMs }) => commitMs,
+  pick: ({ commitMs, isCommitTimeMeasured }) => (isCommitTimeMeasured ? commitMs : null),
   text: formatCompactTime,
   least: 10,
   high: 100,
+  none: 'no recent writes',
+};
+const ESTIMATED_COMMIT_TIME: Plot = {
+  ...COMMIT_TIME,
+  isEstimate: true,
+  pick: ({ commitMs }) => commitMs,
   none: 'needs steady writes',
 };
 export const UNCOMMITTED: Plot = {
@@ -107,10 +112,13 @@ export const UNCOMMITTED: Plot = {
  * The main plots of the whole cluster. The first is left out where room is short, since the header
  * shows its figure.
  */
-export const listClusterPlots = ({ samples }: MetricsHistory): readonly Plot[] =>
-  samples.some(({ etcdCallsPerSecond }) => etcdCallsPerSecond != null)
-    ? [COMMITS, ETCD_CALLS, COMMIT_TIME]
-    : [COMMITS, COMMIT_TIME];
+export function listClusterPlots({ samples }: MetricsHistory): readonly Plot[] {
+  const newest = samples.findLast(({ nodes }) => nodes.size > 0);
+  const time = newest?.isCommitTimeMeasured === false ? ESTIMATED_COMMIT_TIME : COMMIT_TIME;
+  return samples.some(({ etcdCallsPerSecond }) => etcdCallsPerSecond != null)
+    ? [COMMITS, ETCD_CALLS, time]
+    : [COMMITS, time];
+}
 
 export interface PlotPoint {
   readonly value: number;

@@ -17,6 +17,8 @@ export interface Timeline {
   readonly phases: readonly Phase[];
   /** Writes per second, by the second since 1970. */
   readonly writes: ReadonlyMap<number, number>;
+  /** The seconds in which commits were slow. */
+  readonly slowSeconds?: ReadonlySet<number>;
   /** When writes of the traffic were refused, or got no answer so that their outcome is unknown. */
   readonly failures: readonly (readonly [wall: number, outcome: 'refused' | 'unknown'])[];
   /** The right end, and the moment that time travel shows, in milliseconds since 1970. */
@@ -111,15 +113,16 @@ function runsOf<T>(
 const isStopped = ({ phases }: Column): boolean => phases.some((phase) => phase.reason !== null);
 
 function drawWrites(
-  { writes, failures, end, cursor: shownAt }: Timeline,
+  { writes, slowSeconds, failures, end, cursor: shownAt }: Timeline,
   columns: readonly Column[],
   height: number,
   cursor: number | null,
   glyphs: Glyphs,
 ): readonly Row[] {
   // The present second has no figure yet.
-  const rateOf = ({ from }: Column): number =>
-    writes.get(Math.floor(Math.min(from, end - 1_000) / 1_000)) ?? 0;
+  const secondOf = ({ from }: Column): number => Math.floor(Math.min(from, end - 1_000) / 1_000);
+  const rateOf = (column: Column): number => writes.get(secondOf(column)) ?? 0;
+  const styleOf = (column: Column): Style => (slowSeconds?.has(secondOf(column)) ? 'warn' : 'good');
   const known = failures.filter(([wall]) => wall <= (shownAt ?? wall));
   const outcomes = new Map(
     known.map(([wall, outcome]) => [Math.floor(wall / COLUMN_MS) * COLUMN_MS, outcome]),
@@ -146,7 +149,7 @@ function drawWrites(
     }
     const count = column.phases.length === 0 ? 0 : rateOf(column);
     if (count === 0) return [y > 0 || isMissed(column) ? ' ' : glyphs.dot, 'dim'];
-    return [drawBarCell(count / peak, y, height, glyphs), 'good'];
+    return [drawBarCell(count / peak, y, height, glyphs), styleOf(column)];
   };
 
   return Array.from({ length: height }, (_, row) =>

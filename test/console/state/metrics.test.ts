@@ -52,6 +52,18 @@ describe('metrics', () => {
     ]);
   });
 
+  it.each([909, null])(
+    "take the leader's commit time %s instead of an estimate",
+    (commitTimeMs) => {
+      const looks = [1, 2, 3, 4, 5].map(
+        (i) => [i * 1_000, withNode(at(100 * i, 12), 'n1', {}, { commitTimeMs })] as const,
+      );
+      expect(fold(looks).samples.map(({ commitMs }) => commitMs)).toEqual(
+        Array(4).fill(commitTimeMs),
+      );
+    },
+  );
+
   it('estimate the latency from several seconds, and never below the sync time of a majority', () => {
     const latencies = (...waiting: number[]) =>
       fold(waiting.map((count, i) => [i * 1_000, at(100 * (i + 1), count)])).samples.map(

@@ -160,6 +160,42 @@ describe('the forecast of a fault', () => {
     expect(judged(frames, 500).observed).toBe('no election, longest gap in commits 400 ms');
   });
 
+  it('reports the silence after a last write that was in flight', () => {
+    const cut = [set('isolate n3')];
+    const frames: readonly Frame[] = [...BUSY, [80, at(115, cut)]];
+    expect(judged(frames, 1_580).observed).toBe('no election, longest gap in commits 1.5 s');
+    expect(judged(frames, 10_080).observed).toBe('no election, no write for 10.0 s');
+  });
+
+  it('says that rare writes continued only if they did', () => {
+    const cut = [set('isolate n3')];
+    const observed = (...times: readonly number[]): string => {
+      const writes = times.map((ms, i): Frame => [ms, at(6 + i, cut)]);
+      return judged([[-2_000, at(5)], ...writes], 1_900 + (times.at(-1) ?? 0)).observed;
+    };
+    expect(observed(80)).toBe('no election');
+    expect(observed(80, 1_500, 3_000)).toBe('no election, writes continued');
+    expect(observed(80, 8_080, 9_000)).toBe('no election, no write for 8.0 s');
+  });
+
+  it('compares the commit time with that before the fault, once it covers only the fault', () => {
+    const slow = [set('link n1 n2 --delay 900ms')];
+    const timed = (status: ClusterStatus, commitTimeMs: number): ClusterStatus =>
+      withNode(status, 'n1', {}, { commitTimeMs });
+    const frames: readonly Frame[] = [
+      ...BUSY.map(([ms, status]): Frame => [ms, timed(status, 16)]),
+      ...[16, 16, 16, 16, 909, 909].map(
+        (ms, i): Frame => [80 + i * 900, timed(at(115 + i, slow), ms)],
+      ),
+    ];
+
+    expect(judged(frames.slice(0, -1), 3_900).observed).not.toContain('took');
+    expect(judged(frames, 5_000)).toMatchObject({
+      observed: 'no election, commits took 909 ms, before 16 ms',
+      isSlower: true,
+    });
+  });
+
   it('reports the length of a gap only after it has ended', () => {
     const cut = [set('isolate n3')];
     const frames: readonly Frame[] = [

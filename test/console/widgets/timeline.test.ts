@@ -81,6 +81,17 @@ it('marks a burst as off scale, instead of flattening the other seconds', () => 
   expect(plainText(row)).toBe(` writes ${'▆'.repeat(10)}↑↑${'▆'.repeat(18)}`);
 });
 
+it('colours the bars of the seconds with slow commits', () => {
+  const slowSeconds = new Set([20, 21]);
+  const timeline = { phases, writes, slowSeconds, failures: [], end: 29_500, cursor: null };
+  const [row = []] = drawTimeline(timeline, 39, 4, UTF8_GLYPHS);
+  expect(row.slice(1).map(({ style, text }) => [style, text.length])).toEqual([
+    ['good', 10],
+    ['warn', 4],
+    ['good', 16],
+  ]);
+});
+
 it('leaves the seconds blank that a suspended console has missed', () => {
   const [row = []] = drawTimeline(
     { phases, writes, failures: [], end: 68_500, cursor: null },

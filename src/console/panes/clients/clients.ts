@@ -28,6 +28,8 @@ import { createSelection } from '../../state/selection.ts';
 import { slot } from '../../state/slot.ts';
 import { refuseChange, type State } from '../../state/state.ts';
 
+const ERRORS_NOTE = "ERRORS counts the node's error responses, not the client's own timeouts.";
+
 interface Loaded {
   readonly list: ClientList | null;
   readonly problem: string | null;
@@ -125,6 +127,7 @@ function renderClientsView(state: State, { width, height }: Area, glyphs: Glyphs
   const footer = [
     ...describeUnlisted(list).map((text) => textRow(` ${text}`, 'warn')),
     ...describeLeases(list).map((text) => textRow(` ${text}`, 'dim')),
+    ...(clients.length === 0 ? [] : [textRow(` ${ERRORS_NOTE}`, 'dim')]),
   ].slice(0, Math.floor(height / 3));
   if (clients.length === 0) {
     return [

@@ -36,6 +36,7 @@ it('lists the clients, and the menu injects a fault into the one under the curso
   const text = await session.press('C');
   expect(text).toMatch(/billing +n2 .* 42 .* 3 +7 +1/);
   expect(text).toContain('The clients of n3 are not listed: it is paused.');
+  expect(text).toContain("ERRORS counts the node's error responses");
   expect(text).not.toContain('\u001b');
   expect(await session.press('j', 'f')).toContain('FAULT ON billing AT n2');
   await session.press('r');

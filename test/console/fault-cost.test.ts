@@ -1,0 +1,55 @@
+/** What the console says that a fault costs, on simulated nodes with five writes a second. */
+import { expect, it } from 'vitest';
+import { UTF8_GLYPHS } from '../../src/console/drawing/theme.ts';
+import { renderHeader } from '../../src/console/frame/header.ts';
+import { problemsOf } from '../../src/console/state/diagnosis.ts';
+import { LocalConsole } from '../support/local-console.ts';
+import { readView } from '../support/view-rules.ts';
+
+async function underFault(...lines: readonly string[]): Promise<LocalConsole> {
+  const cluster = await LocalConsole.open(1);
+  await cluster.pass(3_000);
+  for (const line of lines) await cluster.type(line);
+  await cluster.pass(7_000);
+  return cluster;
+}
+
+const view = ({ session }: LocalConsole, id: string): string => readView(session.state, id);
+const kindsOf = ({ session }: LocalConsole) => problemsOf(session.state).map(({ kind }) => kind);
+
+it('shows slow disks everywhere, until they are healed', async () => {
+  const cluster = await underFault('fault disk all --slow 300ms');
+  const overview = view(cluster, 'overview');
+  expect(overview).toMatch(/ \d commits\/s in \d{3} ms /);
+  expect(overview).toMatch(/A commit takes \d{3} ms: every majority has a slow disk/);
+  expect(kindsOf(cluster)).toEqual(['slow-commits']);
+  const header = renderHeader(cluster.session.state, 60, UTF8_GLYPHS);
+  expect(header).toContainEqual(
+    expect.objectContaining({ text: expect.stringMatching(/^\d\/s in \d{3} ms$/), style: 'warn' }),
+  );
+  expect(view(cluster, 'metrics')).toMatch(/COMMIT TIME \d{3}ms ─+ max/);
+  expect(view(cluster, 'faults')).toMatch(/no election, commits took \d{3} ms, before \d+ ms/);
+  expect(view(cluster, 'events').match(/commits took \d{3} ms, before/g)).toHaveLength(1);
+
+  await cluster.type('heal');
+  await cluster.pass(5_000);
+  expect(kindsOf(cluster)).toEqual([]);
+  const flags = cluster.session.state.metrics.samples.map((each) => Number(each.areCommitsSlow));
+  expect(flags.join('')).toMatch(/^0+1{4,}0+$/);
+});
+
+it('shows that one slow follower costs nothing', async () => {
+  const cluster = await underFault('fault disk n5 --slow 300ms');
+  expect(cluster.status.leader).not.toBe('n5');
+  expect(kindsOf(cluster)).toEqual(['slow-disk']);
+  expect(view(cluster, 'faults')).toMatch(/commits took \d ms, before \d ms/);
+  expect(view(cluster, 'events')).not.toContain('commits took');
+});
+
+it('has no commit time without writes', async () => {
+  const cluster = await LocalConsole.open(1);
+  cluster.isIdle = true;
+  await cluster.pass(3_000);
+  expect(view(cluster, 'overview')).not.toMatch(/\/s in /);
+  expect(view(cluster, 'metrics')).toContain('no recent writes');
+});
