@@ -2,12 +2,16 @@
  * Writes imported records with many in flight, and tracks up to which position of the file all of
  * them are acknowledged. Each write is a group of consecutive records: a batch of puts, a
  * transaction, or a single put.
+ *
+ * Every version of a repeated key is written, in the order of the file. A group waits for the
+ * earlier groups that have one of its keys, while later groups pass it. A group that repeats a key
+ * is divided into ordered parts.
  */
 
 import { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { clamp } from '../../base/numbers.ts';
-import type { RouteOptions } from '../../client/call.ts';
+import type { PutBatch, RouteOptions } from '../../client/call.ts';
 import type { GrantedLease, KvClient } from '../../client/kv-client.ts';
 import { encodeWireValue } from '../../client/values.ts';
 import { IMPORT_START_POSITION, type ImportPosition, type VerificationKey } from './checkpoint.ts';
@@ -37,12 +41,21 @@ interface Slot {
   written?: VerificationKey;
 }
 
+interface Entry {
+  readonly record: ImportRecord & Place;
+  readonly slot: Slot;
+}
+
 interface Group {
+  /** All records have the lease of this one. */
   readonly first: ImportRecord & Place;
-  /** By key, since a transaction may write a key only once. All have the lease of the first. */
-  readonly records: Map<string, { readonly record: ImportRecord & Place; readonly slot: Slot }>;
+  readonly entries: Entry[];
+  readonly keys: Set<string>;
   units: number;
 }
+
+/** The records of one put or transaction. Their keys differ. */
+type Part = readonly [Entry, ...Entry[]];
 
 type Outcome = PromiseSettledResult<{ readonly revision: number }>;
 
@@ -60,8 +73,8 @@ export class Importer {
   readonly #pace: ImportPace;
   /** The records that have not been sent yet. */
   #group: Group | null = null;
-  /** The keys in flight: two writes of one key must not overtake each other. */
-  readonly #busyKeys = new Set<string>();
+  /** For each key in flight, the end of the newest group that has it. */
+  readonly #busyKeys = new Map<string, Promise<void>>();
   /** The new leases, by the id in the source. */
   readonly #leases = new Map<SourceLease['id'], Promise<GrantedLease>>();
   #waiting: (() => void) | null = null;
@@ -136,22 +149,22 @@ export class Importer {
     return this.#failure !== null || this.#options.signal.aborted;
   }
 
-  /** Waits first for a pending write of the same key. The record is sent when its group is full. */
+  /** The record is sent when its group is full. */
   async put(item: ImportRecord & Place): Promise<void> {
     if (this.#group !== null && !fits(item, this.#group, this.#pace.groupUnits)) await this.flush();
-    while (this.#busyKeys.has(item.key)) await this.#waitForSlot();
     if (this.stopped) return;
 
     const slot: Slot = { position: { offset: item.end, line: item.line }, done: false };
     this.#slots.push(slot);
-    this.#group ??= { first: item, records: new Map(), units: 0 };
-    this.#group.records.set(item.key, { record: item, slot });
+    this.#group ??= { first: item, entries: [], keys: new Set(), units: 0 };
+    this.#group.entries.push({ record: item, slot });
+    this.#group.keys.add(item.key);
     this.#group.units += unitsOf(item);
 
     // Its lease may expire between two puts of a batch, and only the later ones would then need a
     // new one.
     const isSingle = item.lease !== undefined && !this.#options.transactions;
-    if (isSingle || this.#group.records.size === this.#groupSize) await this.flush();
+    if (isSingle || this.#group.entries.length === this.#groupSize) await this.flush();
   }
 
   /** Sends the records that wait for more. It waits first while too many are in flight. */
@@ -159,7 +172,7 @@ export class Importer {
     const group = this.#group;
     if (group === null) return;
     this.#group = null;
-    const writes = this.#options.transactions ? 1 : group.records.size;
+    const writes = this.#options.transactions ? 1 : group.entries.length;
     while (
       this.#inFlight + writes > this.#maxInFlight ||
       this.#inFlightUnits >= this.#pace.windowUnits
@@ -184,31 +197,38 @@ export class Importer {
   }
 
   async #write(group: Group, writes: number): Promise<void> {
-    const { records, units } = group;
+    const { keys, units } = group;
     this.#inFlight += writes;
     this.#inFlightUnits += units;
-    for (const key of records.keys()) this.#busyKeys.add(key);
-    const outcomes = await this.#outcomesOf(group).catch((reason: unknown): Outcome[] => [
-      { status: 'rejected', reason },
-    ]);
 
-    for (const [at, { record, slot }] of [...records.values()].entries()) {
-      const outcome = outcomes[at] ?? outcomes[0];
-      this.#busyKeys.delete(record.key);
-      if (outcome?.status === 'fulfilled') {
-        slot.written = { key: record.key, revision: outcome.value.revision };
-        slot.done = true;
-        this.#imported += 1;
-      } else {
-        this.#noteFailure(record, outcome?.reason);
-      }
+    const { promise: ended, resolve: end } = Promise.withResolvers<void>();
+    const earlier = new Set<Promise<void>>();
+    for (const key of keys) {
+      const busy = this.#busyKeys.get(key);
+      if (busy !== undefined) earlier.add(busy);
+      this.#busyKeys.set(key, ended);
     }
+
+    if (earlier.size > 0) await Promise.all(earlier);
+    if (!this.stopped) await this.#sendGroup(group);
+    for (const key of keys) if (this.#busyKeys.get(key) === ended) this.#busyKeys.delete(key);
+    end();
 
     if (!this.stopped) this.#pace.acknowledged(this.#kv.runtime.clock.now(), units);
     this.#advance();
     this.#inFlight -= writes;
     this.#inFlightUnits -= units;
     this.#waiting?.();
+  }
+
+  #noteOutcome({ record, slot }: Entry, outcome: Outcome | undefined): void {
+    if (outcome?.status === 'fulfilled') {
+      slot.written = { key: record.key, revision: outcome.value.revision };
+      slot.done = true;
+      this.#imported += 1;
+    } else {
+      this.#noteFailure(record, outcome?.reason);
+    }
   }
 
   /**
@@ -223,57 +243,82 @@ export class Importer {
     this.#failedRecord = record;
   }
 
-  /**
-   * Resolves with an outcome for each record of a batch, and otherwise with one for the whole
-   * group.
-   */
-  async #outcomesOf(group: Group): Promise<readonly Outcome[]> {
-    const { first, records } = group;
-    const { deadlineMs, signal, transactions } = this.#options;
+  /** Notes the outcome of each record that it sends. Never rejects. */
+  async #sendGroup({ first, entries, keys }: Group): Promise<void> {
+    const { inFlight, transactions } = this.#options;
     const { putBatch } = this.#kv;
-    if (putBatch !== undefined && !transactions && records.size > 1) {
-      const puts = [...records.values()].map(({ record }) => ({
-        key: record.key,
-        ...encodeWireValue(record.value),
-      }));
-      return putBatch(puts, { deadlineMs, signal });
+    const hasRepeats = keys.size < entries.length;
+    if (putBatch !== undefined && !transactions && !hasRepeats && entries.length > 1) {
+      return this.#sendBatch(putBatch, entries);
     }
 
-    const value = await (first.lease === undefined
-      ? this.#send(group, {})
-      : this.#sendWithLease(group, first.lease));
+    const parts = transactions ? divideByVersion(entries) : entries.map((entry): Part => [entry]);
+    // A client with batches also keeps its writes to one key in order. A write that is repeated
+    // with a new lease would lose its place.
+    const keepsOrder = putBatch !== undefined && first.lease === undefined;
+    if (hasRepeats && keepsOrder && parts.length <= inFlight) {
+      await Promise.all(parts.map((part) => this.#sendPart(part, true)));
+    } else {
+      for (const part of parts) if (!this.stopped) await this.#sendPart(part, false);
+    }
+  }
 
-    return [{ status: 'fulfilled', value }];
+  async #sendBatch(putBatch: PutBatch, entries: readonly Entry[]): Promise<void> {
+    const { deadlineMs, signal } = this.#options;
+    const puts = entries.map(({ record }) => ({
+      key: record.key,
+      ...encodeWireValue(record.value),
+    }));
+
+    try {
+      const outcomes = await putBatch(puts, { deadlineMs, signal });
+      for (const [at, entry] of entries.entries()) this.#noteOutcome(entry, outcomes[at]);
+    } catch (error) {
+      for (const { record } of entries) this.#noteFailure(record, error);
+    }
+  }
+
+  /** `isOrdered`: another write in flight may have one of its keys. */
+  async #sendPart(part: Part, isOrdered: boolean): Promise<void> {
+    const { lease } = part[0].record;
+    try {
+      const value = await (lease === undefined
+        ? this.#send(part, {}, isOrdered)
+        : this.#sendWithLease(part, lease));
+      for (const entry of part) this.#noteOutcome(entry, { status: 'fulfilled', value });
+    } catch (error) {
+      this.#noteFailure(part[0].record, error);
+    }
   }
 
   #send(
-    { first, records }: Group,
+    part: Part,
     attached: { readonly lease?: GrantedLease },
+    isOrdered = false,
   ): Promise<{ readonly revision: number }> {
     const { deadlineMs, signal } = this.#options;
-    if (records.size === 1) {
-      return this.#kv.put(first.key, first.value, { deadlineMs, signal, ...attached });
+    if (part.length === 1) {
+      const { key, value } = part[0].record;
+      return this.#kv.put(key, value, { deadlineMs, signal, ...attached });
     }
 
-    const success = [...records].map(([put, { record }]) => ({
-      put,
+    const success = part.map(({ record }) => ({
+      put: record.key,
       value: record.value,
       ...attached,
     }));
-
-    // The client need not track the keys, since no two writes in flight share one.
-    const options: RouteOptions = { deadlineMs, signal, ordered: false };
+    const options: RouteOptions = { deadlineMs, signal, ordered: isOrdered };
     return this.#kv.transaction({ success }, options);
   }
 
-  async #sendWithLease(group: Group, lease: SourceLease): Promise<{ readonly revision: number }> {
+  async #sendWithLease(part: Part, lease: SourceLease): Promise<{ readonly revision: number }> {
     const { deadlineMs, signal } = this.#options;
     for (;;) {
       const known = this.#leases.get(lease.id);
       const granted = known ?? this.#kv.grantLease(lease.ttlMs, { deadlineMs, signal });
       this.#leases.set(lease.id, granted);
       try {
-        return await this.#send(group, { lease: await granted });
+        return await this.#send(part, { lease: await granted });
       } catch (error) {
         // The lease of an earlier key may have expired during the import.
         if (
@@ -312,10 +357,23 @@ export class Importer {
 
 const unitsOf = ({ key, value }: ImportRecord): number => key.length + value.length;
 
-function fits(record: ImportRecord, { first, records, units }: Group, maxUnits: number): boolean {
-  return (
-    !records.has(record.key) &&
-    record.lease?.id === first.lease?.id &&
-    units + unitsOf(record) <= maxUnits
-  );
+function fits(record: ImportRecord, { first, units }: Group, maxUnits: number): boolean {
+  return record.lease?.id === first.lease?.id && units + unitsOf(record) <= maxUnits;
+}
+
+/**
+ * A transaction may write a key only once. So the first part has the first version of each key, the
+ * second part the second version, and so on.
+ */
+function divideByVersion(entries: readonly Entry[]): readonly Part[] {
+  const parts: [Entry, ...Entry[]][] = [];
+  const versions = new Map<string, number>();
+  for (const entry of entries) {
+    const earlier = versions.get(entry.record.key) ?? 0;
+    versions.set(entry.record.key, earlier + 1);
+    const part = parts[earlier];
+    if (part === undefined) parts.push([entry]);
+    else part.push(entry);
+  }
+  return parts;
 }

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { RpcError } from '../../../src/base/errors.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
 import type { KvClient } from '../../../src/client/kv-client.ts';
 import type { SimCluster } from '../../../src/lab/sim/machine/cluster.ts';
@@ -86,6 +87,79 @@ it('keeps the order of a key that repeats', () =>
     await importAll(kv, records);
     const expected = records.filter(({ key }) => key === 'again').map((record) => ({ kv: record }));
     expect((await kv.history('again')).versions.toReversed()).toMatchObject(expected);
+  }));
+
+/** Each key comes four times in a row. */
+const REPEATED: Records = Array.from({ length: 120 }, (_, at) => ({
+  key: `k${Math.floor(at / 4)}`,
+  value: `${at}`,
+}));
+
+async function expectEveryVersion(kv: KvClient, importer: Importer): Promise<void> {
+  expect(importer).toMatchObject({ failure: null, position: { records: REPEATED.length } });
+  for (const [key, records] of Map.groupBy(REPEATED, (record) => record.key)) {
+    const { versions } = await kv.history(key);
+    expect(versions.toReversed()).toMatchObject(records.map((record) => ({ kv: record })));
+  }
+}
+
+it.each([
+  { transactions: false, hasBatches: true, leastAtOnce: 120 },
+  { transactions: true, hasBatches: true, leastAtOnce: 4 },
+  { transactions: false, hasBatches: false, leastAtOnce: 30 },
+])('does not wait for each version of a repeated key: %j', (variant) =>
+  inCluster(async ({ kv }) => {
+    let running = 0;
+    let mostRunning = 0;
+    const counted = kv.wrap(
+      (call) => (method, params, options) => {
+        running += 1;
+        mostRunning = Math.max(mostRunning, running);
+        return call(method, params, options).finally(() => {
+          running -= 1;
+        });
+      },
+      { putBatch: variant.hasBatches ? kv.putBatch : undefined },
+    );
+
+    const { transactions, leastAtOnce } = variant;
+    const importer = await importAll(counted, REPEATED, { inFlight: 256, transactions });
+    await expectEveryVersion(kv, importer);
+    expect(mostRunning).toBeGreaterThanOrEqual(leastAtOnce);
+  }),
+);
+
+it.each([false, true])(
+  'keeps every version of a repeated key if the leader is killed (transactions: %s)',
+  (transactions) =>
+    inCluster(async ({ cluster, leader }) => {
+      let writes = 0;
+      const kv = clientMachine(cluster).connect((_node, send) => (method, params, timeoutMs) => {
+        const response = send(method, params, timeoutMs);
+        if (method.startsWith('kv.')) writes += 1;
+        if (writes === 3 && method.startsWith('kv.')) leader.crash();
+        return response;
+      });
+      await kv.openSession({});
+      await expectEveryVersion(kv, await importAll(kv, REPEATED, { transactions }));
+      expect(cluster.leader()).not.toBe(leader);
+    }),
+);
+
+it('sends no later version of a key after a failure, and resumes to the last one', () =>
+  inCluster(async ({ kv }) => {
+    const refusing = kv.wrap(
+      (call) => (method, params, options) =>
+        'value' in params && params.value === '1'
+          ? Promise.reject(new RpcError('STORAGE_FULL'))
+          : call(method, params, options),
+    );
+    const { failedRecord, position } = await importAll(refusing, REPEATED);
+    expect([failedRecord?.line, position.records]).toEqual([2, 1]);
+    expect((await kv.get('k0')).kv?.value).toBe('0');
+
+    await importAll(kv, REPEATED, { start: position });
+    expect((await kv.get('k0')).kv).toMatchObject({ value: '3', version: 4 });
   }));
 
 it.each(['before', 'after'])(

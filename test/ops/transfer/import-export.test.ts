@@ -313,12 +313,13 @@ describe('Importer', () => {
     const { kv, pending, order } = slowKv();
     const importer = importerOf(kv);
     await importer.put(record(1, 'a', '1'));
-    const second = importer.put(record(2, 'a', '2'));
+    await importer.put(record(2, 'a', '2'));
+    await importer.put(record(3, 'b', '1'));
     await settle();
-    expect(order).toEqual(['a=1']);
+    expect(order).toEqual(['a=1', 'b=1']);
     pending.get('a=1')?.();
-    await second;
-    expect(order).toEqual(['a=1', 'a=2']);
+    await settle();
+    expect(order).toEqual(['a=1', 'b=1', 'a=2']);
   });
 
   it('keeps no more in flight than allowed', async () => {
