@@ -1,6 +1,7 @@
 /**
  * Lists the recent changes of the keys with a prefix. No store has such a request, so a watch reads
- * them from the history.
+ * them from the history. A watch only moves forwards, so the search reads ever longer spans of
+ * revisions, from the newest to the oldest, until it has enough changes.
  */
 
 import { RpcError } from '../../../base/errors.ts';
@@ -15,6 +16,10 @@ import type { ClusterDriver, Replay } from '../../cluster/driver.ts';
 
 /** A history without a limit is searched only this far back. */
 const MAX_SEARCHED_REVISIONS = 10_000;
+/** The first span is small, and has room for the changes of other keys too. */
+const FIRST_SPAN = { revisions: 256, revisionsPerChange: 4 };
+/** The spans are few, since etcd makes its client wait for the end of each that has no changes. */
+const SPAN_GROWTH = 40;
 const DEFAULT_DEADLINE_MS = 5_000;
 /** Under steady writes, the history may be compacted further while the watch opens. */
 const MAX_ATTEMPTS = 8;
@@ -55,24 +60,35 @@ export async function readRecentChanges(
     : 1;
 
   const replay = driver.replay ?? replayByWatch(driver.kv);
-  let from = first;
-  for (let attempt = 0; ; attempt += 1) {
+  const keys = { prefix: query.prefix };
+  let changes: readonly PutOrDeleteEvent[] = [];
+  let since = last + 1;
+  let oldest = first;
+  let span = Math.max(FIRST_SPAN.revisions, FIRST_SPAN.revisionsPerChange * query.limit);
+  for (let attempt = 0; since > oldest;) {
+    const from = Math.max(oldest, since - span);
+    const newest = new NewestRevisions(query.limit - changes.length);
     try {
-      const newest = new NewestRevisions(query.limit);
-      const keys = { prefix: query.prefix };
-      const isComplete =
-        from > last || (await replay({ keys, from, last }, options, (event) => newest.add(event)));
+      const isComplete = await replay({ keys, from, last: since - 1 }, options, (event) =>
+        newest.add(event),
+      );
       options.signal?.throwIfAborted();
-      const { changes, isCut } = newest;
-      const since = isCut ? (changes.at(-1)?.revision ?? from) : from;
-      return { changes, more: isCut || (from === first && first > 1), since, revision, isComplete };
+      changes = changes.concat(newest.changes);
+      since = newest.isCut ? (changes.at(-1)?.revision ?? from) : from;
+      if (newest.isCut || !isComplete) {
+        return { changes, more: newest.isCut || since > 1, since, revision, isComplete };
+      }
+      span *= SPAN_GROWTH;
     } catch (error) {
       if (!(error instanceof RpcError) || error.kind !== 'COMPACTED' || attempt === MAX_ATTEMPTS) {
         throw error;
       }
-      from = Math.max(from, error.data.compactedBelow ?? from) + 4 ** attempt;
+      oldest = Math.max(from, error.data.compactedBelow ?? from) + 4 ** attempt;
+      attempt += 1;
     }
   }
+
+  return { changes, more: since === first && first > 1, since, revision, isComplete: true };
 }
 
 /** Keeps the newest revisions that hold `limit` changes. */

@@ -432,6 +432,18 @@ describe('a watch', () => {
     connection.close();
   });
 
+  it('is told at once where the history of its range ends, though the range has no changes', () => {
+    vi.useFakeTimers();
+    const world = new World();
+    for (let i = 0; i < 5; i += 1) world.put('noisy');
+    const connection = new Connection();
+    new WatchRegistry(world, realClock).open(connection, { prefix: 'quiet/', fromRevision: 1 });
+    world.turn();
+    vi.advanceTimersByTime(1);
+    expect(connection.notices).toEqual([{ watch: 1, events: [], revision: 5 }]);
+    connection.close();
+  });
+
   it('gets its progress in turns with thousands of other connections', () => {
     vi.useFakeTimers();
     const world = new World();
