@@ -198,4 +198,24 @@ describe('the forms of a result', () => {
     expect([result.exit, result.lines, result.json, result.table]).toEqual([0, [], {}, undefined]);
     expect(result.raw).toMatch(/old|k000/);
   });
+
+  it.each([
+    'diff k0001 k0002',
+    'history --prefix k --limit 2',
+    'copy k000 c --prefix --dry-run',
+    'rename k000 c --prefix --dry-run',
+    'revert k4499 --to 4495 --dry-run',
+  ])('%s formats no lines for JSON', async (line) => {
+    const { cluster } = createStore();
+    await cluster.kv.put('k0001', 'new');
+    const { json, lines } = await runShellLine(line, {
+      driver: cluster,
+      marked: [],
+      cursor: null,
+      signal: new AbortController().signal,
+      printedForms: ['json'],
+    });
+    expect(lines).toEqual([]);
+    expect(json).toHaveProperty('changes.0');
+  });
 });

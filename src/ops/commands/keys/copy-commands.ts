@@ -13,6 +13,7 @@ import {
 import { CALL_FLAGS, callOptions, getRequiredArgument } from '../common-args.ts';
 import { requireConsent } from '../consent.ts';
 import { flag } from '../flag.ts';
+import { buildForms } from '../result-forms.ts';
 import { adviseRevert, EXIT_CODES, warnOfLoss } from './change/advice.ts';
 import { inquiryOptions } from './change/batch.ts';
 import { countDone, execute, journalUpdateOf, type Run, startRun } from './change/executor.ts';
@@ -332,19 +333,24 @@ async function listChanges(
 ): Promise<CommandResult> {
   const { plan } = run;
   const refusal = findRefusal(run, args);
-  const changes = plan.changes.map(({ key, target = '', overwrites }) => ({
-    key,
-    target,
-    overwrites,
-  }));
-
   const showsChanges = context.isInteractive === true;
-  const lines = showsChanges
-    ? (await import('./change/plan-rows.ts')).listPlanRows(plan)
-    : changes.map(
-        ({ key, target, overwrites }) =>
-          `${quoteWordIfNeeded(key)} -> ${quoteWordIfNeeded(target)}${overwrites ? '  (exists)' : ''}`,
-      );
+  const { lines, json } = await buildForms(context, {
+    lines: async () => ({
+      lines: showsChanges
+        ? (await import('./change/plan-rows.ts')).listPlanRows(plan)
+        : plan.changes.map(
+            ({ key, target = '', overwrites }) =>
+              `${quoteWordIfNeeded(key)} -> ${quoteWordIfNeeded(target)}${overwrites ? '  (exists)' : ''}`,
+          ),
+    }),
+    json: () => ({
+      changes: plan.changes.map(({ key, target = '', overwrites }) => ({
+        key,
+        target,
+        overwrites,
+      })),
+    }),
+  });
 
   const loss = await warnOfLoss(context, plan.changes, scopeOf(verb, args));
   const neighbours = describeNeighbours(plan, args);
@@ -356,7 +362,7 @@ async function listChanges(
     ...loss,
   ];
 
-  const more = { changes, revertible: loss.length === 0 };
+  const more = { ...json, revertible: loss.length === 0 };
   if (refusal === null) return { ...resultOf(context, run, lines, remarks, more), showsChanges };
 
   const { exit, problem } = refusal;

@@ -14,6 +14,7 @@ import {
 } from '../command.ts';
 import { CALL_FLAGS, callOptions } from '../common-args.ts';
 import { flag } from '../flag.ts';
+import { buildForms } from '../result-forms.ts';
 import { adviseRevert, EXIT_CODES, formatRevert, warnOfLoss } from './change/advice.ts';
 import {
   countDone,
@@ -251,23 +252,25 @@ async function listReverts(
   more: object,
 ): Promise<CommandResult> {
   const { plan } = revert;
-  const changes = revertsOf(plan.changes).map((write) => ({
-    key: write.key,
-    action: revertEffectOf(write),
-  }));
+  const listChanges = (): readonly { key: string; action: keyof typeof REVERT_PHRASES }[] =>
+    revertsOf(plan.changes).map((write) => ({ key: write.key, action: revertEffectOf(write) }));
   const formatRow = (key: string, action: keyof typeof REVERT_PHRASES): string =>
     `${quoteWordIfNeeded(key)}  ${REVERT_PHRASES[action][0]}`;
 
   const showsChanges = context.isInteractive === true;
-  const lines = [
+  const listLines = async (): Promise<readonly string[]> => [
     ...(showsChanges
       ? (await import('./change/plan-rows.ts')).listPlanRows(plan)
-      : changes.map(({ key, action }) => formatRow(key, action))),
+      : listChanges().map(({ key, action }) => formatRow(key, action))),
     ...(plan.kept ?? []).map(({ key, reason }) => formatRow(key, reason)),
     ...(await describeRevert(context, revert, showsChanges)),
   ];
 
-  return { ...resultOf(startRun(plan), lines, { changes, ...more }), showsChanges };
+  const { lines, json } = await buildForms(context, {
+    lines: async () => ({ lines: await listLines() }),
+    json: () => ({ changes: listChanges() }),
+  });
+  return { ...resultOf(startRun(plan), lines, { ...json, ...more }), showsChanges };
 }
 
 async function runRevert(
