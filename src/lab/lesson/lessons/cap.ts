@@ -39,16 +39,16 @@ const TWO_SIDES: LessonPart = {
             '接受写入，链路恢复后再合并',
           ),
           because: bilingual(
-            'Stores that choose availability do that, such as Dynamo, or Cassandra with weak settings. Both sides may then accept different values for x.',
-            '这是偏向可用性（AP）的存储的做法，例如 Dynamo，或者弱一致设置下的 Cassandra。代价是两侧可能都接受了对 x 的写入。',
+            'Stores that choose availability accept the write, such as Dynamo, or Cassandra with weak settings. Both sides may then accept different values for x.',
+            '偏向可用性（AP）的存储会接受写入，例如 Dynamo，或者弱一致设置下的 Cassandra。代价是两侧可能都接受了对 x 的写入。',
           ),
         },
         {
           id: 'refuses',
           text: bilingual('It refuses the write', '拒绝'),
           because: bilingual(
-            'A node without a leader does refuse. In this run it still reached one.',
-            '没有领导者的节点正是这样做；这一次它仍找到了领导者。',
+            'A node refuses writes once it has lost its leader. In this run n4 still reached one.',
+            '节点失去领导者之后才会拒绝写入；这一次 n4 仍找到了领导者。',
           ),
         },
         {
@@ -59,7 +59,7 @@ const TWO_SIDES: LessonPart = {
           ),
           because: bilingual(
             'The client would hang for as long as the partition lasts. A quick refusal lets it try another node.',
-            '那样网络断多久，客户端就卡多久。迅速而明确的拒绝，才能让客户端去找别的节点。',
+            '如果一直等待，网络断多久，客户端就卡多久。迅速而明确的拒绝，才能让客户端去找别的节点。',
           ),
         },
       ],
@@ -77,8 +77,8 @@ const TWO_SIDES: LessonPart = {
           id: 'works',
           text: bilingual('The write succeeds', '一切照常'),
           because: bilingual(
-            'It should, because three of five are a majority. In this run it failed, perhaps because the machine was busy.',
-            '本该如此：五个中的三个就是多数派。这一次没有成功，也许是机器太忙。',
+            'The write should succeed, because three of five are a majority. In this run it failed, perhaps because the machine was busy.',
+            '写入本应成功：五个中的三个就是多数派。这一次没有成功，也许是机器太忙。',
           ),
         },
         {
@@ -107,8 +107,8 @@ const TWO_SIDES: LessonPart = {
           id: 'old',
           text: bilingual('It gets 1, the old value', '得到旧值 1'),
           because: bilingual(
-            'That is what n4 has until x=3 reaches it.',
-            '在写入 x=3 传到 n4 之前，它手头就是这个值。',
+            'n4 has the old value until x=3 reaches it. In this run the read ended differently.',
+            '在 x=3 传到 n4 之前，它手头只有旧值。这一次读取的结果不同。',
           ),
         },
         {
@@ -224,16 +224,16 @@ const NO_MAJORITY: LessonPart = {
           id: 'pairs',
           text: bilingual('Both pairs, independently', '两个两节点的组各自接受'),
           because: bilingual(
-            'Then x could have two values. Only a majority may decide, because there cannot be two separate majorities.',
-            '那样就会有两个真相。五个中的三个，是不可能同时存在两组的最小规模。',
+            'If both pairs accepted writes, x could have two values. Only a majority may decide, because there cannot be two separate majorities.',
+            '如果两组都接受写入，x 就可能有两个值。五个中的三个，是不可能同时存在两组的最小规模。',
           ),
         },
         {
           id: 'nobody',
           text: bilingual('None of them', '没有'),
           because: bilingual(
-            'That is the rule. In this run a write succeeded before the partition took effect.',
-            '规则就是这样；这一次在分区生效之前，写入已经得到确认。',
+            'No group has a majority, so none should accept writes. In this run a write succeeded before the partition took effect.',
+            '哪一组都不是多数派，本应都不接受写入；这一次在分区生效之前，写入已经得到确认。',
           ),
         },
       ],

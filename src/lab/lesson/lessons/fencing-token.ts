@@ -82,8 +82,8 @@ const LOCK_ALONE: LessonPart = {
           id: 'ann',
           text: bilingual('What ann wrote', 'ann 写的内容'),
           because: bilingual(
-            'That is what happens with a lock alone. In this run the writes arrived in another order.',
-            '只靠锁时就是这样。这一次两个写入的顺序不同。',
+            'With a lock alone, the late write of ann usually wins. In this run the writes arrived in another order.',
+            '只靠锁时，ann 迟到的写入通常会覆盖 bob 的。这一次两个写入的顺序不同。',
           ),
         },
         {
@@ -185,8 +185,8 @@ const WITH_TOKEN: LessonPart = {
           id: 'refused',
           text: bilingual('It is refused', '写入被拒绝'),
           because: bilingual(
-            'It is refused as soon as a newer token exists. In this run there was none yet.',
-            '只要已有更新的令牌，它就会被拒绝。这一次还没有更新的令牌。',
+            'A write is refused only once a newer token exists. In this run there was none yet.',
+            '有了更新的令牌，写入才会被拒绝。这一次还没有更新的令牌。',
           ),
         },
         {

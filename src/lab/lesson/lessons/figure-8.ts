@@ -106,15 +106,15 @@ const LOST: LessonPart = {
             '不会：它在多数派上，所以已提交',
           ),
           because: bilingual(
-            'Most people think so at first, which is why the paper has this figure. Voters compare the terms of the last entries, and do not count copies.',
-            '大多数人一开始都这么想，论文才专门画了这张图。投票时比较的是日志：旧任期输给新任期，与副本数无关。',
+            'Most people expect a majority to be enough, which is why the paper has this figure. Voters compare the terms of the last entries, and do not count copies.',
+            '大多数人一开始都以为多数派就够了，论文才专门画了这张图。投票时比较的是日志：旧任期输给新任期，与副本数无关。',
           ),
         },
         {
           id: 'elected',
           text: bilingual('No, because a majority elected n1', '不会：n1 此前由多数派选出'),
           because: bilingual(
-            'Winning proves that its log has every committed entry. It does not commit the others.',
+            'Winning proves that the log of n1 has every committed entry. It does not commit the other entries.',
             '它当选说明它的日志不缺任何已提交的条目，但并不会让它带来的条目变成已提交。',
           ),
         },
@@ -125,8 +125,8 @@ const LOST: LessonPart = {
             '会：n5 有更新任期的条目',
           ),
           because: bilingual(
-            'It can. In this run, though, a node other than n5 was elected.',
-            '按规则是可能的；这一次当选的不是 n5。',
+            'x=1 can be lost if n5 wins. In this run, though, a node other than n5 was elected.',
+            '如果 n5 当选，x=1 就会丢失；这一次当选的不是 n5。',
           ),
         },
       ],
@@ -190,16 +190,16 @@ const LOST: LessonPart = {
           id: 'ok',
           text: bilingual('OK', 'OK，写入成功'),
           because: bilingual(
-            'Then an acknowledged write would be lost. x=1 was never committed, so no leader said OK.',
-            '那样就丢失了一次已确认的写入。x=1 从未提交，所以没有领导者答复过 OK。',
+            'After an OK, an acknowledged write would have been lost. x=1 was never committed, so no leader said OK.',
+            '如果答复了 OK，就丢失了一次已确认的写入。x=1 从未提交，所以没有领导者答复过 OK。',
           ),
         },
         {
           id: 'unknown',
           text: bilingual('The outcome is unknown', '结果未知'),
           because: bilingual(
-            'That is the usual answer, because n1 crashed before it could reply.',
-            '通常如此：n1 崩溃时请求还没有结束。',
+            'The outcome is usually unknown, because n1 crashes before it can reply. In this run the client got another answer.',
+            '结果通常是未知，因为 n1 来不及答复就崩溃了。这一次客户端得到了别的答复。',
           ),
         },
       ],
@@ -288,8 +288,8 @@ const SAFE: LessonPart = {
             '不能：n3 和 n4 末尾的任期更新',
           ),
           because: bilingual(
-            'That is the rule. The logs show what happened in this run.',
-            '按规则不能；看看日志里发生了什么。',
+            'By the rules, n3 and n4 must refuse n5. The logs show what happened in this run.',
+            '按规则，n3 和 n4 必须拒绝 n5；看看日志里发生了什么。',
           ),
         },
       ],

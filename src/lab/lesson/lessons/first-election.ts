@@ -104,8 +104,8 @@ const WAKING: LessonPart = {
           id: 'most',
           text: bilingual('More than any other candidate', '比其他候选人都多'),
           because: bilingual(
-            'That is not enough. During a partition, each side could have its own winner, and the term would have two leaders.',
-            '这还不够。发生分区时，每一侧都可能有自己的得票最多者，同一个任期就会有两个领导者。',
+            'The most votes are not enough. During a partition, each side could have its own winner, and the term would have two leaders.',
+            '得票最多还不够。发生分区时，每一侧都可能有自己的得票最多者，同一个任期就会有两个领导者。',
           ),
         },
         {
@@ -117,8 +117,8 @@ const WAKING: LessonPart = {
           id: 'all',
           text: bilingual('All five', '五票全部'),
           because: bilingual(
-            'Then a single dead node would block every election, and five nodes would be less reliable than one.',
-            '那样只要有一个节点故障，整个集群就再也选不出领导者，复制反而让情况更糟。',
+            'If all five were needed, a single dead node would block every election, and five nodes would be less reliable than one.',
+            '如果需要全部五票，只要有一个节点故障，整个集群就再也选不出领导者，复制反而让情况更糟。',
           ),
         },
       ],
@@ -168,8 +168,8 @@ const DEATH: LessonPart = {
             '不必等待超时：通常在零点几秒之内',
           ),
           because: bilingual(
-            'That is the usual result here, because the followers notice the closed connection. In this run an election timeout expired first.',
-            '在这里通常确实如此：连接断开会被当作线索。这一次是选举超时先到了。',
+            'The followers usually notice the closed connection and elect a leader at once. In this run an election timeout expired first.',
+            '跟随者通常会察觉连接断开，并立刻选举。这一次是选举超时先到了。',
           ),
         },
         {
@@ -179,8 +179,8 @@ const DEATH: LessonPart = {
             '等到选举超时之后：至少 500 毫秒',
           ),
           because: bilingual(
-            'That is what the paper describes, and you will see it in the next part. This store is faster after a crash: followers treat a closed connection as a sign that the leader is gone.',
-            'Raft 论文就是这样描述的，下一节你也会看到。但在这个程序里，与领导者的连接一断开，跟随者不会再等，而是马上发起预投票（pre-vote）。',
+            'In the paper, followers wait for the timeout, as you will see in the next part. This store is faster after a crash: followers treat a closed connection as a sign that the leader is gone.',
+            '按照 Raft 论文，跟随者要等到超时，下一节你也会看到。但在这个程序里，与领导者的连接一断开，跟随者不会再等，而是马上发起预投票（pre-vote）。',
           ),
         },
         {
@@ -257,8 +257,8 @@ const DEATH: LessonPart = {
           id: 'follower',
           text: bilingual('Follower of the new leader', '新领导者的跟随者'),
           because: bilingual(
-            'That is the usual result. In this run it won a new election, perhaps because the heartbeats were late.',
-            '本该如此；这一次它碰巧有机会成为领导者，例如机器太忙，心跳发得太慢。',
+            'The old leader usually returns as a follower. In this run it won a new election, perhaps because the heartbeats were late.',
+            '旧领导者通常会成为跟随者；这一次它赢得了新的选举，例如机器太忙，心跳发得太慢。',
           ),
         },
         {

@@ -53,8 +53,8 @@ const JOINING: LessonPart = {
           id: 'old',
           text: bilingual('Two of the old three, as before', '和以前一样，旧的三个中的两个'),
           because: bilingual(
-            'Nodes that already use the new list could then elect a leader that lacks the write.',
-            '那样的话，已经改用新名单的节点可能选出一个缺少这次写入的领导者。',
+            'If the old list were enough, nodes that already use the new list could elect a leader that lacks the write.',
+            '如果只看旧名单，已经改用新名单的节点可能选出一个缺少这次写入的领导者。',
           ),
         },
         {
@@ -134,7 +134,7 @@ const JOINING: LessonPart = {
           id: 'timeout',
           text: bilingual('For an election timeout: 500 ms or more', '一个选举超时：至少 500 毫秒'),
           because: bilingual(
-            'Followers wait that long when a leader falls silent. A leader that is removed knows it in advance, and can hand over.',
+            'Followers wait for a timeout only if a leader falls silent. A leader that is removed knows it in advance, and can hand over.',
             '领导者失联时，跟随者才要等这么久。而被移除的领导者事先就知道，可以移交领导权。',
           ),
         },
@@ -145,8 +145,8 @@ const JOINING: LessonPart = {
             '几乎没有：它离开之前先移交领导权',
           ),
           because: bilingual(
-            'That is the usual result. In this run no node took over at once, so an election timeout passed.',
-            '本来应该如此。这一次没有节点立刻接手，只好等到选举超时。',
+            'A removed leader usually hands over. In this run no node took over at once, so an election timeout passed.',
+            '被移除的领导者通常会先移交。这一次没有节点立刻接手，只好等到选举超时。',
           ),
         },
       ],

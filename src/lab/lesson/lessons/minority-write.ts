@@ -36,7 +36,7 @@ const WRONG_SIDE: LessonPart = {
             'OK：n1 是领导者，条目已在它的磁盘上',
           ),
           because: bilingual(
-            'Only n1 and n2 have it. The other three could elect a leader that has never seen x=2, so n1 must not say OK.',
+            'Only n1 and n2 have the entry. The other three could elect a leader that has never seen x=2, so n1 must not say OK.',
             '条目只在 n1、n2 两块磁盘上。如果 n1 答复 OK，对此一无所知的多数派完全可能写入别的内容。',
           ),
         },
@@ -44,8 +44,8 @@ const WRONG_SIDE: LessonPart = {
           id: 'refused',
           text: bilingual('Refused: the write did not happen', '明确被拒绝，没有发生'),
           because: bilingual(
-            'n1 cannot promise that. x=2 is in two logs, and it would still be committed if the network healed in time.',
-            'n1 无法保证这一点：条目已经在两份日志里，如果网络及时恢复，它本来是会被提交的。',
+            'n1 cannot promise that the write failed. x=2 is in two logs, and it would still be committed if the network healed in time.',
+            'n1 无法保证写入没有发生：条目已经在两份日志里，如果网络及时恢复，它本来是会被提交的。',
           ),
         },
         {
@@ -55,8 +55,8 @@ const WRONG_SIDE: LessonPart = {
             '结果未知：也许会发生，也许不会',
           ),
           because: bilingual(
-            'That is the usual answer. In this run n1 noticed the partition before the write arrived.',
-            '这里通常就是这个诚实的答复；这一次 n1 在接受写入之前就已经发现了分区。',
+            'The outcome is usually unknown. In this run n1 noticed the partition before the write arrived.',
+            '这里的答复通常是结果未知；这一次 n1 在接受写入之前就已经发现了分区。',
           ),
         },
       ],
@@ -76,16 +76,16 @@ const WRONG_SIDE: LessonPart = {
           id: 'elect',
           text: bilingual('Elect a leader and accept writes', '在它们之中选出领导者，并接受写入'),
           because: bilingual(
-            'They may, because three of five are a majority. In this run they had not done so yet.',
-            '五个中的三个就是多数派，所以可以；只是这一次我们看的时候还没有完成。',
+            'Three of five are a majority, so they can elect a leader. In this run we looked too early.',
+            '五个中的三个就是多数派，可以选出领导者；只是这一次我们看得太早了。',
           ),
         },
         {
           id: 'wait',
           text: bilingual('Wait until n1 is back', '等待 n1 回来'),
           because: bilingual(
-            'Then one broken link could stop the cluster. They need not wait: n1 cannot commit anything without one of them.',
-            '那样任何一根断掉的网线都会让集群停摆。它们是多数派，没有它们中的任何一个，n1 什么也提交不了。',
+            'If they waited, one broken link could stop the cluster. They need not wait: n1 cannot commit anything without one of them.',
+            '如果它们等待，任何一根断掉的网线都会让集群停摆。它们是多数派，没有它们中的任何一个，n1 什么也提交不了。',
           ),
         },
         {
@@ -192,8 +192,8 @@ const WRONG_SIDE: LessonPart = {
           id: 'kept',
           text: bilingual('x=3, because it is committed', 'x=3：它已提交'),
           because: bilingual(
-            'That is the rule: a committed entry stays. The logs show what happened in this run.',
-            '规则的结果正是如此：已提交的条目会保留。看看日志里实际是什么。',
+            'A committed entry must stay, so x should be 3. The logs show what happened in this run.',
+            '已提交的条目必须保留，所以 x 本应是 3。看看日志里实际是什么。',
           ),
         },
         {
@@ -203,8 +203,8 @@ const WRONG_SIDE: LessonPart = {
             '两者都保留，由应用程序合并',
           ),
           because: bilingual(
-            'That happens in stores that accept writes on both sides. Raft has a single log, so there is nothing to merge.',
-            '在两侧都接受写入的存储才需要这样做。Raft 只有一份日志，没有什么可合并的。',
+            'Merging is needed in stores that accept writes on both sides. Raft has a single log, so there is nothing to merge.',
+            '在两侧都接受写入的存储才需要合并。Raft 只有一份日志，没有什么可合并的。',
           ),
         },
       ],

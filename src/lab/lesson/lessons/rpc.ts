@@ -144,8 +144,8 @@ const FOLLOWER: LessonPart = {
           id: 'ignores',
           text: bilingual('It ignores the request', '它不理会这个请求'),
           because: bilingual(
-            'The client would then wait in vain, and could not know what has happened.',
-            '那样客户端只能白等，而且无从知道发生了什么。',
+            'Without a reply, the client would wait in vain, and could not know what has happened.',
+            '如果没有答复，客户端只能白等，而且无从知道发生了什么。',
           ),
         },
       ],
@@ -211,10 +211,10 @@ const LOST_REPLY: LessonPart = {
         },
         {
           id: 'happened',
-          text: bilingual('It knows that the write has happened', '它知道写入已经生效'),
+          text: bilingual('It knows that the write has succeeded', '它知道写入成功了'),
           because: bilingual(
-            'We know that, because we caused the fault. The client does not.',
-            '故障是我们制造的，所以我们知道；客户端并不知道。',
+            'The client cannot know whether its write succeeded. A lost reply and a lost request look the same to it.',
+            '客户端无法知道写入是否成功：对它来说，答复丢失和请求丢失没有区别。',
           ),
         },
         {
@@ -277,16 +277,16 @@ const LOST_REPLY: LessonPart = {
           id: 'green',
           text: sameInBothLanguages('green'),
           because: bilingual(
-            'That would apply one write twice, and destroy the later write.',
-            '那样同一次写入就执行了两遍，还会覆盖后来的写入。',
+            'To end with green, the store would have to apply one write twice, and destroy the later write.',
+            '要得到 green，同一次写入就得执行两遍，还会覆盖后来的写入。',
           ),
         },
         {
           id: 'blue',
           text: sameInBothLanguages('blue'),
           because: bilingual(
-            'It stays blue only if the first attempt was applied.',
-            '只有第一次尝试已经生效，值才会保持 blue。',
+            'The color stays blue only if the first attempt was applied. In this run it was not.',
+            '只有第一次尝试已经生效，值才会保持 blue。这一次它没有生效。',
           ),
         },
       ],

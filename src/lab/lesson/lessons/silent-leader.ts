@@ -79,16 +79,16 @@ export const SILENT_LEADER_LESSON_PART: LessonPart = {
             '仍是领导者，直到有人告诉它',
           ),
           because: bilingual(
-            'In the paper it would. This store adds a check: a leader that has not heard from a majority for an election timeout steps down.',
-            '如果只按论文，它会一直这样以为。这个程序会自查：领导者在一个选举超时内收不到多数派的回应，就主动退位。',
+            'In the paper, it would keep acting as the leader. This store adds a check: a leader that has not heard from a majority for an election timeout steps down.',
+            '如果只按论文，它会一直以为自己是领导者。这个程序会自查：领导者在一个选举超时内收不到多数派的回应，就主动退位。',
           ),
         },
         {
           id: 'steps-down',
           text: bilingual('It steps down by itself', '它主动退位'),
           because: bilingual(
-            'It does so after an election timeout. In this run it had not done so yet.',
-            '在一个选举超时之后它会这样做；我们看的时候它还没有退位。',
+            'It steps down after an election timeout. In this run we looked too early.',
+            '它要过一个选举超时才会退位；这一次我们看得太早了。',
           ),
         },
         {

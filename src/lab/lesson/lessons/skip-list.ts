@@ -253,24 +253,24 @@ const GROWTH: LessonPart = {
           id: 'hundred',
           text: bilingual('About 100', '也变成一百倍'),
           because: bilingual(
-            'That is true of a plain linked list, which visits every key on the way. The upper levels skip most of them.',
-            '那是底层链表的情形：路程与链表一样长。上面的层大大缩短了它。',
+            'A plain linked list needs 100 times as many, since it visits every key on the way. The upper levels skip most of them.',
+            '普通链表才需要一百倍，因为它要经过途中的每个键。上面的层跳过了其中的大部分。',
           ),
         },
         {
           id: 'ten',
           text: bilingual('About 10', '大约十倍'),
           because: bilingual(
-            'That would be true with a single upper level. Each further level shortens the search again.',
-            '那是只有一层索引的情形，就像一本书只有一份目录。每多一层，剩余的路程就再缩短一次。',
+            'The factor would be 10 with a single upper level. Each further level shortens the search again.',
+            '只有一层索引时才是十倍，就像一本书只有一份目录。每多一层，剩余的路程就再缩短一次。',
           ),
         },
         {
           id: 'little',
           text: bilingual('Less than 2', '不到两倍'),
           because: bilingual(
-            'That is what theory predicts. This run measured something else.',
-            '理论如此；这一次的计数却不同。',
+            'Theory predicts a factor below 2. This run measured something else.',
+            '理论上不到两倍；这一次的计数却不同。',
           ),
         },
       ],

@@ -77,8 +77,8 @@ const SPLIT: LessonPart = {
           id: 'nobody',
           text: bilingual('None: this term has no leader', '没有人：这个任期没有领导者'),
           because: bilingual(
-            'That is the usual result. In this run one node was so far ahead that the others voted for it.',
-            '本来应该如此。这一次其中一个早了太多，另外两个把票投给了它。',
+            'The vote usually splits. In this run one node was so far ahead that the others voted for it.',
+            '选票通常会被瓜分。这一次其中一个早了太多，另外两个把票投给了它。',
           ),
         },
       ],
@@ -180,16 +180,16 @@ const SPLIT: LessonPart = {
             '按规则，名字最小的节点',
           ),
           because: bilingual(
-            'For such a rule, every node would have to know all candidates. On a slow network it cannot.',
-            '这种规则要求每个节点都知道还有谁参选，而慢网络恰恰掩盖了这一点。',
+            'To break a tie by name, every node would have to know all candidates. On a slow network it cannot.',
+            '按名字决胜，要求每个节点都知道还有谁参选，而慢网络恰恰掩盖了这一点。',
           ),
         },
         {
           id: 'chance',
           text: bilingual('They try again after random timeouts', '各自随机超时后再试一次'),
           because: bilingual(
-            'That is how it usually ends. In this run it took longer than we waited.',
-            '通常就是这样结束的。这一次用的时间比我们等的更长。',
+            'Random timeouts usually break the tie. In this run they took longer than we waited.',
+            '随机超时通常能打破僵局。这一次用的时间比我们等的更长。',
           ),
         },
       ],
@@ -281,8 +281,8 @@ const ODD: LessonPart = {
           id: 'one',
           text: bilingual('One, as with three', '一个，和三个节点一样'),
           because: bilingual(
-            'That is the rule. In this run something else went wrong.',
-            '规则确实如此；这一次受到了别的干扰。',
+            'Four nodes normally survive one failure. In this run something else went wrong.',
+            '四个节点通常能承受一个故障；这一次受到了别的干扰。',
           ),
         },
         {

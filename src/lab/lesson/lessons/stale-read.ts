@@ -57,24 +57,24 @@ const CUT_OFF: LessonPart = {
           id: 'old',
           text: bilingual('old, because n1 knows nothing newer', 'old：n1 不知道更新的值'),
           because: bilingual(
-            'That would happen without the check. Several real stores have had this bug: one client writes new, and another then reads old.',
-            '如果 n1 只相信自己，就会这样。好几个存储系统都出过这个错误：一个客户端已写入 new，另一个却随后读到 old。',
+            'n1 would return old if it did not ask a majority first. Several real stores have had this bug: one client writes new, and another then reads old.',
+            '如果 n1 不先询问多数派，就会返回 old。好几个存储系统都出过这个错误：一个客户端已写入 new，另一个却随后读到 old。',
           ),
         },
         {
           id: 'new',
           text: bilingual('new, because that is the current value', 'new：这才是事实'),
           because: bilingual(
-            'n1 cannot know that value, because no message reaches it.',
-            '确实是事实，但 n1 无从得知：发给它的消息全部丢失了。',
+            'n1 cannot know the new value, because no message reaches it.',
+            '当前的值确实是 new，但 n1 无从得知：发给它的消息全部丢失了。',
           ),
         },
         {
           id: 'none',
           text: bilingual('An error, because n1 cannot be sure', '没有答案：n1 无法回答'),
           because: bilingual(
-            'That is the usual result. In this run the answer came before the cut took effect.',
-            'n1 被隔离时本该如此。这一次在隔离生效之前答复就已经返回。',
+            'A node that is cut off returns an error. In this run the answer came before the cut took effect.',
+            '被隔离的节点会返回错误。这一次在隔离生效之前答复就已经返回。',
           ),
         },
       ],
@@ -141,8 +141,8 @@ const CUT_OFF: LessonPart = {
           id: 'old',
           text: bilingual('old', 'old'),
           because: bilingual(
-            'That is what n1 has while it is cut off. In this run it had already caught up.',
-            'n1 被隔离时手头只有它。如果之前已经追上，答案就会是 new。',
+            'While n1 is cut off, it has only the old value. In this run it had already caught up.',
+            'n1 被隔离时手头只有 old。这一次它已经追上了。',
           ),
         },
         {

@@ -167,7 +167,7 @@ export const DATA_STRUCTURES_LESSON_PART: LessonPart = {
         choice(
           'skip',
           bilingual(
-            'It needs a few dozen comparisons, each at a different place in memory. A hash table goes straight to the key.',
+            'A skip list needs a few dozen comparisons, each at a different place in memory. A hash table goes straight to the key.',
             '它要作几十次比较，每次都在内存的不同位置；哈希则直接定位。',
           ),
         ),
@@ -181,8 +181,8 @@ export const DATA_STRUCTURES_LESSON_PART: LessonPart = {
         choice(
           'hash',
           bilingual(
-            'It nearly always is. In this run something disturbed the measurement.',
-            '几乎总是如此；这一次机器受到了干扰。',
+            'A hash table is nearly always the fastest. In this run something disturbed the measurement.',
+            '哈希表几乎总是最快；这一次机器受到了干扰。',
           ),
         ),
         choice(
@@ -223,8 +223,8 @@ export const DATA_STRUCTURES_LESSON_PART: LessonPart = {
         choice(
           'list',
           bilingual(
-            'It usually is, because it must walk to the right place. In this run another was slower.',
-            '通常是它，因为必须一步步走到插入位置；这一次另一个更慢。',
+            'A linked list is usually the slowest, because it must walk to the right place. In this run another was slower.',
+            '链表通常最慢，因为必须一步步走到插入位置；这一次另一个更慢。',
           ),
         ),
       ],
