@@ -58,8 +58,9 @@ export class DebugRun {
       const row = this.log.add(record);
       this.isNotable ||= row.type !== 'message' || !row.isRoutine;
     });
-    this.env.driver.onEvent(({ node, time, raft }) => {
-      if (node === null || raft === undefined) return;
+    this.env.driver.onEvent((event) => {
+      const { node, time, raft } = event;
+      if (node === null || raft === undefined) return this.#emit(event);
       const words = this.#words.describe(node, time, raft, this.env.countVoters(node));
       if (words !== null) this.#emit({ ...words, node, fault: null, raft });
     });

@@ -1,7 +1,13 @@
 /** A simulated cluster behind the contract of real ones, so that every command works on it. */
 
 import { assertUnreachable } from '../../base/assert.ts';
-import { asLogIndex, asTerm, type LogIndex, type NodeId } from '../../base/brand.ts';
+import {
+  asLogIndex,
+  asTerm,
+  asWallClockTime,
+  type LogIndex,
+  type NodeId,
+} from '../../base/brand.ts';
 import { sleep } from '../../base/clock.ts';
 import { ClusterError } from '../../base/cluster-error.ts';
 import { isTransient, RpcError } from '../../base/errors.ts';
@@ -28,12 +34,14 @@ import { createBriefFault } from '../../ops/cluster/faults/ended-faults.ts';
 import { FaultController } from '../../ops/cluster/faults/fault-controller.ts';
 import { toActiveFault } from '../../ops/cluster/faults/ledger.ts';
 import { listVoters } from '../../ops/cluster/voters.ts';
+import { describeExpiries } from '../../ops/cluster/watch/expiry-event.ts';
 import {
   type FaultAction,
   isLastingFaultAction,
   type LastingFaultAction,
 } from '../../store/fault/cluster-faults.ts';
 import type { RaftEvent, RaftStatus } from '../../store/raft/messages.ts';
+import { ExpiryBatcher, type LeaseExpiry } from '../../store/replica/expiry-batcher.ts';
 import { formatRaftLogRow } from '../../store/replica/log-row.ts';
 import type { Replica } from '../../store/replica/replica.ts';
 import type { LogRow, MemberStatus } from '../../store/replica/status.ts';
@@ -67,6 +75,7 @@ interface VirtualDriverOptions {
 
 export class VirtualDriver implements ClusterDriver {
   readonly kv: KvClient;
+  readonly #expiries = new Map<NodeId, ExpiryBatcher>();
   readonly #handlers: ActionHandlers = {
     'process-faults': (action) => this.#runFault(action),
     'link-faults': (action) => this.#runFault(action),
@@ -139,6 +148,9 @@ export class VirtualDriver implements ClusterDriver {
 
   observe({ id, replica }: SimNode, { role, term, lastIndex }: RaftStatus): void {
     if (replica !== null) this.#replicas.set(id, replica);
+    const expired = this.#expiries.get(id)?.takeDue(this.#host.now());
+    if (expired) this.#publish({ time: expired.time, node: id, ...describeExpiries(expired) });
+
     if (role !== 'leader') return;
     const times = this.#appendedAt.get(term) ?? new Map<number, number>();
     this.#appendedAt.set(term, times);
@@ -208,18 +220,17 @@ export class VirtualDriver implements ClusterDriver {
   };
 
   emit(node: NodeId, raft: RaftEvent, time: number): void {
-    this.#seq += 1;
-    const event: ClusterEvent = {
-      seq: this.#seq,
-      time,
-      node,
-      kind: KINDS[raft.type],
-      severity: 'info',
-      text: raft.type,
-      fault: null,
-      raft,
-    };
+    this.#publish({ time, node, kind: KINDS[raft.type], severity: 'info', text: raft.type, raft });
+  }
 
+  noteExpiry(node: NodeId, expiry: LeaseExpiry): void {
+    const now = this.#host.now();
+    this.#expiries.getOrInsert(node, new ExpiryBatcher()).add(expiry, now, asWallClockTime(now));
+  }
+
+  #publish(fields: Omit<ClusterEvent, 'seq' | 'fault'>): void {
+    this.#seq += 1;
+    const event: ClusterEvent = { seq: this.#seq, fault: null, ...fields };
     for (const listener of this.#listeners) listener(event);
   }
 

@@ -99,6 +99,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
       note: (who, what) => this.#history.note(who, what),
       onRecord: (record) => this.#onRecord(record),
       onEvent: (id, event) => this.driver.emit(id, event, this.now),
+      onLeaseExpired: (id, expiry) => this.driver.noteExpiry(id, expiry),
       onTurn: (node, status) => this.driver.observe(node, status),
     });
 

@@ -52,6 +52,7 @@ export class NodeParts {
       server: () => this.#server,
       onChange: () => this.#publisher.changed(),
       onEvent: (event) => this.#publisher.raft(event),
+      onLeaseExpired: (expiry) => this.#publisher.leaseExpired(expiry),
       // A client that has connected before the halt sees two clusters for as long as that
       // connection is open.
       onReplaced: () => this.#clientSide.served.close(),

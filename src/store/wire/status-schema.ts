@@ -15,6 +15,7 @@ import {
   shortTextSchema,
   wallClockTimeSchema,
 } from '../../base/field-schemas.ts';
+import { LIMITS } from '../../base/limits.ts';
 import { lazyValue } from '../../base/once.ts';
 import { PLAIN_SENTENCES, type PlainKind } from '../../base/text/election-reason.ts';
 import { VOTE_REFUSAL_REASONS } from '../raft/messages.ts';
@@ -535,10 +536,22 @@ export const nodeEventSchema = lazyValue(() =>
       status: memberStatusSchema(),
     }),
     z.object({ topic: z.literal('fault'), ...numbered, text: shortTextSchema }),
+    z.object({
+      topic: z.literal('lease'),
+      ...numbered,
+      seq: nonNegativeIntSchema.describe('Counts the events of this topic alone, from 1.'),
+      count: nonNegativeIntSchema.describe('How many leases have expired in quick succession.'),
+      lease: nonNegativeIntSchema.describe('The id of the last of them.'),
+      locks: z
+        .array(shortTextSchema)
+        .max(LIMITS.locksPerEvent)
+        .describe('The locks and elections that they held, as far as the token may read them.'),
+      hasMoreLocks: z.boolean().describe('Whether they held more locks than one event can name.'),
+    }),
   ]),
 );
 
-export const nodeEventTopicSchema = z.enum(['raft', 'status', 'fault']);
+export const nodeEventTopicSchema = z.enum(['raft', 'status', 'fault', 'lease']);
 
 /** The types that build/status-types.ts writes, by name. */
 export const STATUS_TYPES = {

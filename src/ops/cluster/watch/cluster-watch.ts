@@ -21,6 +21,7 @@ import { findNodeProcess } from '../processes/processes.ts';
 import { hasMemoryList } from '../saving/memory-list.ts';
 import { dateHeal, describeRunChange } from './change-events.ts';
 import { EventFormatter } from './event-formatter.ts';
+import { describeExpiries } from './expiry-event.ts';
 import { FolderWatch } from './folder-watch.ts';
 import type { LiveChecks } from './live-checks.ts';
 import type { MemberTracker } from './member-tracker.ts';
@@ -491,6 +492,11 @@ export class ClusterWatch {
         // The election may be over before the silence of a frozen leader is noticed.
         const lost = findLeaderLoss({ node: event.node, raft })?.leader;
         if (dir !== null && this.#lookedOnce && lost === statuses.status.leader) void this.poll();
+        return;
+      }
+      case 'lease': {
+        const { kind, severity, text } = describeExpiries(event);
+        this.#emit(event.node, kind, severity, text, { time: event.time });
         return;
       }
       case 'fault':

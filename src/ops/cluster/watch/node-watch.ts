@@ -1,10 +1,13 @@
 /** Subscribes to one node's events, and again after its connection was lost. */
 import type { NodeId } from '../../../base/brand.ts';
+import { RpcError } from '../../../base/errors.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
 import { isOtherCluster } from '../../../client/connection/cluster-pin.ts';
-import type { NodeEvent } from '../../../store/replica/status.ts';
+import type { NodeEvent, NodeEventTopic } from '../../../store/replica/status.ts';
 
-const TOPICS = ['raft', 'status', 'fault'] as const;
+const TOPICS: readonly NodeEventTopic[] = ['raft', 'status', 'fault', 'lease'];
+/** A node of release 0.14.0 refuses a whole subscription that names any other topic. */
+const RELEASED_TOPICS: readonly NodeEventTopic[] = ['raft', 'status', 'fault'];
 const FIRST_PAUSE_MS = 50;
 const LONGEST_PAUSE_MS = 1_000;
 const SUBSCRIBE_MS = 2_000;
@@ -34,9 +37,9 @@ export class NodeWatch {
   #stopped = false;
   /**
    * A new subscription repeats earlier events. Time is compared too, since sequence numbers restart
-   * with a process.
+   * with a process. The events of leases have their own numbers.
    */
-  #newest = { time: 0, seq: 0 };
+  readonly #newest = { lease: { time: 0, seq: 0 }, other: { time: 0, seq: 0 } };
 
   constructor(options: NodeWatchOptions) {
     this.#options = options;
@@ -69,14 +72,11 @@ export class NodeWatch {
     if (this.#stopped || this.#connecting || this.#connected) return;
     this.#connecting = true;
     this.#lost = false;
-    const { client, node } = this.#options;
     try {
-      await client.subscribe(
-        node,
-        TOPICS,
-        { onEvent: (event) => this.#onEvent(event), onEnd: () => this.#onEnd() },
-        { deadlineMs: SUBSCRIBE_MS, retry: false },
-      );
+      await this.#subscribe(TOPICS).catch((error: unknown) => {
+        if (!(error instanceof RpcError) || error.kind !== 'INVALID_PARAMS') throw error;
+        return this.#subscribe(RELEASED_TOPICS);
+      });
       this.#connecting = false;
       // The connection to the node may have closed before the response to the subscription was
       // processed. It is then opened again later.
@@ -92,6 +92,16 @@ export class NodeWatch {
     }
   }
 
+  #subscribe(topics: readonly NodeEventTopic[]): Promise<void> {
+    const { client, node } = this.#options;
+    return client.subscribe(
+      node,
+      topics,
+      { onEvent: (event) => this.#onEvent(event), onEnd: () => this.#onEnd() },
+      { deadlineMs: SUBSCRIBE_MS, retry: false },
+    );
+  }
+
   #onEvent(event: NodeEvent): void {
     if (this.#stopped) return;
     this.#heardAt = performance.now();
@@ -99,8 +109,10 @@ export class NodeWatch {
     this.#lateTimer ??= setTimeout(() => setImmediate(() => this.#checkLate()), LATE_MS).unref();
     this.#lateTimer.refresh();
     if (event.topic !== 'status') {
-      if (event.time <= this.#newest.time && event.seq <= this.#newest.seq) return;
-      this.#newest = { time: event.time, seq: event.seq };
+      const series = event.topic === 'lease' ? 'lease' : 'other';
+      const newest = this.#newest[series];
+      if (event.time <= newest.time && event.seq <= newest.seq) return;
+      this.#newest[series] = { time: event.time, seq: event.seq };
     }
     this.#options.onEvent(event);
   }

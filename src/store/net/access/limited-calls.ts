@@ -6,8 +6,9 @@ import { parseRpcParams } from '../../wire/check.ts';
 import type { RpcMethodName, RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
 import { REVISION_QUERY } from '../../wire/revision-query.ts';
 import type { NodeKvService } from '../api/service.ts';
-import type { RpcCallContext, RpcHandler } from '../rpc/rpc-handler.ts';
+import type { NotificationChannel, RpcCallContext, RpcHandler } from '../rpc/rpc-handler.ts';
 import { buildRpcErrorResponse } from '../rpc/wire-errors.ts';
+import { limitEvents } from './limited-events.ts';
 import { RPC_NEEDS } from './rpc-needs.ts';
 import type { Need, TokenLimits } from './token-limits.ts';
 
@@ -29,7 +30,10 @@ interface Params {
   readonly forward?: boolean;
 }
 
-type Run<M extends RpcMethodName> = (params: RpcMethodParams<M>) => Promise<RpcMethodResult<M>>;
+type Run<M extends RpcMethodName> = (
+  params: RpcMethodParams<M>,
+  context?: RpcCallContext,
+) => Promise<RpcMethodResult<M>>;
 type Adapters = {
   readonly [M in RpcMethodName]?: (
     params: RpcMethodParams<M>,
@@ -51,6 +55,8 @@ export class LimitedCalls {
   readonly handlers: ReadonlyMap<string, RpcHandler>;
   readonly #limits: TokenLimits;
   readonly #options: LimitedCallOptions;
+  /** One for each connection, so that a new subscription replaces the earlier one. */
+  readonly #eventChannels = new WeakMap<NotificationChannel, NotificationChannel>();
 
   constructor(limits: TokenLimits, options: LimitedCallOptions) {
     this.#limits = limits;
@@ -105,6 +111,12 @@ export class LimitedCalls {
       this.#limits.rights.readsAll
         ? run(params)
         : { rows: (await run(params)).rows.map(hideCommands) },
+    'node.subscribe': (params, run, context) => {
+      const connection = this.#eventChannels.getOrInsertComputed(context.connection, (channel) =>
+        limitEvents(channel, this.#limits.rights),
+      );
+      return run(params, { ...context, connection });
+    },
     'cluster.members': async (params, run) => ({
       ...(await run(params)),
       limitedToken: { name: this.#limits.name, rules: [...this.#limits.rules] },
@@ -127,7 +139,7 @@ export class LimitedCalls {
       const params = parseRpcParams(method, unparsed) as Params;
       return adapt === undefined
         ? run(params, context)
-        : adapt(params, async (own: Params) => run(own, context), context);
+        : adapt(params, async (own: Params, ownContext = context) => run(own, ownContext), context);
     };
   }
 

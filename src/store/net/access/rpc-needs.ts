@@ -40,11 +40,12 @@ export const RPC_NEEDS: { readonly [M in RpcMethodName]?: (params: RpcMethodPara
     'lease.revoke': ({ lease }) => [['revoke-lease', lease]],
     'lease.keepAlive': ({ leases }) => leases.map((lease) => ['use-lease', lease]),
     // limited-calls.ts checks each write of a batch by itself, and removes other keys from the
-    // results of the next three.
+    // results and events of the next four.
     'kv.batch': nothing,
     'lease.timeToLive': nothing,
     'node.log': nothing,
     'view.read': nothing,
+    'node.subscribe': nothing,
     // The client also opens a session for a transaction that only reads.
     'session.open': nothing,
     'kv.unwatch': nothing,
@@ -52,7 +53,6 @@ export const RPC_NEEDS: { readonly [M in RpcMethodName]?: (params: RpcMethodPara
     'view.leases': nothing,
     'lease.list': nothing,
     'node.status': nothing,
-    'node.subscribe': nothing,
     'node.role': nothing,
     'node.clients': nothing,
     'cluster.members': nothing,

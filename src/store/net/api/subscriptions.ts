@@ -1,5 +1,5 @@
 import type { NodeEventTopic } from '../../replica/status.ts';
-import type { RpcSocket } from '../rpc/rpc-socket.ts';
+import type { NotificationChannel } from '../rpc/rpc-handler.ts';
 import type { NodeKvService } from './service.ts';
 
 /** Above this many unsent bytes a subscriber misses events. Their numbers show the gap. */
@@ -7,13 +7,13 @@ const LAGGING_BYTES = 1_048_576;
 
 export class Subscriptions {
   readonly #service: Pick<NodeKvService, 'subscribe'>;
-  readonly #cancels = new Map<RpcSocket, () => void>();
+  readonly #cancels = new Map<NotificationChannel, () => void>();
 
   constructor(service: Pick<NodeKvService, 'subscribe'>) {
     this.#service = service;
   }
 
-  replace(connection: RpcSocket, topics: readonly NodeEventTopic[]): void {
+  replace(connection: NotificationChannel, topics: readonly NodeEventTopic[]): void {
     const known = this.#cancels.get(connection);
     known?.();
     this.#cancels.delete(connection);
@@ -26,7 +26,7 @@ export class Subscriptions {
     if (known === undefined) connection.whenClosed(() => this.#end(connection));
   }
 
-  #end(connection: RpcSocket): void {
+  #end(connection: NotificationChannel): void {
     this.#cancels.get(connection)?.();
     this.#cancels.delete(connection);
   }

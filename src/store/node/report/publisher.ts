@@ -1,6 +1,7 @@
 import type { NodeId, Term } from '../../../base/brand.ts';
 import type { CancelTimer, Clock } from '../../../base/clock.ts';
 import type { RaftEvent } from '../../raft/messages.ts';
+import { ExpiryBatcher, type LeaseExpiry } from '../../replica/expiry-batcher.ts';
 import {
   type MemberStatus,
   type NodeEvent,
@@ -47,6 +48,13 @@ export class NodePublisher {
   readonly #leaderListeners = new Set<LeaderListener>();
   #past: NodeEvent[] = [];
   #seq = 0;
+  readonly #expiries = new ExpiryBatcher();
+  /**
+   * Kept and numbered apart from the other events, so that they neither displace an election nor
+   * leave gaps in the numbers for a watcher without this topic.
+   */
+  #pastExpiries: NodeEvent[] = [];
+  #expirySeq = 0;
   readonly #clock: Clock;
   #cancelStatuses: CancelTimer | null = null;
   #lastPrint: Fingerprint = { standing: '', positions: '' };
@@ -61,13 +69,19 @@ export class NodePublisher {
   }
 
   subscribe(topics: readonly NodeEventTopic[], listener: Listener): () => void {
+    this.#publishExpiries();
     this.#watchers.set(listener, new Set(topics));
-    for (const event of this.#past) if (topics.includes(event.topic)) listener(event);
+    for (const event of [...this.#past, ...this.#pastExpiries]) {
+      if (topics.includes(event.topic)) listener(event);
+    }
     if (topics.includes('status')) listener(this.#statusEvent(this.#status()));
 
     // Changes from the time without a watcher are not sent.
     if (this.#cancelStatuses === null) this.#lastPrint = fingerprintOf(this.#status());
-    this.#cancelStatuses ??= this.#clock.every(STATUS_EVERY_MS, () => this.#publishStatus());
+    this.#cancelStatuses ??= this.#clock.every(STATUS_EVERY_MS, () => {
+      this.#publishExpiries();
+      this.#publishStatus();
+    });
     return () => {
       this.#watchers.delete(listener);
       if (this.#watchers.size > 0 || this.#cancelStatuses === null) return;
@@ -105,6 +119,11 @@ export class NodePublisher {
     });
   }
 
+  leaseExpired(expiry: LeaseExpiry): void {
+    this.#publishExpiries();
+    this.#expiries.add(expiry, this.#clock.now(), this.#clock.wallTime());
+  }
+
   onChange(listener: () => void): () => void {
     this.#changeListeners.add(listener);
     return () => this.#changeListeners.delete(listener);
@@ -130,6 +149,16 @@ export class NodePublisher {
     this.#happened = this.#clock.now();
     this.#past.push(event);
     if (this.#past.length > 2 * REPLAYED_EVENTS) this.#past = this.#past.slice(-REPLAYED_EVENTS);
+    this.#send(event);
+  }
+
+  #publishExpiries(): void {
+    const batch = this.#expiries.takeDue(this.#clock.now());
+    if (batch === null) return;
+
+    this.#expirySeq += 1;
+    const event: NodeEvent = { topic: 'lease', seq: this.#expirySeq, node: this.#node, ...batch };
+    this.#pastExpiries = [...this.#pastExpiries, event].slice(-REPLAYED_EVENTS);
     this.#send(event);
   }
 

@@ -204,6 +204,20 @@ export type NodeEvent = {
   readonly node: NodeId;
   readonly time: WallClockTime;
   readonly text: string;
+} | {
+  readonly topic: "lease";
+  /** Counts the events of this topic alone, from 1. */
+  readonly seq: number;
+  readonly node: NodeId;
+  readonly time: WallClockTime;
+  /** How many leases have expired in quick succession. */
+  readonly count: number;
+  /** The id of the last of them. */
+  readonly lease: number;
+  /** The locks and elections that they held, as far as the token may read them. */
+  readonly locks: readonly string[];
+  /** Whether they held more locks than one event can name. */
+  readonly hasMoreLocks: boolean;
 };
 
 export interface LogRow {

@@ -4,6 +4,7 @@ import { createSeededRandom } from '../../../../src/base/random.ts';
 import { hasRetry } from '../../../../src/client/call-errors.ts';
 import { ClientMachine } from '../../../../src/lab/sim/clients/client-machine.ts';
 import { createLimitedToken } from '../../../../src/lab/sim/machine/host.ts';
+import type { NodeEvent } from '../../../../src/store/replica/status.ts';
 import { WINDOW } from '../../../../src/store/wire/session-numbers.ts';
 import { inCluster } from '../../../support/in-cluster.ts';
 
@@ -100,4 +101,26 @@ it('counts the leases of a limited token for the client that was granted them or
     expect(await leasesByClient()).toMatchObject({ client: 2 });
     await new ClientMachine(cluster, 'heir', createSeededRandom(1)).connect().keepLeasesAlive([id]);
     expect(await leasesByClient()).toMatchObject({ client: 1, heir: 1 });
+  }, LIMITED));
+
+it('names only the lost locks that the token may read, once for each connection', () =>
+  inCluster(async ({ kv, callAt, leader, pause }) => {
+    const events: NodeEvent[] = [];
+    const listener = { onEvent: (event: NodeEvent) => events.push(event), onEnd: () => {} };
+    await kv.subscribe(leader.id, ['lease'], listener);
+    await kv.subscribe(leader.id, ['lease'], listener);
+    for (const name of ['app', 'app/jobs', 'apple', 'secret']) {
+      const { lease } = (await callAt(leader, 'lease.grant', { ttlMs: 1_000 })) as {
+        lease: number;
+      };
+      await callAt(leader, 'kv.put', { key: `${name}/${lease.toString(16)}`, value: '', lease });
+    }
+
+    await pause(3_000);
+    const expected = { count: 4, locks: ['app', 'app/jobs'] };
+    expect(events).toMatchObject([expected]);
+
+    // A new subscription repeats the event.
+    await kv.subscribe(leader.id, ['lease'], listener);
+    expect(events).toMatchObject([expected, expected]);
   }, LIMITED));

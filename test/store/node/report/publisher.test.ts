@@ -30,6 +30,54 @@ function watch(first: MemberStatus) {
   };
 }
 
+describe('expired leases', () => {
+  const election = { type: 'election', term: asTerm(2), preVote: true, reason: 'silence' } as const;
+
+  it('are one event if they expire in quick succession, with a limited number of locks', () => {
+    const { publisher, events } = watch(fakeStatus(n1));
+    publisher.subscribe(['lease'], (event) => events.push(event));
+    for (let lease = 1; lease <= 3_000; lease += 1) {
+      publisher.leaseExpired({ lease, locks: [`lock${lease}`] });
+      vi.advanceTimersByTime(1);
+    }
+
+    vi.advanceTimersByTime(1_100);
+    const locks = Array.from({ length: 16 }, (_, at) => `lock${at + 1}`);
+    expect(events).toMatchObject([{ count: 3_000, lease: 3_000, locks, hasMoreLocks: true }]);
+    publisher.stop();
+  });
+
+  it('are reported every ten seconds if they never pause, also to a later watcher', () => {
+    const { publisher, events } = watch(fakeStatus(n1));
+    for (let lease = 1; lease <= 45; lease += 1) {
+      publisher.leaseExpired({ lease, locks: [] });
+      vi.advanceTimersByTime(500);
+    }
+
+    vi.advanceTimersByTime(500);
+    publisher.subscribe(['lease'], (event) => events.push(event));
+    expect(events).toMatchObject([{ count: 20 }, { count: 20 }, { count: 5 }]);
+    publisher.stop();
+  });
+
+  it('neither displace nor renumber the events of a watcher of other topics', () => {
+    const { publisher, events } = watch(fakeStatus(n1));
+    publisher.raft(election);
+    for (let lease = 1; lease <= 300; lease += 1) {
+      publisher.leaseExpired({ lease, locks: [] });
+      vi.advanceTimersByTime(2_000);
+    }
+
+    publisher.raft(election);
+    publisher.subscribe(['raft', 'fault'], (event) => events.push(event));
+    expect(events).toMatchObject([
+      { topic: 'raft', seq: 1 },
+      { topic: 'raft', seq: 2 },
+    ]);
+    publisher.stop();
+  });
+});
+
 describe('the publisher', () => {
   it('tells a new watcher the status at once and the events of the past', () => {
     const { publisher, events } = watch(fakeStatus(n1));
