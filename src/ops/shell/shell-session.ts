@@ -3,9 +3,8 @@
  * rows of the prompt.
  */
 
-import stringWidth from 'string-width';
 import { escapeForTerminal } from '../../base/safe.ts';
-import { measureTextWidth, wrapWithHangingIndent } from '../../base/text/cell-width.ts';
+import { measureTextWidth } from '../../base/text/cell-width.ts';
 import { isMembershipChangeAction } from '../cluster/actions.ts';
 import type { ClusterDriver } from '../cluster/driver.ts';
 import type {
@@ -20,7 +19,6 @@ import type { PreparedCommand } from '../commands/gate.ts';
 import { type Journal, labelOfLine, updateJournal } from '../commands/keys/change/journal.ts';
 import type { EditorOutcome, ValueEditor } from '../commands/keys/value-edit.ts';
 import { createOutputFormatSetting } from '../commands/output.ts';
-import { formatForTerminal } from '../commands/render-result.ts';
 import type { ActionConsequence } from '../explain/consequence.ts';
 import type { LastFailure } from '../explain/explanation-context.ts';
 import { editInExternalEditor } from '../terminal/external-editor.ts';
@@ -44,7 +42,6 @@ import {
   applyCommandInput,
   clearEditorLine,
   EMPTY_LINE_EDITOR_STATE,
-  editAtEnd,
   type LineEditorInputEvent,
   type LineEditorState,
   MAX_UNITS,
@@ -55,12 +52,13 @@ import { LineHistory } from './line-history.ts';
 import { describeSkipped, listCommands } from './pasted-text.ts';
 import { PromptDisplay } from './prompt-display.ts';
 import { prepareShellLine } from './run-line.ts';
+import { ShellQuestions } from './shell-questions.ts';
 import {
   arrangeWordsInColumns,
   formatClusterPrompt,
   formatHistorySearchPrompt,
   formatInlineSuggestion,
-  styleResultLine,
+  formatShellResult,
 } from './shell-view.ts';
 import { listenForTerminalKeys } from './terminal-keys.ts';
 import {
@@ -114,7 +112,7 @@ export class ShellSession {
   };
   #journal: Journal = [];
   readonly #output: OutputFormatSetting;
-  #answer: ((key: LineEditorInputEvent) => void) | null = null;
+  readonly #questions: ShellQuestions;
   readonly #display = new PromptDisplay();
   #shownPrompt = '';
   /** The number of commands in the list that was last shown for the edited text. */
@@ -140,6 +138,7 @@ export class ShellSession {
     this.#io = io;
     this.#color = globals.color;
     this.#output = createOutputFormatSetting(globals);
+    this.#questions = new ShellQuestions((text) => this.#write(text), globals.color);
     this.#driver = driver;
     this.#history = new LineHistory(historyFile);
   }
@@ -190,7 +189,7 @@ export class ShellSession {
    * printed afterwards.
    */
   announce(text: string): void {
-    if (!this.#open || this.#running !== null || this.#answer !== null) {
+    if (!this.#open || this.#running !== null || this.#questions.isOpen) {
       if (this.#pendingLines.length < MAX_PENDING_LINES) this.#pendingLines.push(text);
       return;
     }
@@ -236,8 +235,8 @@ export class ShellSession {
     if (this.#dropping !== null) {
       this.#dropping.lines = dropKey(this.#dropping.lines, key);
       this.#dropping.pause.refresh();
-    } else if (this.#answer !== null) {
-      this.#answer(key);
+    } else if (this.#questions.isOpen) {
+      this.#questions.press(key);
     } else if (this.#running !== null) {
       if (name === 'ctrl-c') this.#stopRunning(this.#running);
       else if (this.#typedAhead.length < MAX_UNITS) this.#typedAhead.push(key);
@@ -433,67 +432,13 @@ export class ShellSession {
     }
   }
 
-  #confirm({ text, level, details = [], changes = [] }: ActionConsequence): Promise<boolean> {
+  #confirm(question: ActionConsequence): Promise<boolean> {
     if (this.#running?.signal.aborted) return Promise.resolve(false);
-    this.#write(formatLines({ lines: changes, showsChanges: true }, this.#color));
-    for (const line of details) this.#write(`${escapeForTerminal(line)}\n`);
-    if (level === 2) return this.#confirmByName(text);
-
-    this.#write(`${escapeForTerminal(text)}. Continue? y/N `);
-    return new Promise((resolve) => {
-      this.#answer = (key) => {
-        this.#answer = null;
-        const yes = key.type === 'text' && /^y/i.test(key.text);
-        this.#write(yes ? 'y\n' : 'n\n');
-        resolve(yes);
-      };
-    });
-  }
-
-  /** Confirms an irreversible command in the shell: the user must type the cluster's name. */
-  #confirmByName(text: string): Promise<boolean> {
-    const { name } = this.#driver.status();
-    this.#write(`${escapeForTerminal(text)}. Type ${escapeForTerminal(name)} to confirm: `);
-    let typed = '';
-    return new Promise((resolve) => {
-      this.#answer = (key) => {
-        const edited = editAtEnd(typed, key);
-        if (edited !== null) {
-          const added = edited.slice(typed.length);
-          const deleted = typed.slice(edited.length);
-          typed = edited;
-          return this.#write(
-            '\b \b'.repeat(stringWidth(escapeForTerminal(deleted))) + escapeForTerminal(added),
-          );
-        }
-
-        this.#answer = null;
-        this.#write('\n');
-        resolve(key.type === 'key' && key.name === 'enter' && typed === name);
-      };
-    });
+    return this.#questions.ask(question, this.#driver.status().name);
   }
 
   #show(result: CommandResult): void {
-    this.#write(
-      result.showsChanges ? formatLines(result, this.#color) : this.#formatAnswer(result),
-    );
-    if (result.trailer !== undefined) {
-      this.#write(styleDimText(`${escapeForTerminal(result.trailer)}\n`, this.#color));
-    }
-  }
-
-  #formatAnswer(result: CommandResult): string {
-    const cells = this.#columns();
-    // Whether to wrap a result line between words. Lines with a word wider than the screen are
-    // wrapped by the terminal, so that the word can be copied whole.
-    const breaks = (line: string): boolean =>
-      result.prose === true && line.split(' ').every((word) => stringWidth(word) <= cells);
-    const lines = formatForTerminal(result).flatMap((line) =>
-      breaks(line) ? wrapWithHangingIndent(line, cells, '') : [line],
-    );
-
-    return lines.map((line) => `${styleResultLine(line, result, this.#color)}\n`).join('');
+    this.#write(formatShellResult(result, this.#columns(), this.#color));
   }
 
   async #complete(): Promise<void> {
@@ -534,7 +479,7 @@ export class ShellSession {
 
   #redraw(): void {
     // The shell's prompt is not redrawn in screen-reader mode: each new prompt would be read aloud.
-    if (!this.#spoken && this.#running === null && this.#answer === null) this.#draw();
+    if (!this.#spoken && this.#running === null && !this.#questions.isOpen) this.#draw();
   }
 
   #prompt(): string {

@@ -1,10 +1,16 @@
-/** Formats the prompt and the command line of the interactive shell. Pure functions. */
+/** Formats the prompt, the command line and the results of the interactive shell. Pure functions. */
 import stringWidth from 'string-width';
 import { escapeForTerminal } from '../../base/safe.ts';
-import { splitGraphemes, takePiecesOfWidth } from '../../base/text/cell-width.ts';
+import {
+  splitGraphemes,
+  takePiecesOfWidth,
+  wrapWithHangingIndent,
+} from '../../base/text/cell-width.ts';
 import type { ClusterStatus } from '../cluster/driver.ts';
 import type { CommandResult } from '../commands/command.ts';
 import { stopsScript } from '../commands/failure.ts';
+import { formatForTerminal } from '../commands/render-result.ts';
+import { formatLines, styleDimText } from '../terminal/print.ts';
 import { hasNoMatch, type LineEditorState } from './line-editor.ts';
 
 /**
@@ -56,7 +62,7 @@ function fitStart(text: string, cells: number): string {
 }
 
 /** A failure is red, and an answer such as "no such key" is yellow, as in the console. */
-export function styleResultLine(line: string, result: CommandResult, color: boolean): string {
+function styleResultLine(line: string, result: CommandResult, color: boolean): string {
   if (!color || result.exit === 0) return line;
   return `\x1b[${stopsScript(result) ? '1;31' : '33'}m${line}\x1b[0m`;
 }
@@ -82,4 +88,24 @@ export function arrangeWordsInColumns(
   if (isPart) return [...rows, 'and more'];
   const left = shown.length - maxRows * perRow;
   return left > 0 ? [...rows, `and ${left} more`] : rows;
+}
+
+/** The text of a command's result on a screen that is `cells` wide. */
+export function formatShellResult(result: CommandResult, cells: number, color: boolean): string {
+  const text = result.showsChanges
+    ? formatLines(result, color)
+    : formatAnswer(result, cells, color);
+  if (result.trailer === undefined) return text;
+  return text + styleDimText(`${escapeForTerminal(result.trailer)}\n`, color);
+}
+
+function formatAnswer(result: CommandResult, cells: number, color: boolean): string {
+  // The terminal wraps a line with a word wider than the screen, so that it can be copied whole.
+  const breaks = (line: string): boolean =>
+    result.prose === true && line.split(' ').every((word) => stringWidth(word) <= cells);
+  const lines = formatForTerminal(result).flatMap((line) =>
+    breaks(line) ? wrapWithHangingIndent(line, cells, '') : [line],
+  );
+
+  return lines.map((line) => `${styleResultLine(line, result, color)}\n`).join('');
 }
