@@ -26,6 +26,7 @@ export const BENCHMARKS: ReadonlyMap<string, string> = new Map([
   ['snapshot', 'snapshot.ts'],
   ['start', 'start.ts'],
   ['structures', 'structures/compare.ts'],
+  ['sweep', 'sweep/run.ts'],
   ['tokens', 'tokens.ts'],
   ['wal', 'wal.ts'],
   ['wire', 'wire.ts'],
