@@ -11,12 +11,14 @@ import { describeStoredBinaryValue } from '../../base/text/stored-value.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import type { CallOptions, KvClient } from '../../client/kv-client.ts';
 import { encodeWireValue } from '../../client/values.ts';
+import type { KeyValue } from '../../store/kv/commands.ts';
 import type { ClusterDriver } from '../cluster/driver.ts';
+import { visitKeys } from '../commands/keys/change/read-keys.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
 import { ProgressBar } from '../terminal/progress-bar.ts';
 import type { ImportPosition } from './checkpoint.ts';
-import { excerpt, type ImportRecord } from './formats/items.ts';
+import { excerpt, type ImportRecord, type Item } from './formats/items.ts';
 import type { ImportReader } from './import-reader.ts';
 import { KeyTags } from './key-tags.ts';
 import { describeBad, type Tally } from './tally.ts';
@@ -27,6 +29,41 @@ const MAX_SHOWN_CHANGED = 1_000;
 const TAGS = { new: 1, changed: 2, unchanged: 3 } as const;
 type Change = keyof typeof TAGS;
 const CHANGES: readonly Change[] = ['new', 'changed', 'unchanged'];
+
+const GROUP_BYTES = 32 * 1_024 * 1_024;
+const RECORD_OVERHEAD_BYTES = 256;
+
+/**
+ * The records that are compared at once. The more they are, the closer their keys lie, and the more
+ * of them share a request.
+ */
+class RecordGroup {
+  readonly #records: ImportRecord[] = [];
+  #bytes = 0;
+
+  get isFull(): boolean {
+    return this.#bytes >= GROUP_BYTES;
+  }
+
+  add(records: readonly ImportRecord[]): void {
+    for (const record of records) {
+      this.#records.push(record);
+      this.#bytes += record.key.length + record.value.length + RECORD_OVERHEAD_BYTES;
+    }
+  }
+
+  take(): readonly ImportRecord[] {
+    this.#bytes = 0;
+    return this.#records.splice(0);
+  }
+}
+
+/** What the store has of a group of records. Its values may be far larger, so few are kept. */
+interface StoredKeys {
+  readonly existing: Set<string>;
+  readonly unchanged: Set<ImportRecord>;
+  readonly shownValues: Map<string, string>;
+}
 
 /** Counts each key once, by its last record. */
 class Comparison {
@@ -41,11 +78,11 @@ class Comparison {
   }
 
   async add(records: readonly ImportRecord[], kv: KvClient, options: CallOptions): Promise<void> {
-    const stored = await Promise.all(records.map(({ key }) => kv.get(key, options)));
-    for (const [i, record] of records.entries()) {
-      const before = stored[i]?.kv?.value ?? null;
-      const change = classify(before, record.value);
-      this.#keepRows(record, before, change);
+    const { existing, shownValues, unchanged } = await this.#compare(records, kv, options);
+    for (const record of records) {
+      const differing = existing.has(record.key) ? 'changed' : 'new';
+      const change = unchanged.has(record) ? 'unchanged' : differing;
+      this.#keepRows(record, change === 'new' ? null : shownValues.get(record.key), change);
       const earlier = CHANGES[this.#keys.swap(record.key, TAGS[change]) - 1];
       if (earlier !== undefined) this.counts[earlier] -= 1;
       this.counts[change] += 1;
@@ -64,22 +101,42 @@ class Comparison {
     });
   }
 
-  #keepRows({ key, value }: ImportRecord, before: string | null, change: Change): void {
+  async #compare(
+    records: readonly ImportRecord[],
+    kv: KvClient,
+    options: CallOptions,
+  ): Promise<StoredKeys> {
+    const recordsOf = Map.groupBy(records, ({ key }) => key);
+    const stored: StoredKeys = {
+      existing: new Set(),
+      unchanged: new Set(),
+      shownValues: new Map(),
+    };
+    const maxShown = this.#rows === null ? 0 : MAX_SHOWN_CHANGED;
+    const visit = ({ key, value }: KeyValue): void => {
+      stored.existing.add(key);
+      for (const record of recordsOf.get(key) ?? []) {
+        if (record.value === value) stored.unchanged.add(record);
+        else if (stored.shownValues.size < maxShown) stored.shownValues.set(key, value);
+      }
+    };
+
+    await visitKeys(new Set(recordsOf.keys()), { kv, options, keysOnly: false, visit });
+    return stored;
+  }
+
+  /** `before` is undefined if the stored value was not kept. */
+  #keepRows({ key, value }: ImportRecord, before: string | null | undefined, change: Change): void {
     if (this.#rows === null) return;
     this.#rows.new.delete(key);
     this.#rows.changed.delete(key);
-    if (change === 'unchanged') return;
+    if (change === 'unchanged' || before === undefined) return;
 
     const rows = this.#rows[change];
     if (rows.size < (change === 'new' ? MAX_SHOWN : MAX_SHOWN_CHANGED)) {
       rows.set(key, describeChange({ key, before, after: value }));
     }
   }
-}
-
-function classify(before: string | null, after: string): Change {
-  if (before === null) return 'new';
-  return before === after ? 'unchanged' : 'changed';
 }
 
 export async function dryRun(
@@ -96,12 +153,17 @@ export async function dryRun(
   const progress = new ProgressBar(io.err, globals.quiet);
   const showsChanges = io.out.isTTY === true && !globals.json;
   const comparison = new Comparison(showsChanges);
+  const group = new RecordGroup();
+  const compareGroup = (): Promise<void> =>
+    comparison.add(group.take(), kv, { deadlineMs: flags.deadline, signal });
   try {
-    for await (const records of groups(reader.items(false, dialect), tally, flags.inFlight)) {
-      if (signal.aborted) break;
-      await comparison.add(records, kv, { deadlineMs: flags.deadline, signal });
+    for await (const batch of reader.items(false, dialect)) {
+      group.add(countRecords(batch, tally));
+      if (signal.aborted || tally.stoppedBy !== null) break;
+      if (group.isFull) await compareGroup();
       progress.update({ done: 0, total: null, count: tally.read, noun: 'records' });
     }
+    if (!signal.aborted) await compareGroup();
   } finally {
     progress.end();
   }
@@ -167,20 +229,13 @@ const show = (value: string): string =>
     ? describeStoredBinaryValue(value)
     : excerpt(value);
 
-/** The records that an import would write, at most `size` at a time. */
-async function* groups(
-  batches: ReturnType<ImportReader['items']>,
-  tally: Tally,
-  size: number,
-): AsyncGenerator<readonly ImportRecord[]> {
+/** Counts the items, and returns the records that an import would write before it stops. */
+function countRecords(items: Iterable<Item>, tally: Tally): readonly ImportRecord[] {
   const records: ImportRecord[] = [];
-  for await (const batch of batches) {
-    for (const item of batch) {
-      tally.add(item);
-      if (tally.stoppedBy !== null) return yield records;
-      if (item.type === 'record') records.push(item);
-      if (records.length === size) yield records.splice(0);
-    }
-    yield records.splice(0);
+  for (const item of items) {
+    tally.add(item);
+    if (tally.stoppedBy !== null) break;
+    if (item.type === 'record') records.push(item);
   }
+  return records;
 }

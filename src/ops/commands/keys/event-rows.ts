@@ -3,7 +3,8 @@
 import { describeChange } from '../../../base/text/change-rows.ts';
 import type { KvClient, PutOrDeleteEvent, ReadOptions } from '../../../client/kv-client.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
-import { isCompacted, readKeys } from './change/selection.ts';
+import { readKeys } from './change/read-keys.ts';
+import { isCompacted } from './change/selection.ts';
 
 const PARALLEL_REVISIONS = 50;
 

@@ -6,7 +6,8 @@ import { readRangePages } from '../../../../client/range-pages.ts';
 import type { KeyRange, TransactionResult } from '../../../../client/transaction.ts';
 import { singleKeyRange } from '../../../../store/kv/key-order.ts';
 import { type Batch, countKeys, createPlanBudget, isResultOf, keyOfStep } from './plan.ts';
-import { isCompacted, readKeys } from './selection.ts';
+import { readKeys } from './read-keys.ts';
+import { isCompacted } from './selection.ts';
 
 /** The keys that one revision changed. */
 export interface WrittenKeys {

@@ -15,7 +15,8 @@ import type { KeyRange } from '../../../../client/transaction.ts';
 import type { KeyValue } from '../../../../store/kv/commands.ts';
 import { findKeyProblem } from '../../../../store/kv/key-order.ts';
 import type { ClusterDriver } from '../../../cluster/driver.ts';
-import { type KeySelection, readKeys, visitSelection } from './selection.ts';
+import { readKeys } from './read-keys.ts';
+import { type KeySelection, visitSelection } from './selection.ts';
 
 export type Verb = 'delete' | 'copy' | 'rename' | 'revert' | 'prune';
 

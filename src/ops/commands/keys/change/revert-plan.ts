@@ -22,7 +22,8 @@ import {
   sizeOf,
   sumOf,
 } from './plan.ts';
-import { isCompacted, type KeySelection, listChangedKeys, rangeOf, readKeys } from './selection.ts';
+import { readKeys } from './read-keys.ts';
+import { isCompacted, type KeySelection, listChangedKeys, rangeOf } from './selection.ts';
 
 const PARALLEL_LEASES = 32;
 

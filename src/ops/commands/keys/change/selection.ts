@@ -1,7 +1,6 @@
 /** Reads the keys that a change applies to. */
 
 import { RpcError } from '../../../../base/errors.ts';
-import { LIMITS } from '../../../../base/limits.ts';
 import type { KvClient, ReadOptions } from '../../../../client/kv-client.ts';
 import { readRangePages } from '../../../../client/range-pages.ts';
 import type { KeyRange } from '../../../../client/transaction.ts';
@@ -57,61 +56,6 @@ export async function visitSelection(
   }
 
   return reading.revision ?? 0;
-}
-
-/**
- * Reads those of `keys` that exist. Neighbours share a request, and the gaps between them are
- * skipped.
- */
-export async function readKeys(
-  kv: KvClient,
-  keys: readonly string[],
-  options: ReadOptions,
-  keep: 'keys' | ((kv: KeyValue) => void),
-): Promise<ReadonlyMap<string, KeyValue>> {
-  const found = new Map<string, KeyValue>();
-  // A store is empty at revision 0, but etcd would answer with its newest keys.
-  if (options.revision === 0) return found;
-
-  const wanted = new Set(keys);
-  const read = async (names: readonly string[]): Promise<void> => {
-    const start = names[0];
-    const last = names.at(-1);
-    if (start === undefined || last === undefined) return;
-
-    const query = {
-      start,
-      end: smallestKeyAfter(last),
-      limit: names.length,
-      keysOnly: keep === 'keys',
-    };
-
-    const page = await kv.range(query, options).catch((error: unknown) => {
-      // A user of etcd may be allowed to read two keys, but not those between them.
-      if (names.length > 1 && error instanceof RpcError && error.kind === 'FORBIDDEN') return null;
-      throw error;
-    });
-    if (page === null) {
-      return read(names.slice(0, names.length >> 1)).then(() =>
-        read(names.slice(names.length >> 1)),
-      );
-    }
-
-    for (const each of page.kvs.filter(({ key }) => wanted.has(key))) {
-      if (keep !== 'keys') keep(each);
-      found.set(each.key, each);
-    }
-
-    const reached = page.kvs.at(-1)?.key ?? last;
-    return page.more ? read(names.filter((name) => compareKeys(name, reached) > 0)) : undefined;
-  };
-
-  const sorted = [...wanted].sort(compareKeys);
-  for (let at = 0; at < sorted.length; at += LIMITS.rangeRows) {
-    await read(sorted.slice(at, at + LIMITS.rangeRows));
-  }
-
-  return found;
 }
 
 /**
