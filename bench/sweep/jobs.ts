@@ -10,7 +10,7 @@ export type Contents = 'nothing' | 'all' | 'recent';
 export interface Job {
   readonly name: string;
   /**
-   * ALL stands for the file with all records, COUNT for the number of recent ones, and
+   * ALL and RECENT stand for the files with these records, COUNT for the number of recent ones, and
    * BEFORE and FIRST for the revision before them and that of the first.
    */
   readonly line: string;
@@ -96,11 +96,11 @@ const READS: readonly Job[] = [
     cheapest: EXPORT,
     needs: 'nothing',
   },
-  { name: 'del --dry-run', line: 'del --prefix a/ --in-batches --dry-run', cheapest: ['keys'] },
+  { name: 'del --dry-run', line: 'del --prefix a/ --in-batches --dry-run', cheapest: EXPORT },
   {
     name: 'import --dry-run',
     line: 'import ALL --prefix a/ --dry-run',
-    cheapest: ['export', 'export'],
+    cheapest: ['import --prune of equal keys'],
     only: PROGRAM,
   },
   {
@@ -112,6 +112,13 @@ const READS: readonly Job[] = [
 ];
 
 const RECENT_CHANGES: readonly Job[] = [
+  {
+    name: 'import of a tenth',
+    line: 'import RECENT --prefix b/ --transactions',
+    cheapest: ['import of a tenth'],
+    only: ARGV,
+    ...FILLS,
+  },
   { name: 'export of a tenth', line: 'export - --prefix b/', ...RECENT, only: ARGV },
   { name: 'history of a tenth', line: 'history --prefix b/', ...RECENT },
   {
@@ -132,7 +139,7 @@ const RECENT_CHANGES: readonly Job[] = [
   {
     name: 'revert of a tenth',
     line: 'revert --prefix b/ --to BEFORE',
-    cheapest: ['export of a tenth', 'del of a tenth'],
+    cheapest: ['export of a tenth', 'import of a tenth'],
     needs: 'recent',
     changesContents: true,
   },

@@ -67,7 +67,8 @@ export class SweptStore {
       .replace('BEFORE', `${before}`)
       .replace('FIRST', `${before + 1}`)
       .replace('COUNT', `${recentKeys}`)
-      .replace('ALL', this.#fileOf('all'));
+      .replace('ALL', this.#fileOf('all'))
+      .replace('RECENT', this.#fileOf('recent'));
   }
 
   async #load(): Promise<void> {
