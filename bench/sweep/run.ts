@@ -82,7 +82,8 @@ function withoutStart(runner: Runner): Runner {
   const starts = new Map<Job, Cost[]>();
   const run = async (job: Job): Promise<Cost> => {
     const start = startOf(job);
-    const costs = starts.getOrInsert(start, []);
+    const costs = starts.get(start) ?? [];
+    starts.set(start, costs);
     while (costs.length < STARTS) costs.push(await runner.run(start));
 
     const cost = await runner.run(job);

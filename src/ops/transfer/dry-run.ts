@@ -13,6 +13,7 @@ import type { CallOptions, KvClient } from '../../client/kv-client.ts';
 import { encodeWireValue } from '../../client/values.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';
 import type { ClusterDriver } from '../cluster/driver.ts';
+import { KEY_OVERHEAD_BYTES, MAX_PLAN_BYTES } from '../commands/keys/change/plan.ts';
 import { visitKeys } from '../commands/keys/change/read-keys.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
@@ -30,25 +31,22 @@ const TAGS = { new: 1, changed: 2, unchanged: 3 } as const;
 type Change = keyof typeof TAGS;
 const CHANGES: readonly Change[] = ['new', 'changed', 'unchanged'];
 
-const GROUP_BYTES = 32 * 1_024 * 1_024;
-const RECORD_OVERHEAD_BYTES = 256;
-
 /**
  * The records that are compared at once. The more they are, the closer their keys lie, and the more
- * of them share a request.
+ * of them share a request. They may take as much memory as the plan of a prune.
  */
 class RecordGroup {
   readonly #records: ImportRecord[] = [];
   #bytes = 0;
 
   get isFull(): boolean {
-    return this.#bytes >= GROUP_BYTES;
+    return this.#bytes >= MAX_PLAN_BYTES;
   }
 
   add(records: readonly ImportRecord[]): void {
     for (const record of records) {
       this.#records.push(record);
-      this.#bytes += record.key.length + record.value.length + RECORD_OVERHEAD_BYTES;
+      this.#bytes += record.key.length + record.value.length + KEY_OVERHEAD_BYTES;
     }
   }
 

@@ -55,7 +55,7 @@ it('reads keys whose range is forbidden, and fails at a forbidden key', async ()
       ? store.range(query, options)
       : Promise.reject(new RpcError('FORBIDDEN'));
 
-  const limited = { ...kv, range };
+  const limited = Object.assign(kv, { range });
   const wanted = ['k0001', 'k2000'];
   expect([...(await readKeys(limited, wanted, {}, 'keys')).keys()]).toEqual(wanted);
   await expect(readKeys(limited, [...wanted, 'k0009'], {}, 'keys')).rejects.toMatchObject({
