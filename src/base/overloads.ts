@@ -44,8 +44,8 @@ const TABLE = {
     precedesHandlers: true,
   },
   views: {
-    when: 'too many backups, exports and long listings run at once',
-    remedy: 'run fewer of them at once, and end listings that wait in a pager',
+    when: 'too many backups and exports run at once',
+    remedy: 'run fewer backups and exports at once',
     data: { retryAfterMs: 500 },
   },
   admission: {

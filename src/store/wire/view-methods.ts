@@ -20,11 +20,21 @@ const openedView = () =>
 
 export const VIEW_METHOD_SPECS = {
   'view.open': method({
-    params: () => z.strictObject({ ...selection(), ...commonRpcParamSchemas }),
+    params: () =>
+      z.strictObject({
+        ...selection(),
+        yields: z
+          .boolean()
+          .optional()
+          .describe(
+            'A node without room does not keep this view, and ends it for one that does not yield.',
+          ),
+        ...commonRpcParamSchemas,
+      }),
     result: openedView,
     role: 'client',
     summary:
-      'Keeps the keys of one revision for this connection, whatever is written or compacted; replaces its earlier view.',
+      'Keeps the keys of one revision for this connection, whatever is written or compacted; replaces its earlier view. With `yields`, a node without room succeeds but keeps nothing, and may end the view for one without `yields`.',
     errors: ['NOT_LEADER', 'NO_QUORUM', 'COMPACTED'],
   }),
   'view.openStale': method({

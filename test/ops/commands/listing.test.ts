@@ -2,6 +2,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
 import { RpcError } from '../../../src/base/errors.ts';
+import { LIMITS } from '../../../src/base/limits.ts';
 import { OutputError } from '../../../src/base/output-error.ts';
 import { OverloadCounter } from '../../../src/base/overload-counter.ts';
 import { FAILED_EXPORT_LINE } from '../../../src/base/text/failed-export-line.ts';
@@ -18,7 +19,7 @@ const KEYS = 4_500;
 const nameOf = (i: number): string => `k${String(i).padStart(4, '0')}`;
 
 /** Each change outruns the history of this store. */
-function createStore({ hasViews = true } = {}) {
+function createStore({ hasViews = true, canYield = true } = {}) {
   const { cluster, machine, write } = changingStore(10, () => {});
   for (let i = 0; i < KEYS; i += 1) write(nameOf(i), 'old');
   const views = createViewHandlers(
@@ -34,6 +35,7 @@ function createStore({ hasViews = true } = {}) {
       {
         'view.open': async (params) => {
           if (!hasViews) throw new RpcError('METHOD_NOT_FOUND');
+          if (!canYield && params.yields) throw new RpcError('INVALID_PARAMS');
           return views['view.open'](parseRpcParams('view.open', params), connection);
         },
         'view.read': (params) =>
@@ -56,7 +58,7 @@ function createStore({ hasViews = true } = {}) {
       write(`${nameOf(i + 2)}x`, 'old');
     }
   };
-  return { cluster: { ...cluster, kv }, calls, change, versions: machine.parts().versions };
+  return { cluster: { ...cluster, kv }, calls, change, views, versions: machine.parts().versions };
 }
 
 function runOnBusyStore(argv: readonly string[], store = createStore()): Promise<Run> {
@@ -126,6 +128,35 @@ describe('a listing in a pipe', () => {
     expect(await cli(['range'], createStore({ hasViews: false }))).toEqual(
       await cli(['range'], createStore()),
     );
+  });
+
+  it('gets a view from a node whose views cannot yield', async () => {
+    expect(await runOnBusyStore(['range'], createStore({ canYield: false }))).toEqual(
+      await cli(['range'], createStore()),
+    );
+  });
+
+  it('gives its view up for a backup, and a further listing is accepted without one', async () => {
+    const { cluster, change, views, versions } = createStore();
+    const open = (yields: boolean): Promise<string> =>
+      views['view.open'](parseRpcParams('view.open', { yields }), {
+        isOpen: true,
+        bufferedBytes: 0,
+        whenClosed: () => {},
+      }).then(
+        () => 'accepted',
+        (error: RpcError) => error.kind,
+      );
+    for (let i = 1; i < LIMITS.views; i += 1) await open(false);
+
+    const answers: Promise<string>[] = [];
+    const onOutput = (): void => {
+      if (answers.length === 0) answers.push(open(true), open(false), open(false));
+      change();
+    };
+    expect(await cli(['range'], { cluster, onOutput })).toMatchObject({ exit: 1 });
+    expect(await Promise.all(answers)).toEqual(['accepted', 'accepted', 'OVERLOADED']);
+    expect(versions.pins).toBe(LIMITS.views);
   });
 
   it('says that it is incomplete if its revision is lost', async () => {

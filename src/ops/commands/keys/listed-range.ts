@@ -110,15 +110,23 @@ class RangeReader {
         : { ...this.#unread, start: smallestKeyAfter(last.key) };
   }
 
-  /** Null if there is none to be had, as on etcd. The history then has to suffice. */
-  async #openView(): Promise<View | null> {
+  /**
+   * Null if there is none to be had, as on etcd. The history then has to suffice. The view yields,
+   * so that listings which wait in a pager delay neither a backup nor a further listing.
+   */
+  async #openView(yields = true): Promise<View | null> {
     const { kv, query, options } = this.#range;
     const selection = { prefix: query.prefix ?? '', revision: this.summary.revision };
     try {
-      return await kv.call('view.open', selection, toCallOptions(options));
+      return await kv.call(
+        'view.open',
+        yields ? { ...selection, yields } : selection,
+        toCallOptions(options),
+      );
     } catch (error) {
       if (!(error instanceof RpcError)) throw error;
-      return null;
+      // Nodes of 0.14.0 do not know that parameter.
+      return yields && error.kind === 'INVALID_PARAMS' ? this.#openView(false) : null;
     }
   }
 

@@ -30,13 +30,21 @@ export function createViewHandlers(
   overloads: OverloadCounter,
 ): ViewHandlers {
   const views = new Map<Connection, RevisionView>();
+  /** The connections whose views give way to a backup or an export, oldest first. */
+  const yielding = new Set<Connection>();
   const close = (connection: Connection): void => {
+    yielding.delete(connection);
     views.get(connection)?.[Symbol.dispose]();
     views.delete(connection);
   };
 
-  const load = async (connection: Connection, view: RevisionView): Promise<void> => {
+  const load = async (
+    connection: Connection,
+    view: RevisionView,
+    yields: boolean,
+  ): Promise<void> => {
     views.set(connection, view);
+    if (yields) yielding.add(connection);
     try {
       while (!view.isLoaded && views.get(connection) === view) {
         await pace(connection, () => view.load());
@@ -50,7 +58,11 @@ export function createViewHandlers(
   const known = new WeakSet<Connection>();
   const closed = new WeakSet<Connection>();
   const open = async (
-    { prefix, revision }: RpcMethodParams<'view.openStale'>,
+    {
+      prefix,
+      revision,
+      yields = false,
+    }: Pick<RpcMethodParams<'view.open'>, 'prefix' | 'revision' | 'yields'>,
     connection: Connection,
     confirm: () => Promise<void>,
   ): Promise<RpcMethodResult<'view.open'>> => {
@@ -64,10 +76,14 @@ export function createViewHandlers(
 
     await confirm();
     close(connection);
-    if (views.size >= LIMITS.views) {
+    const [oldest] = yielding;
+    if (views.size >= LIMITS.views && !yields && oldest !== undefined) close(oldest);
+    const hasRoom = views.size < LIMITS.views;
+    // A client would wait after a refusal, although it can do without a view that yields.
+    if (!hasRoom && !yields) {
       throw overloads.error(
         'views',
-        `${node} is already serving ${views.size} backups, exports or listings.`,
+        `${node} is already serving ${views.size} backups or exports.`,
       );
     }
 
@@ -84,7 +100,9 @@ export function createViewHandlers(
     };
 
     const { count } = store.rangeAt(query, at);
-    if (!closed.has(connection)) await load(connection, store.view(resolveKeyRange(query), at));
+    if (hasRoom && !closed.has(connection)) {
+      await load(connection, store.view(resolveKeyRange(query), at), yields);
+    }
     return { node, revision: at, count };
   };
 
