@@ -29,7 +29,7 @@ it('shows slow disks everywhere, until they are healed', async () => {
   );
   expect(view(cluster, 'metrics')).toMatch(/COMMIT TIME \d{3}ms ─+ max/);
   expect(view(cluster, 'faults')).toMatch(/no election, commits took \d{3} ms, before \d+ ms/);
-  expect(view(cluster, 'events').match(/commits took \d{3} ms, before/g)).toHaveLength(1);
+  expect(view(cluster, 'events').match(/ {2}commits took \d{3} ms, before/g)).toHaveLength(1);
 
   await cluster.type('heal');
   await cluster.pass(5_000);
@@ -44,6 +44,18 @@ it('shows that one slow follower costs nothing', async () => {
   expect(kindsOf(cluster)).toEqual(['slow-disk']);
   expect(view(cluster, 'faults')).toMatch(/commits took \d ms, before \d ms/);
   expect(view(cluster, 'events')).not.toContain('commits took');
+});
+
+it('says that nothing is written while the only client is cut off', async () => {
+  const cluster = await LocalConsole.open(1);
+  await cluster.pass(3_000);
+  await cluster.type('cut client:web all --both');
+  expect(view(cluster, 'overview')).not.toContain('No recent writes.');
+
+  cluster.isIdle = true;
+  await cluster.pass(6_000);
+  expect(view(cluster, 'overview')).toMatch(/ are lost.*\. No recent writes\./);
+  expect(view(cluster, 'faults')).toMatch(/observed +no election, no write for 6\.\d s/);
 });
 
 it('has no commit time without writes', async () => {

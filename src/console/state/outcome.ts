@@ -61,8 +61,8 @@ export interface PredictionOutcome {
   readonly isOnlyLate: boolean;
   /** Whether the outage that `observed` names continues. */
   readonly isStopped: boolean;
-  /** Whether `observed` says that commits took clearly longer than before the fault. */
-  readonly isSlower: boolean;
+  /** The part of `observed` on the commit time, if that was clearly longer than before. */
+  readonly slowdown: string | null;
 }
 
 /** The observed effects of a fault until the time `end`. */
@@ -114,7 +114,7 @@ export function evaluatePrediction(
     wrong,
     isOnlyLate: deviations.length > 0 && deviations.every(({ isLate }) => isLate),
     isStopped: seen.outages.at(-1)?.to === null,
-    isSlower: seen.times?.isSlower ?? false,
+    slowdown: seen.times?.isSlower ? formatCommitTimes(seen.times) : null,
   };
 }
 
@@ -373,13 +373,14 @@ function longestGap(times: readonly number[], since: number): number {
 }
 
 /**
- * Says whether a fault had the predicted effects. The result comes first, since a narrow list shows
- * only the beginning.
+ * Says whether a fault had the predicted effects, or how it has slowed the commits. The result
+ * comes first, since a narrow list shows only the beginning.
  */
 export function formatOutcome(
   { fault }: Prediction,
-  { verdict, predicted, observed, wrong }: PredictionOutcome,
+  { verdict, predicted, observed, wrong, slowdown }: PredictionOutcome,
 ): string {
+  if (verdict === 'kept' && slowdown !== null) return `${slowdown} (${fault.label})`;
   if (verdict === 'kept') return `as predicted: ${observed} (${fault.label})`;
   return `not as predicted: ${wrong.join(', ')} (${fault.label}); observed: ${observed}; expected: ${predicted}`;
 }

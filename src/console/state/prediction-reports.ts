@@ -38,7 +38,7 @@ export function unreportedOutcomes(
 
       // The commit time is known a few seconds after most verdicts.
       const isNewVerdict = verdict !== prediction.reported && prediction.reported !== 'broken';
-      if (!isNewVerdict && (!outcome.isSlower || prediction.isSlowdownReported)) return [];
+      if (!isNewVerdict && (outcome.slowdown === null || prediction.isSlowdownReported)) return [];
 
       // During the outage of a later fault, a report that writes continued would read as news.
       if (!outcome.isStopped && findOpenOutage(history.phases) !== null) return [];
@@ -54,7 +54,7 @@ export function markReported(
   predictions: Predictions,
   reported: Prediction,
   verdict: 'kept' | 'broken',
-  { isSlower }: PredictionOutcome,
+  { slowdown }: PredictionOutcome,
 ): Predictions {
   return {
     ...predictions,
@@ -63,7 +63,7 @@ export function markReported(
         ? {
             ...prediction,
             reported: verdict,
-            isSlowdownReported: prediction.isSlowdownReported || isSlower,
+            isSlowdownReported: prediction.isSlowdownReported || slowdown !== null,
           }
         : prediction,
     ),
@@ -83,7 +83,7 @@ export function reportOutcomes(state: State): State {
     // On a busy machine an election is often a little late. The Faults view says so, but it is no
     // news.
     if (outcome.isOnlyLate) continue;
-    const severity = verdict === 'kept' && !outcome.isSlower ? 'info' : 'warn';
+    const severity = verdict === 'kept' && outcome.slowdown === null ? 'info' : 'warn';
     next = { ...next, predictions: markReported(next.predictions, prediction, verdict, outcome) };
     next = addOwnEvent(next, {
       time: state.wall,

@@ -192,7 +192,7 @@ describe('the forecast of a fault', () => {
     expect(judged(frames.slice(0, -1), 3_900).observed).not.toContain('took');
     expect(judged(frames, 5_000)).toMatchObject({
       observed: 'no election, commits took 909 ms, before 16 ms',
-      isSlower: true,
+      slowdown: 'commits took 909 ms, before 16 ms',
     });
   });
 

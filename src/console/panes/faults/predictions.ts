@@ -90,7 +90,8 @@ export function renderEndedFaults(
   if (ended.length === 0 || height < 2) return [];
 
   const rows = ended.slice(0, height - 1).map((fault): Row => {
-    const observed = outcomeOfFault(state, fault.id)?.observed ?? '';
+    const outcome = outcomeOfFault(state, fault.id);
+    const observed = outcome?.slowdown ?? outcome?.observed ?? '';
     return [
       dim(` ${formatPastTime(fault.since, state.wall, false)} `),
       span(sanitizeUntrustedText(fault.label, width)),

@@ -8,6 +8,7 @@ import {
   type FindingSeverity,
   type RemedyStep,
 } from '../finding.ts';
+import { findLeaderNode } from '../log-cells.ts';
 import { countTolerated, hasBlockedDisk, listCriticalNodes, observeMargin } from './margin.ts';
 import { findNamedLeader } from './reports.ts';
 import { describeSecondHand } from './second-hand.ts';
@@ -85,8 +86,7 @@ export function summarizeHealth(
   }
 
   const isAtRisk = findings.some(({ kind }) => RISKS.includes(kind));
-  const margin =
-    isAtRisk || isStopped ? { text: '', short: '' } : describeMargin(cluster, first !== undefined);
+  const margin = isAtRisk || isStopped ? { text: '', short: '' } : describeWrites(cluster, first);
   if (first === undefined) {
     const text =
       cluster.nodes.length === 1 ? margin.text : `${describeLeadership(cluster)} ${margin.text}`;
@@ -143,6 +143,18 @@ export function countSpareNodes(cluster: ClusterStatus): number | null {
 }
 
 const STILL_WORKS = 'Writes work.';
+const NO_WRITES = 'No recent writes.';
+
+/** It would mislead to say that writes work while a fault of clients keeps them all away. */
+function describeWrites(
+  cluster: ClusterStatus,
+  problem: Finding | undefined,
+): { readonly text: string; readonly short: string } {
+  const isIdle = findLeaderNode(cluster)?.status?.commitTimeMs === null;
+  return problem?.kind === 'client-fault' && isIdle
+    ? { text: NO_WRITES, short: NO_WRITES }
+    : describeMargin(cluster, problem !== undefined);
+}
 
 function describeMargin(
   cluster: ClusterStatus,
