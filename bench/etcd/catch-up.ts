@@ -97,7 +97,6 @@ async function measure(build: string, flags: readonly string[]): Promise<readonl
   const { leader, term } = await status();
   const [returning = ''] = ['n1', 'n2', 'n3'].filter((id) => id !== leader);
   const client = open(leader);
-  const reader = open(returning);
 
   // A node without any revision would propose one for each read below.
   await client.put('first', 'v');
@@ -110,6 +109,12 @@ async function measure(build: string, flags: readonly string[]): Promise<readonl
   const peerPorts = file.nodes.map(({ peerPort, port }) => peerPort ?? port);
   const shorten = await lengthen(Number(values['round-trip-ms']), peerPorts);
   cleanup.add(shorten);
+
+  // TCP must not know the link from before its delay. BBR would keep the round trip of loopback for
+  // up to ten seconds, take the link for full, and then speed up by only a quarter in eight round
+  // trips. A restart gives the follower new connections.
+  await run(`fault restart ${returning}`);
+  const reader = open(returning);
   const widen = values.mbits === undefined ? null : narrow(Number(values.mbits), urls);
   const writes = keepWriting(client);
   await sleep(2_000);
