@@ -210,6 +210,8 @@ async function* compare(
     yield* compareWithLimit(stores);
   } else if (name === 'idle-watches') {
     yield* compareIdleWatches(stores);
+  } else if (name === 'keep-alive') {
+    for (const size of sizes) yield* compareKeepAlives(stores, size);
   } else if (name === 'renew') {
     yield withEtcd('renewal, of 10,000 leases', renewals);
   } else if (name === 'fan-out') {
@@ -221,6 +223,29 @@ async function* compare(
       yield await withEtcd(mix, (store) => ({ store, mix, valueBytes, clients, connections }));
     }
   }
+}
+
+/** A renewal waits for a majority here. In etcd it does not, but a linearizable get does. */
+async function* compareKeepAlives(
+  stores: readonly Contender[],
+  size: string,
+): AsyncGenerator<Omit<Row, 'nodes'>> {
+  const [clients = 1, connections = clients] = size.split('/').map(Number);
+  const loadOf = (store: Contender, mix: 'keep-alive' | 'get'): Load => ({
+    store,
+    mix,
+    valueBytes,
+    clients,
+    connections,
+  });
+  const [first = [], keepAlives = [], gets = []] = await run([
+    ...stores.map((store) => loadOf(store, 'keep-alive')),
+    ...stores.slice(1).map((etcd) => loadOf(etcd, 'get')),
+  ]);
+
+  const row = { load: 'keep-alive', clients: `${clients} / ${connections}`, first };
+  yield { ...row, against: 'etcd', second: keepAlives };
+  yield { ...row, against: "etcd's get", second: gets };
 }
 
 async function* compareIdleWatches(

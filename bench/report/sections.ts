@@ -49,7 +49,7 @@ export function sectionsFor({
         seconds: 18 + 4 * paired + 5 * (25 + 90 * millions),
       },
     ],
-    leases: [{ command: etcd('keep-alive:1,keep-alive:64'), seconds: 18 + 4 * paired }],
+    leases: [{ command: etcd('keep-alive:1,keep-alive:64'), seconds: 18 + 6 * paired }],
     import: [{ command: `${goals('import')} ${records}`, seconds: rounds * (6 + 34 * millions) }],
     'bulk-import': [
       { command: `${goals('transactions')} ${records}`, seconds: rounds * (6 + 13 * millions) },
