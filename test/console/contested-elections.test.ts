@@ -24,8 +24,6 @@ interface Case extends WatchOptions {
   run(simulation: WatchedSimulation, seed: number): Promise<void>;
   /** Some seed must produce this sentence, or the case tests nothing. */
   readonly shows: RegExp;
-  /** A short run begins with this seed, if the sentence is rare. */
-  readonly firstSeed?: number;
 }
 
 type LinkRule = (from: NodeId, to: NodeId) => string | null;
@@ -141,7 +139,7 @@ const CASES: Readonly<Record<string, Case>> = {
     run: withTwoRivals(1),
     shows: /a working leader is not replaced/,
   },
-  'clocks that differ': { run: withUnevenVotes, skewMs: -300, shows: /loses/, firstSeed: 15 },
+  'clocks that differ': { run: withUnevenVotes, skewMs: -300, shows: /loses/ },
   'a restarted node': { nodes: 3, hasLinks: true, run: withReturn('kill', 0), shows: /is back/ },
   'a restart that is noticed late': {
     nodes: 3,
@@ -236,16 +234,14 @@ const QUICK_CASES = [
 const selectedNames = searchCases(Object.keys(CASES), QUICK_CASES);
 const selectedCases = Object.entries(CASES).filter(([name]) => selectedNames.includes(name));
 
-it.each(selectedCases)('tells an election with %s truly', async (_, chosen) => {
-  const { run, shows, firstSeed = 1, ...options } = chosen;
+it.each(selectedCases)('tells an election with %s truly', async (_, { run, shows, ...options }) => {
   const wrong: string[] = [];
   const sentences: string[] = [];
-  for (let count = 0; count < searchSize(30, 2); count += 1) {
-    const seed = firstSeed + count;
+  for (let seed = 1; seed <= searchSize(30, 2); seed += 1) {
     const simulation = await WatchedSimulation.open(seed, options);
     await run(simulation, seed);
     const moments = listMoments(new RecordingNavigator(simulation.recording), 'play');
-    if (count < DRAWN_SEEDS) wrong.push(...checkLanes(simulation, moments, TALL_SCREEN));
+    if (seed <= DRAWN_SEEDS) wrong.push(...checkLanes(simulation, moments, TALL_SCREEN));
     for (const moment of moments) {
       const text = moment.election?.steps.at(-1)?.text ?? '';
       sentences.push(text);

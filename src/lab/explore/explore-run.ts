@@ -147,6 +147,7 @@ export class ExploreRun {
       syncMs: [0.5, 3],
       segmentBytes: 65_536,
       valuesRepeat: true,
+      keepsSavedTiming: true,
       differences: { timeouts: 'none', wrongList: null, usual: TIMEOUTS },
       note: () => {},
       onTurn: (node) => this.#noteChanges(node),
@@ -182,7 +183,6 @@ export class ExploreRun {
   async run(checksTest: boolean): Promise<RunResult> {
     const cluster = this.#cluster;
     const { queue } = cluster;
-    for (const { disk } of cluster.nodes.values()) disk.preloadFormatMark();
     cluster.start({ ...SIM_IMMEDIATE_FIRST_START, campaigns: true });
     await cluster.until(() => cluster.hasLeader() && cluster.isFilled(), START_TIMEOUT_MS);
     this.#startedAt = queue.now;

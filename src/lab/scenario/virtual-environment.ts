@@ -96,6 +96,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
       segmentBytes: SEGMENT_BYTES,
       snapshotPolicy: snapshotEntries === null ? {} : frequentSnapshotPolicy(snapshotEntries),
       valuesRepeat: true,
+      keepsSavedTiming: true,
       note: (who, what) => this.#history.note(who, what),
       onRecord: (record) => this.#onRecord(record),
       onEvent: (id, event) => this.driver.emit(id, event, this.now),
@@ -153,7 +154,6 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
   }
 
   async start(): Promise<void> {
-    for (const { disk } of this.#cluster.nodes.values()) disk.preloadFormatMark();
     this.#cluster.start({ ...SIM_IMMEDIATE_FIRST_START, campaigns: !this.hasSessions });
     await this.until(() => Promise.resolve(this.driver.leader() !== null), START_TIMEOUT_MS);
     if (!this.hasSessions) return;

@@ -6,11 +6,6 @@ import type { RandomSource } from '../../../base/random.ts';
 import type { FileReader } from '../../../store/node/data/file-reader.ts';
 import type { Disk } from '../../../store/storage/disk.ts';
 import {
-  encodeFormatMark,
-  FORMAT_FILE,
-  STORED_FORMAT,
-} from '../../../store/storage/format-mark.ts';
-import {
   bytesInFullSectors,
   CrashableMemoryDisk,
   createSimFileSystemError,
@@ -136,13 +131,10 @@ export class SimDisk {
     );
   }
 
-  /**
-   * Gives the folder a format mark that is read without delay. Saved runs and replay texts depend
-   * on the timing of the first start, which writing the mark would shift.
-   */
-  preloadFormatMark(): void {
-    this.#preloaded = `${DATA_DIR}/${FORMAT_FILE}`;
-    this.#memory.put(this.#preloaded, encodeFormatMark(STORED_FORMAT));
+  /** Gives the folder one file whose operations take no time and draw no random number. */
+  preload(path: string, bytes: Buffer): void {
+    this.#preloaded = path;
+    this.#memory.put(path, bytes);
   }
 
   slow(span: MillisecondRange | null): void {
