@@ -43,7 +43,15 @@ function* checkAccount(
 
   if (item.group === 'cluster') return;
   if (!/ faults +[^ │]/.test(readView(state, 'overview'))) yield 'the timeline omits the fault';
-  if (!readView(state, 'faults').split('\n').slice(0, 10).join().includes(item.line)) {
+
+  // Faults names the nodes for which `all` stands.
+  const othersOf = (node: string) =>
+    state.status.nodes.map(({ id }) => id).filter((id) => id !== node);
+  const line = item.line.replace(
+    /^link (\S+) all/,
+    (_, node) => `link ${node} ${othersOf(node).join()}`,
+  );
+  if (!readView(state, 'faults').split('\n').slice(0, 10).join().includes(line)) {
     yield 'Faults does not list the fault as the menu names it';
   }
 }
