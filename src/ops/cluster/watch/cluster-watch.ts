@@ -196,6 +196,10 @@ export class ClusterWatch {
     return this.#probes.settle((cause) => which === 'all' || cause !== 'silent');
   }
 
+  async awaitPastEvents(): Promise<void> {
+    await Promise.all([...this.#nodes.values()].map((node) => node.awaitPastEvents()));
+  }
+
   #noteAnswer(id: NodeId): void {
     const { statuses } = this.#options;
     statuses.updateNode(id, {

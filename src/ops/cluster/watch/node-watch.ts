@@ -35,6 +35,7 @@ export class NodeWatch {
   #connected = false;
   #lost = false;
   #stopped = false;
+  #repeated: Promise<void> = Promise.resolve();
   /**
    * A new subscription repeats earlier events. Time is compared too, since sequence numbers restart
    * with a process. The events of leases have their own numbers.
@@ -48,6 +49,14 @@ export class NodeWatch {
 
   get connected(): boolean {
     return this.#connected;
+  }
+
+  /**
+   * A node sends its past events before it answers a later call, unless it has refused the first
+   * subscription. This resolves once the second has ended.
+   */
+  awaitPastEvents(): Promise<void> {
+    return this.#repeated;
   }
 
   /**
@@ -75,7 +84,9 @@ export class NodeWatch {
     try {
       await this.#subscribe(TOPICS).catch((error: unknown) => {
         if (!(error instanceof RpcError) || error.kind !== 'INVALID_PARAMS') throw error;
-        return this.#subscribe(RELEASED_TOPICS);
+        const repeated = this.#subscribe(RELEASED_TOPICS);
+        this.#repeated = repeated.catch(() => {});
+        return repeated;
       });
       this.#connecting = false;
       // The connection to the node may have closed before the response to the subscription was

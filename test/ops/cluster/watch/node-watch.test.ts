@@ -1,8 +1,9 @@
+import { setImmediate } from 'node:timers/promises';
 import { expect, it, onTestFinished } from 'vitest';
 import { asNodeId, asWallClockTime } from '../../../../src/base/brand.ts';
 import { RpcError } from '../../../../src/base/errors.ts';
 import type { ClusterClient } from '../../../../src/client/cluster-client.ts';
-import { NodeWatch } from '../../../../src/ops/cluster/watch/node-watch.ts';
+import { NodeWatch, type NodeWatchOptions } from '../../../../src/ops/cluster/watch/node-watch.ts';
 import type { NodeEvent, NodeEventTopic } from '../../../../src/store/replica/status.ts';
 
 const node = asNodeId('n1');
@@ -18,6 +19,23 @@ const EXPIRY: NodeEvent = {
   hasMoreLocks: false,
 };
 
+function openWatch(client: Pick<ClusterClient, 'subscribe'>, listeners: Partial<NodeWatchOptions>) {
+  const ignore = () => {};
+  const watch = new NodeWatch({
+    client: client as ClusterClient,
+    node,
+    onEvent: ignore,
+    onConnected: ignore,
+    onFailure: ignore,
+    onLate: ignore,
+    onOtherCluster: ignore,
+    ...listeners,
+  });
+
+  onTestFinished(() => watch.stop());
+  return watch;
+}
+
 /** Resolves with the events that a watch passes on from a node that knows these topics. */
 function watchNode(known: readonly NodeEventTopic[], sent: readonly NodeEvent[]) {
   const client: Pick<ClusterClient, 'subscribe'> = {
@@ -29,17 +47,11 @@ function watchNode(known: readonly NodeEventTopic[], sent: readonly NodeEvent[])
 
   const events: NodeEvent[] = [];
   const { promise, resolve, reject } = Promise.withResolvers<readonly NodeEvent[]>();
-  const watch = new NodeWatch({
-    client: client as ClusterClient,
-    node,
+  openWatch(client, {
     onEvent: (event) => events.push(event),
     onConnected: () => resolve(events),
     onFailure: reject,
-    onLate: () => {},
-    onOtherCluster: () => {},
   });
-
-  onTestFinished(() => watch.stop());
   return promise;
 }
 
@@ -50,4 +62,20 @@ it('gets all other events from a node that does not know the topic of leases', a
 it('passes on an expiry once, although a newer event came before it', async () => {
   const sent = [FAULT, EXPIRY, FAULT, EXPIRY];
   expect(await watchNode(['raft', 'status', 'fault', 'lease'], sent)).toEqual([FAULT, EXPIRY]);
+});
+
+it('lets a caller wait for the past events of a node that has refused the topic of leases', async () => {
+  const isRepeated = Promise.withResolvers<void>();
+  const subscribe: ClusterClient['subscribe'] = async (_node, topics, { onEvent }) => {
+    if (topics.includes('lease')) throw new RpcError('INVALID_PARAMS');
+    isRepeated.resolve();
+    await setImmediate();
+    onEvent(FAULT);
+  };
+
+  const events: NodeEvent[] = [];
+  const watch = openWatch({ subscribe }, { onEvent: (event) => events.push(event) });
+  await isRepeated.promise;
+  await watch.awaitPastEvents();
+  expect(events).toEqual([FAULT]);
 });
