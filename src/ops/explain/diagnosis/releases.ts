@@ -4,24 +4,34 @@ import { LAST_RELEASE } from '../../../base/last-release.ts';
 import { joinWithConjunction } from '../../../base/text/wording.ts';
 import type { ClusterAudit } from '../../cluster/audit-report.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
-import { byHand, type Finding, type RemedyStep } from '../finding.ts';
+import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
 import type { FailedConnection } from './failed-connections.ts';
 import { foreignEngineOf } from './foreign-engine.ts';
+import { isLocal } from './remedies.ts';
 import type { ReportingNode } from './reports.ts';
 
 const isUnsupported = (version: string): boolean =>
   version.localeCompare(LAST_RELEASE, 'en', { numeric: true }) < 0;
 
-const upgrade = (ids: readonly string[]): RemedyStep =>
-  byHand(`upgrade ${joinWithConjunction(ids)} to this release, which keeps the data`);
+/** One at a time, such nodes would split the cluster into two parts that refuse each other. */
+function upgradeTogether(cluster: ClusterStatus, ids: readonly string[]): readonly RemedyStep[] {
+  if (isLocal(cluster)) return [runCommand('stop'), runCommand('start', '--detach')];
+
+  const names = joinWithConjunction(ids);
+  const text =
+    ids.length === 1
+      ? `upgrade ${names} to this release, which keeps the data`
+      : `stop ${names} together, install this release, and start them, which keeps the data`;
+  return [byHand(text)];
+}
 
 export function findRefusedReleases(
-  { nodes }: ClusterStatus,
+  cluster: ClusterStatus,
   failed: readonly FailedConnection[],
 ): readonly Finding[] {
   // The old node may report the refusal too, so only the word of a supported node counts.
   const isSupported = (id: string): boolean =>
-    nodes.some((node) => node.id === id && !isUnsupported(node.status?.version ?? ''));
+    cluster.nodes.some((node) => node.id === id && !isUnsupported(node.status?.version ?? ''));
   const ids = new Set(
     failed
       .filter(({ from, refusalKind }) => refusalKind === 'old-release' && isSupported(from))
@@ -34,7 +44,7 @@ export function findRefusedReleases(
     nodes: [id],
     text: `${id} runs a release before ${LAST_RELEASE}, so the upgraded nodes refuse it.`,
     evidence: [],
-    remedy: [upgrade([id])],
+    remedy: upgradeTogether(cluster, [...ids]),
   }));
 }
 
@@ -54,7 +64,7 @@ export function findUnevenVersions(
   if (audit !== undefined && old.length > 0 && foreignEngineOf(cluster) === null) {
     const ids = old.map(({ id }) => id);
     const text = `Releases before ${LAST_RELEASE} are not supported beside this one: ${describe(old)}.`;
-    return [{ ...warning, nodes: ids, text, remedy: [upgrade(ids)] }];
+    return [{ ...warning, nodes: ids, text, remedy: upgradeTogether(cluster, ids) }];
   }
 
   if (new Set(nodes.map(({ status }) => status.version)).size < 2) return [];

@@ -8,14 +8,24 @@ import { examine } from '../../../support/findings.ts';
 const AUDIT = { credentials: new Map(), errors: new Map() };
 
 const running = (...versions: string[]): ClusterStatus =>
-  versions.reduce(
-    (cluster, version, at) => withNode(cluster, `n${at + 1}`, {}, { version }),
-    fakeClusterStatus(3),
-  );
+  versions.reduce((cluster, version, at) => withNode(cluster, `n${at + 1}`, {}, { version }), {
+    ...fakeClusterStatus(3),
+    dir: null,
+  } as ClusterStatus);
 
 it.each(['0.8.0', '0.13.0'])('names a node of %s as unsupported', (version) => {
   expect(examine(running('0.15.0', '0.15.0', version), [], AUDIT)).toMatchObject([
     { kind: 'versions', nodes: ['n3'], fix: expect.stringContaining('upgrade n3') },
+  ]);
+});
+
+it('advises to upgrade unsupported nodes together, and not one at a time', () => {
+  const cluster = running('0.6.0', '0.6.0', '0.6.0');
+  expect(examine(cluster, [], AUDIT)).toMatchObject([
+    { fix: expect.stringContaining('stop n1, n2 and n3 together') },
+  ]);
+  expect(examine({ ...cluster, dir: '/clusters/old' }, [], AUDIT)).toMatchObject([
+    { fix: expect.stringMatching(/stop.*start --detach/) },
   ]);
 });
 
