@@ -343,6 +343,9 @@ function withoutFormer(status: ClusterStatus, links: LinkSet): ClusterStatus {
   return { ...status, faults: status.faults.filter((fault) => fault !== former) };
 }
 
+/** A link that loses this share, or delays by an election timeout, may be as bad as a cut one. */
+const SEVERE_LOSS = 0.5;
+
 function predictLink(
   status: ClusterStatus,
   action: ClusterAction & { type: 'link' },
@@ -366,15 +369,21 @@ function predictLink(
     countReachableVotes(leader, before) >= quorum &&
     countReachableVotes(leader, after) < quorum;
 
+  const isSevere = action.drop >= SEVERE_LOSS || action.delayMs[1] >= electionMsOf(status);
+  const ifCut = connectivityAfterAction(before, status, { ...action, drop: 1 });
+  const mayStop = stops || (isSevere && compare(status, before, ifCut).stops);
+
   let end = '';
   if (stops) {
     end = '; no quorum: writes stop';
+  } else if (mayStop) {
+    end = '; writes may stop';
   } else if (losesLeader) {
     end = `; ${leader} loses its quorum: ${formatElectionForecast(forecastImpact(status, after, 'silence'))}`;
   }
 
   return {
-    level: stops ? 1 : 0,
+    level: mayStop ? 1 : 0,
     text: `${path}: ${effects.join(', ')}${end}${forDuration(action.forMs)}`,
   };
 }

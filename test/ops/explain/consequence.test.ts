@@ -415,3 +415,17 @@ describe('the predicted effect of an action', () => {
     });
   });
 });
+
+it.each([
+  ['n1,n2,n3', { drop: 0, delayMs: [2_000, 2_000] }, 1],
+  ['n1,n2,n3', { drop: 0.9 }, 1],
+  ['n1,n2,n3', { drop: 0.3, delayMs: [200, 200] }, 0],
+  ['n1', { drop: 0.9 }, 0],
+] as const)('asks before the links of %s get %j only if writes may stop', (from, effect, level) => {
+  const action = { ...cut(from, 'n1,n2,n3'), ...effect };
+  const consequence = predictActionConsequence(clusterStatusOf(3), action);
+  expect([consequence.level, consequence.text.includes('writes may stop')]).toEqual([
+    level,
+    level === 1,
+  ]);
+});
