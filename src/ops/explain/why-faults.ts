@@ -10,15 +10,17 @@ export function explainFaultCost(
   cluster: ClusterStatus,
   findings: readonly Finding[],
 ): readonly string[] {
-  if (cluster.faults.length === 0 || findings.some(isOutage)) return [];
+  if (cluster.faults.length === 0) return [];
 
   const problems = findings.filter((finding) => finding.severity !== 'info' && !isAdvice(finding));
   const unnamed = cluster.faults
     .filter((fault) => !problems.some(({ faults }) => faults?.includes(fault)))
     .map(({ id, label }) => `Fault ${id} is active: ${label}.`);
 
-  const isTimeNamed = problems.some(({ kind }) => kind === 'slow-commits');
-  return isTimeNamed ? unnamed : [...unnamed, ...describeCommitTime(cluster)];
+  const isCostNamed = findings.some(
+    (finding) => finding.kind === 'slow-commits' || isOutage(finding),
+  );
+  return isCostNamed ? unnamed : [...unnamed, ...describeCommitTime(cluster)];
 }
 
 function describeCommitTime(cluster: ClusterStatus): readonly string[] {

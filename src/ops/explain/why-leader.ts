@@ -64,11 +64,14 @@ function explainSupport(cluster: ClusterStatus, leader: ObservedNode): string {
   if (others.length === 0) return 'It is the only node, so it needs no followers.';
   if (voters.length === 1) return 'It is the only voter, so it needs no followers.';
 
+  // A node whose answers do not arrive is no support, even if it hears the leader.
+  const { cuts } = observeConnectivity(cluster);
   const followers = others
     .filter(
       ({ id, state, status }) =>
         voters.includes(id) && state === 'up' && status?.leader === leader.id,
     )
+    .filter(({ id }) => !cuts.has(`${id}>${leader.id}`))
     .map(({ id }) => id);
 
   const quorum = majority(voters.length);

@@ -129,6 +129,23 @@ describe('why', () => {
     ]);
   });
 
+  it('names a fault during an outage', () => {
+    const leaderless = change({ ...committingIn(null), leader: null }, 'n1,n2,n3', {
+      role: 'candidate',
+      leader: null,
+    });
+    const lines = why(withFaults(leaderless, 'link n1,n2,n3 n1,n2,n3 --delay 2s'));
+    expect(lines[0]).toContain('There is no leader');
+    expect(lines).toContain('Fault 1 is active: link n1,n2,n3 n1,n2,n3 --delay 2s.');
+  });
+
+  it('does not count a follower whose answers are lost', () => {
+    const status = withFaults(committingIn(4), 'link n3 n1 --drop 1');
+    expect(why(status)).toContain(
+      'It keeps leading because n2 follows it: 2 of 3 nodes, 2 are needed.',
+    );
+  });
+
   it.each([
     [4, ['The leader commits a write in 4 ms.']],
     [null, ['Few or no writes were committed in the last 4 s.']],
