@@ -251,7 +251,8 @@ export function addFaultToLedger(
 
 /**
  * Adds a link fault to the ledger. It replaces the newest fault on exactly the same links, whose
- * setting is kept for `undo`.
+ * setting is kept for `undo`. A console's change leaves the fault with its owner, since the ledger
+ * has no field for the owner of a previous setting.
  */
 export function addOrReplaceLinkFault(
   ledger: FaultLedger,
@@ -272,7 +273,7 @@ export function addOrReplaceLinkFault(
 
   return addFaultToLedger(
     removeFaultsFromLedger(ledger, (each) => each === old),
-    { ...fault, replaced },
+    { ...fault, owner: fault.owner === 'cli' ? 'cli' : old.owner, replaced },
   );
 }
 

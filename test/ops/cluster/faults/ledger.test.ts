@@ -126,6 +126,25 @@ describe('the ledger', () => {
     expect(await readLedger(dir)).toEqual(ledger);
   });
 
+  it.each([
+    ['cli', 'console-1', 'cli'],
+    ['console-1', 'console-2', 'console-1'],
+    ['console-1', 'cli', 'cli'],
+  ])('gives a fault of %s that %s changes to %s, also after undo', (first, second, expected) => {
+    const slow = (ms: number, owner: string): Omit<LedgerEntry, 'id'> => ({
+      ...fault('link', ALL),
+      command: `link n1 n2,n3 --delay ${ms}ms`,
+      owner,
+    });
+    const { ledger } = addOrReplaceLinkFault(ledgerOf(slow(20, first)), slow(30, second));
+    expect(ledger.faults).toMatchObject([slow(30, expected)]);
+
+    const restored = restorePreviousLinkFault(ledger, ledger.faults[0] as LedgerEntry, 1);
+    expect(restored?.ledger.faults).toMatchObject([
+      { command: slow(20, first).command, owner: expected },
+    ]);
+  });
+
   it('stores a replaced set as release 0.14.0 can read it, and restores all its links', async () => {
     const slow = (command: string): Omit<LedgerEntry, 'id'> => ({
       ...fault('link', ALL),
