@@ -199,7 +199,7 @@ function editKeys(state: State): Row {
   const part = (action: string, does: string): Row => drawOffer(state, action, `${does}   `);
   return [
     span(' '),
-    ...part('link-slower', '10 ms slower'),
+    ...part('link-slower', 'slower'),
     ...part('link-quicker', 'faster'),
     ...(capabilities.has('stream-links') ? [] : part('link-loss', '10 % more loss')),
     ...part('slow-link', 'exact values'),

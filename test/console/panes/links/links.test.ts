@@ -10,6 +10,7 @@ import {
   lastTask,
   type Played,
   press,
+  screenText,
   send,
 } from '../../../support/console-state.ts';
 import { FAKE_NOW, fakeClusterStatus, fakeFault } from '../../../support/fake-picture.ts';
@@ -37,6 +38,10 @@ describe('the link under the cursor', () => {
     );
     expect(JSON.stringify(state.flash)).toContain('cannot lose single messages');
     expect(effects).toEqual([]);
+  });
+
+  it('has a legend that names no step, since the step grows with the delay', () => {
+    expect(screenText(links('link n1 n2 --delay 100ms'))).toContain('+ slower   - faster');
   });
 
   it('gets 10 ms slower with each +, as one change', () => {
