@@ -1,5 +1,6 @@
 /** What the console says that a fault costs, on simulated nodes with five writes a second. */
 import { expect, it } from 'vitest';
+import { span, truncateRow } from '../../src/console/drawing/rows.ts';
 import { UTF8_GLYPHS } from '../../src/console/drawing/theme.ts';
 import { renderHeader } from '../../src/console/frame/header.ts';
 import { problemsOf } from '../../src/console/state/diagnosis.ts';
@@ -15,6 +16,8 @@ async function underFault(...lines: readonly string[]): Promise<LocalConsole> {
 }
 
 const view = ({ session }: LocalConsole, id: string): string => readView(session.state, id);
+const narrowView = ({ session }: LocalConsole, id: string): string =>
+  readView({ ...session.state, size: { columns: 80, rows: 24 } }, id);
 const kindsOf = ({ session }: LocalConsole) => problemsOf(session.state).map(({ kind }) => kind);
 
 it('shows slow disks everywhere, until they are healed', async () => {
@@ -64,4 +67,35 @@ it('has no commit time without writes', async () => {
   await cluster.pass(3_000);
   expect(view(cluster, 'overview')).not.toMatch(/\/s in /);
   expect(view(cluster, 'metrics')).toContain('no recent writes');
+});
+
+it('says that a fault was healed too soon to be measured', async () => {
+  const cluster = await LocalConsole.open(1);
+  await cluster.pass(3_000);
+  await cluster.type('fault disk n5 --slow 10ms');
+  await cluster.type('heal');
+  expect(view(cluster, 'faults')).toContain('not measured: it ended too soon');
+});
+
+it('shows the length of an outage beside a partition in 80 columns', async () => {
+  const cluster = await underFault('isolate leader');
+  expect(narrowView(cluster, 'overview')).toMatch(/writes resume after \d\.\d s/);
+});
+
+it('shows the whole command and the whole cost of a fault in 80 columns', async () => {
+  const cluster = await underFault('fault link leader followers --delay 200ms --both');
+  expect(narrowView(cluster, 'faults')).toMatch(/command +link n\d \S+ --delay 200ms --both/);
+
+  await cluster.type('heal');
+  expect(narrowView(cluster, 'faults')).toMatch(/commits took \d{3} ms, before \d+ ms/);
+});
+
+it.each([
+  ['commits took 406 ms, before 7 ms', 16, 'commits took …'],
+  ['commits took 406 ms, before 7 ms', 19, 'commits took …'],
+  ['commits took 406 ms, before 7 ms', 20, 'commits took 406 ms…'],
+  ['no write for 10.0 s', 17, 'no write for …'],
+  ['--delay 200ms --both', 11, '--delay …'],
+])('cuts no figure of "%s" at %i cells', (text, width, expected) => {
+  expect(truncateRow([span(text)], width, '…')[0]?.text.trimEnd()).toBe(expected);
 });

@@ -194,7 +194,9 @@ describe.each(SIZES)('a fault and its forecast at %ix%i', (columns, rows) => {
   it('appears in the faults, in the events, and under the event', async () => {
     const size = `${columns}x${rows}`;
     const active = await (await playScene('predicted', { columns, rows })).press('7', 'j');
-    expect(active).toMatch(/FAULT 2 .*as predicted.*\n.*\n.*leads term \d after \d+ ms/);
+    expect(active).toMatch(
+      /FAULT 2 .*as predicted.*\n.*command +kill n2.*\n.*\n.*leads term \d after \d+ ms/,
+    );
     expectScreen(active, `predicted-${size}`);
     const session = await playScene('predicted-ended', { columns, rows });
     expect(await session.press('7', 'j')).toContain('ENDED 1');

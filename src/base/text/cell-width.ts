@@ -159,14 +159,22 @@ export function sanitizeUntrustedText(text: string, width: number): string {
   return escapeForTerminal(text.slice(0, (width + 1) * UNITS_PER_CELL));
 }
 
+/** A separator of words that keeps `406 ms` on one line. */
+export const SPACE_OUTSIDE_DURATION = /(?<!\d) | (?!m?s\b)/;
+
 /**
  * Wraps a sentence between words into lines of `width` terminal cells; a word longer than the line
  * is truncated.
  */
-export function wrapTextByWord(text: string, width: number, ellipsis: string): readonly string[] {
+export function wrapTextByWord(
+  text: string,
+  width: number,
+  ellipsis: string,
+  separator: RegExp | ' ' = ' ',
+): readonly string[] {
   const lines: string[] = [];
   let line = '';
-  for (const word of text.split(' ')) {
+  for (const word of text.split(separator)) {
     const longer = line === '' ? word : `${line} ${word}`;
     if (measureTextWidth(longer) <= width) {
       line = longer;

@@ -44,12 +44,17 @@ interface Deviation {
   readonly isLate?: true;
 }
 
+/** What has ended the observation of a fault. `other event`: one that the fault does not explain. */
+export type ObservationEnd = 'healed' | 'another fault' | 'other event' | 'time limit';
+
 export interface PredictionOutcome {
   /**
    * Whether the forecast of a fault's effects was right (`kept`) or wrong (`broken`). `open`: too
-   * early to say. `cut short`: another action on the cluster came first.
+   * early to say. `cut short`: the observation ended first.
    */
   readonly verdict: 'kept' | 'broken' | 'open' | 'cut short';
+  /** Null while the observation continues. */
+  readonly endedBy: ObservationEnd | null;
   readonly predicted: string;
   readonly observed: string;
   /**
@@ -69,6 +74,7 @@ export interface PredictionOutcome {
 interface Observation {
   readonly prediction: Prediction;
   readonly end: number;
+  readonly endedBy: ObservationEnd | null;
   readonly elected: readonly {
     readonly node: NodeId;
     readonly at: number;
@@ -108,7 +114,8 @@ export function evaluatePrediction(
   const wrong = deviations.map(({ text }) => text);
   const predicted = formatFaultForecast(prediction.forecast);
   return {
-    verdict: verdictOf(seen, wrong, wall),
+    verdict: verdictOf(seen, wrong),
+    endedBy: seen.endedBy,
     predicted,
     observed: observedText(seen),
     wrong,
@@ -131,12 +138,13 @@ function observe(
     findOtherLoss(after, prediction),
   );
 
-  const end = Math.min(
-    wall,
-    since + FAULT_OBSERVATION_MS,
-    prediction.over?.at ?? Number.POSITIVE_INFINITY,
-    interferedAt,
-  );
+  const limits: readonly { readonly at: number; readonly by: ObservationEnd | null }[] = [
+    { at: wall, by: null },
+    ...(prediction.over === null ? [] : [prediction.over]),
+    { at: interferedAt, by: 'other event' },
+    { at: since + FAULT_OBSERVATION_MS, by: 'time limit' },
+  ];
+  const { at: end, by: endedBy } = limits.reduce((a, b) => (b.at < a.at ? b : a));
 
   const elected = after.flatMap((event) =>
     isRaftEventOfType(event, 'role') &&
@@ -162,6 +170,7 @@ function observe(
   return {
     prediction,
     end,
+    endedBy,
     elected,
     grown,
     written,
@@ -276,11 +285,7 @@ function isLongOutage({ prediction: { fault, forecast }, outages, end }: Observa
   return stoppedMs > Math.max(SETTLED_MS, electionMs);
 }
 
-function verdictOf(
-  seen: Observation,
-  wrong: readonly string[],
-  wall: number,
-): PredictionOutcome['verdict'] {
+function verdictOf(seen: Observation, wrong: readonly string[]): PredictionOutcome['verdict'] {
   if (wrong.length > 0) return 'broken';
   const { prediction, end, elected, grown, steady, waits } = seen;
   const { fault, forecast } = prediction;
@@ -294,16 +299,17 @@ function verdictOf(
     (forecast.election === true ? goesOn : end - fault.since >= SETTLED_MS);
   if (settled) return 'kept';
 
-  return end < wall ? 'cut short' : 'open';
+  return seen.endedBy === null ? 'open' : 'cut short';
 }
 
 /**
  * Whether an outage, or a gap in frequent commits, has not ended yet, so that its length cannot be
- * reported.
+ * reported. After the observation, only a gap that is long enough to contradict a forecast counts.
  */
-function isInGap({ end, grown, steady, waits, endsStopped }: Observation): boolean {
+function isInGap({ end, endedBy, grown, steady, waits, endsStopped }: Observation): boolean {
   if (endsStopped) return true;
-  return steady && waits && end - (grown.at(-1) ?? end) >= STEADY_GAP_MS;
+  const leastMs = endedBy === null ? STEADY_GAP_MS : SETTLED_MS;
+  return steady && waits && end - (grown.at(-1) ?? end) >= leastMs;
 }
 
 function observedText(seen: Observation): string {

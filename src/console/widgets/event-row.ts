@@ -3,6 +3,7 @@
 import {
   measureTextWidth,
   padEndToWidth,
+  SPACE_OUTSIDE_DURATION,
   sanitizeUntrustedText,
   wrapTextByWord,
 } from '../../base/text/cell-width.ts';
@@ -21,6 +22,8 @@ const MAX_LINES = 3;
 
 /** Where a sentence about an event can end early. Each one begins with its point. */
 const CLAUSES = /[;,:] | \(| in \d| with \d| after \d/g;
+/** A single clause that ends in a duration. As a note, it has no point without its end. */
+const TIMED_CLAUSE = /^[^;,:(]*\d ?(?:ms|[smh])$/;
 
 export interface EventLayout {
   /** The events that are drawn together. Their nodes get names that differ. */
@@ -60,7 +63,10 @@ export function renderEvent(
   // Without its reason, a command that failed would differ from one that succeeded only in its
   // colour.
   const mark = event.kind === 'command' && event.severity === 'error' ? 'error: ' : '';
-  if (!showsAll) {
+  if (event.kind === 'note' && TIMED_CLAUSE.test(text)) {
+    // The margin is used first, since a second row may push another event out of a small panel.
+    lines = wrap(text, room + 1, glyphs);
+  } else if (!showsAll) {
     lines = wraps ? wrap(text, room, glyphs) : [mark + shorten(text, room - mark.length)];
   }
 
@@ -76,7 +82,7 @@ export function renderEvent(
 }
 
 function wrap(text: string, width: number, { ellipsis }: Glyphs): readonly string[] {
-  const lines = wrapTextByWord(text, width, ellipsis);
+  const lines = wrapTextByWord(text, width, ellipsis, SPACE_OUTSIDE_DURATION);
   return lines.length <= MAX_LINES
     ? lines
     : [...lines.slice(0, MAX_LINES - 1), lines.slice(MAX_LINES - 1).join(' ')];

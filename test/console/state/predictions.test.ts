@@ -379,12 +379,12 @@ describe('the forecast of a fault', () => {
 
     const second = [...killed, fakeFault(2, 'isolate n2', { since: FAKE_NOW + 100 })];
     expect(
-      judged([...BUSY, [80, at(115, killed, null)], [400, at(115, second, null)]], 4_000).verdict,
-    ).toBe('cut short');
+      judged([...BUSY, [80, at(115, killed, null)], [400, at(115, second, null)]], 4_000),
+    ).toMatchObject({ verdict: 'cut short', endedBy: 'another fault' });
 
     expect(
-      judged([...BUSY, [80, at(115, killed, null)], [400, at(115, [], null)]], 4_000).verdict,
-    ).toBe('cut short');
+      judged([...BUSY, [80, at(115, killed, null)], [400, at(115, [], null)]], 4_000),
+    ).toMatchObject({ verdict: 'cut short', endedBy: 'healed' });
 
     const handed: readonly Frame[] = [
       ...BUSY,
@@ -392,7 +392,19 @@ describe('the forecast of a fault', () => {
       [900, at(116, idle, 'n2'), transfer(500), won(600, 'n2')],
     ];
 
-    expect(judged(handed, 4_000).verdict).toBe('cut short');
+    expect(judged(handed, 4_000)).toMatchObject({ verdict: 'cut short', endedBy: 'other event' });
+  });
+
+  it('stays confirmed if the fault is healed in a short gap between commits', () => {
+    const slow = [set('link n1 n2,n3 --delay 60ms --both')];
+    const frames: readonly Frame[] = [
+      ...BUSY,
+      ...Array.from({ length: 50 }, (_, i): Frame => [200 + i * 200, at(115 + i, slow, 'n1', 1)]),
+      [11_100, at(170)],
+    ];
+
+    expect(judged(frames.slice(0, -1), 10_000).verdict).toBe('kept');
+    expect(judged(frames, 20_000).verdict).toBe('kept');
   });
 
   it('ends at its expiry, not when the expiry is noticed', () => {

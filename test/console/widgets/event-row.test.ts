@@ -10,7 +10,7 @@ import { fakeEvent } from '../../support/fake-picture.ts';
 function draw(
   text: string,
   wraps: boolean,
-  kind: ClusterEvent['kind'] = 'note',
+  kind: ClusterEvent['kind'] = 'role',
 ): readonly string[] {
   const event = fakeEvent(1, text, { node: null, kind });
   return renderEvent(
@@ -27,6 +27,13 @@ it.each([
 ])('shortens "%s" to a sentence that is still true', (text, short) => {
   expect(draw(text, false)).toEqual([short]);
   expect(draw(text, true).join(' ')).toBe(text);
+});
+
+it('keeps the duration of a note, on the row of its unit', () => {
+  expect(draw('writes resume after at least 1 s', false, 'note')).toEqual([
+    'writes resume after at least',
+    '1 s',
+  ]);
 });
 
 it('never shortens a command', () => {

@@ -1,33 +1,49 @@
 /** Draws the forecast of a fault and its observed effects. */
 
-import { sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
+import {
+  SPACE_OUTSIDE_DURATION,
+  sanitizeUntrustedText,
+  wrapTextByWord,
+} from '../../../base/text/cell-width.ts';
 import { formatAge } from '../../../base/text/measured-time.ts';
 import { formatPastTime } from '../../../base/text/wording.ts';
 import type { ActiveFault } from '../../../ops/cluster/driver.ts';
 import { findStall, listBriefFaults } from '../../../ops/explain/recent-faults.ts';
 import { panelTitle } from '../../drawing/panel.ts';
-import { dim, type Row, type Span, span, textRow } from '../../drawing/rows.ts';
+import { dim, type Row, rowWidth, type Span, span, textRow } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
-import type { PredictionOutcome } from '../../state/outcome.ts';
+import type { ObservationEnd, PredictionOutcome } from '../../state/outcome.ts';
 import { outcomeOfFault } from '../../state/prediction-reports.ts';
 import type { State } from '../../state/state.ts';
+
+const UNMEASURED_REASONS: Readonly<Record<ObservationEnd, string>> = {
+  healed: 'it ended too soon',
+  'another fault': 'another fault began',
+  'other event': 'an event interfered',
+  'time limit': 'no result in time',
+};
+
+/** The cells of a label in the pane of a fault, and of the indent in the list of ended faults. */
+const LABEL_CELLS = 12;
 
 /**
  * Draws in a few words whether the forecast of a fault was right; empty for a fault without a
  * forecast.
  */
 export function renderVerdict(state: State, fault: Pick<ActiveFault, 'id'>, glyphs: Glyphs): Span {
-  switch (outcomeOfFault(state, fault.id)?.verdict) {
-    case undefined:
-      return span('');
+  const outcome = outcomeOfFault(state, fault.id);
+  if (outcome === null) return span('');
+
+  switch (outcome.verdict) {
     case 'kept':
       return span(`${glyphs.holds} as predicted`, 'good');
     case 'broken':
       return span(`${glyphs.broken} not as predicted`, 'bad');
     case 'open':
-      return dim('measuring');
     case 'cut short':
-      return dim('not measured: another fault began');
+      return outcome.endedBy === null
+        ? dim('measuring')
+        : dim(`not measured: ${UNMEASURED_REASONS[outcome.endedBy]}`);
   }
 }
 
@@ -44,13 +60,30 @@ export function renderPrediction(
   const title = panelTitle(`FAULT ${fault.id}`, width, glyphs, [
     renderVerdict(state, fault, glyphs),
   ]);
+  const command = labelledRows('command', fault.label, 'plain', width, glyphs);
   if (outcome === null) {
     return [
       title,
+      ...command,
       textRow(' No prediction: the fault is older than this console, or --only was in use.', 'dim'),
     ];
   }
-  return [title, ...outcomeRows(outcome, width, glyphs)];
+  return [title, ...command, ...outcomeRows(outcome, width, glyphs)];
+}
+
+function labelledRows(
+  label: string,
+  text: string,
+  style: Span['style'],
+  width: number,
+  { ellipsis }: Glyphs,
+): readonly Row[] {
+  return wrapTextByWord(
+    sanitizeUntrustedText(text, width * 4),
+    width - LABEL_CELLS - 1,
+    ellipsis,
+    SPACE_OUTSIDE_DURATION,
+  ).map((line, i) => [dim(` ${i === 0 ? label : ''}`.padEnd(LABEL_CELLS)), span(line, style)]);
 }
 
 function outcomeRows(
@@ -59,9 +92,7 @@ function outcomeRows(
   glyphs: Glyphs,
 ): readonly Row[] {
   const wrapped = (label: string, text: string, style: Span['style']): readonly Row[] =>
-    wrapTextByWord(sanitizeUntrustedText(text, width * 4), width - 13, glyphs.ellipsis).map(
-      (line, i) => [dim(` ${(i === 0 ? label : '').padEnd(11)}`), span(line, style)],
-    );
+    labelledRows(label, text, style, width, glyphs);
 
   return [
     ...wrapped('predicted', predicted, 'plain'),
@@ -89,19 +120,22 @@ export function renderEndedFaults(
     .sort((a, b) => b.since - a.since);
   if (ended.length === 0 || height < 2) return [];
 
-  const rows = ended.slice(0, height - 1).map((fault): Row => {
+  const entries = ended.slice(0, height - 1).map((fault): readonly Row[] => {
     const outcome = outcomeOfFault(state, fault.id);
     const observed = outcome?.slowdown ?? outcome?.observed ?? '';
-    return [
+    const head = [
       dim(` ${formatPastTime(fault.since, state.wall, false)} `),
       span(sanitizeUntrustedText(fault.label, width)),
       span('  '),
       fault.nodes.some((id) => findStall(state, id) === fault)
         ? dim(`ends in ${formatAge((fault.until ?? 0) - state.wall)}`)
         : renderVerdict(state, fault, glyphs),
-      dim(observed === '' ? '' : `  ${observed}`),
     ];
+    const whole = [...head, dim(observed === '' ? '' : `  ${observed}`)];
+    return rowWidth(whole) <= width
+      ? [whole]
+      : [head, ...labelledRows('', observed, 'dim', width, glyphs)];
   });
 
-  return [panelTitle(`ENDED ${ended.length}`, width, glyphs), ...rows];
+  return [panelTitle(`ENDED ${ended.length}`, width, glyphs), ...entries.flat()].slice(0, height);
 }
