@@ -108,6 +108,7 @@ describe('a cluster on the command line', () => {
       dir: join(home.path, 'demo'),
       leader: expect.stringMatching(/^n\d$/),
       term: expect.any(Number),
+      commitTimeMs: null,
       nodes: [NODE_SHAPE, NODE_SHAPE],
       faults: [],
       troubles: [],

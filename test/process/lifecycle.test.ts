@@ -232,7 +232,11 @@ describe('a local cluster that has run before', () => {
     for (const copy of ['meta-a', 'meta-b']) await writeFile(`${data}/${copy}`, '');
     const damaged = await startCluster({ home, count: 3 });
     expect(damaged.problems).toEqual([
-      { node: 'n1', reason: expect.stringMatching(/exited .*both copies of the term/) },
+      {
+        node: 'n1',
+        cause: 'refused-data',
+        reason: expect.stringMatching(/exited .*both copies of the term/),
+      },
     ]);
 
     // Beside a majority that already serves, the start would wait only a second for n1.
