@@ -2,22 +2,19 @@
  * Tries one order of a key group's operations before the linearizability search: that of the
  * reported revisions. Each step must satisfy the same rules as in the search, so a wrong revision
  * only costs time. Writes of unknown outcome have no revision. One pass puts each before its first
- * reader, and if that fails, a small search looks for their places.
+ * reader, and if that fails, unanswered-writes.ts looks for their places.
  */
-import { bisect } from '../base/numbers.ts';
 import type { KeyGroup } from './groups.ts';
 import { latestEffectMicros, type RecordedOperation } from './history.ts';
 import { createSequentialKvModel } from './kv-model.ts';
-import { LinearizationSearch } from './linearization-search.ts';
 import { NO_TRANSITION, type SequentialKvModel } from './model.ts';
+import { UnansweredWriteSearch } from './unanswered-writes.ts';
 
 /**
  * With more writes of unknown outcome, revision order is not tried: each write may have to be
  * compared with each.
  */
 const MAX_UNANSWERED = 2_000;
-/** The histories of a torture test need about three. */
-const STATES_PER_OPERATION = 20;
 
 /**
  * Whether the order of revisions explains all responses. False proves nothing, since another order
@@ -47,38 +44,11 @@ export function isLinearizableByRevision(group: KeyGroup): boolean {
   const order = new SuggestedOrder(group, model, unanswered);
   if (answered.every((at) => order.place(at) || operations[at]?.outcome === 'unknown')) return true;
 
-  const ordered = answered.flatMap((at) => operations[at] ?? []).filter(hasReturned);
-  return unanswered.length > 0 && searchAroundOrder(group, ordered);
-}
-
-const hasReturned = (operation: RecordedOperation): boolean =>
-  latestEffectMicros(operation) !== Number.POSITIVE_INFINITY;
-
-/**
- * Gives the operations of `ordered` times that do not overlap, so that only the others can move.
- */
-function searchAroundOrder(group: KeyGroup, ordered: readonly RecordedOperation[]): boolean {
-  // The latest time at which each can take effect: neither it nor a later one has returned yet.
-  const latest = ordered.map(latestEffectMicros);
-  for (let at = latest.length - 2; at >= 0; at -= 1) {
-    latest[at] = Math.min(latest[at] ?? 0, latest[at + 1] ?? 0);
-  }
-
-  if (ordered.some(({ call }, at) => call > (latest[at] ?? 0))) return false;
-  const firstPlace = (call: number): number =>
-    bisect(0, latest.length, (at) => (latest[at] ?? 0) < call);
-  const operations = [
-    ...ordered.map((operation, at) => ({ ...operation, call: 3 * at + 1, return: 3 * at + 2 })),
-    ...group.operations
-      .filter((each) => !hasReturned(each))
-      .map((each) => ({ ...each, call: 3 * firstPlace(each.call) })),
-  ].sort((a, b) => a.call - b.call);
-
-  return (
-    new LinearizationSearch({ ...group, operations }).run(
-      STATES_PER_OPERATION * operations.length,
-    ) === 'linearizable'
-  );
+  const hasReturned = (at: number): boolean =>
+    latestEffectMicros(operations[at] as RecordedOperation) !== Number.POSITIVE_INFINITY;
+  const open = [...operations.keys()].filter((at) => !hasReturned(at));
+  const search = new UnansweredWriteSearch(operations, model);
+  return open.length > 0 && search.explains(answered.filter(hasReturned), open);
 }
 
 class SuggestedOrder {

@@ -86,6 +86,22 @@ describe('the order that revisions suggest', () => {
 
     expect(explained.length).toBeGreaterThanOrEqual(8);
   });
+
+  it('finds the one delete that a limited range has seen, among many writes that were lost', () => {
+    const lost = Array.from({ length: 30 }, (_, at) =>
+      put(`lost ${at}`, [0, null], `k${at % 3}`, `v${at}`),
+    );
+    const answer = { kvs: [{ key: 'k0', value: 'a' }], count: 1, more: false };
+    const history = [
+      put('writer', [0, 1], 'k0', 'a', { revision: 1 }),
+      put('writer', [2, 3], 'k1', 'b', { revision: 2 }),
+      ...lost,
+      del('deleter', [4, null], 'k1', null),
+      range('reader', [5, 6], { limit: 2 }, answer, { revision: 3 }),
+    ];
+
+    expect(splitByKeys(history).every(isLinearizableByRevision)).toBe(true);
+  });
 });
 
 describe('a long chain of writes of unknown outcome', () => {

@@ -74,9 +74,9 @@ it('accepts only what brute force accepts, when histories lie about results, rev
   expect(seen.wrong).toBeGreaterThan(seeds / 10);
 });
 
-// Random histories that are small enough for brute force hardly ever use up the search's budget.
+// Random histories that are small enough for brute force need few writes of unknown outcome.
 it('does not accept a history on which its search gives up', () => {
-  // Each read needs a write of its own, and there are thousands of ways to choose them.
+  // Each read needs a write of its own.
   const values = [...'ab'.repeat(8)];
   const writes = values.map((value, at) => put(`writer ${at}`, [0, null], 'k', value));
   const read = (value: string, at: number) =>

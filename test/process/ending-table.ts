@@ -169,7 +169,7 @@ export const ENDINGS: readonly Ending[] = [
   { line: 'scenario short.txt --update --json', before: SCENARIO, writesFile: true },
   { line: 'simulate --seed 1 --seconds 1 --trace trace --json', writesFile: true },
   { line: 'explore --only 1 -- true', exit: 1 },
-  { line: 'torture --seconds 1 --seed 1 --nodes 3 --faults kill --least 1 --out run' },
+  { line: 'torture --seconds 1 --seed 1 --nodes 3 --clients 2 --faults kill --least 1 --out run' },
   { line: 'check history --html page.html', before: HISTORY, writesFile: true },
   { line: 'unpack package', writesFile: true },
   { line: 'config' },

@@ -9,8 +9,8 @@ export const CHECKER_BUGS: readonly Bug[] = [
     source: 'the definition of linearizability',
     edits: [
       {
-        file: 'check/suggested-order.ts',
-        find: 'if (ordered.some(({ call }, at) => call > (latest[at] ?? 0))) return false;',
+        file: 'check/unanswered-writes.ts',
+        find: 'if (!isCalled(at)) return false;',
         replace: '',
       },
     ],
@@ -26,9 +26,9 @@ export const CHECKER_BUGS: readonly Bug[] = [
     source: 'the definition of linearizability',
     edits: [
       {
-        file: 'check/suggested-order.ts',
-        find: ") === 'linearizable'\n",
-        replace: ") !== 'not-linearizable'\n",
+        file: 'check/unanswered-writes.ts',
+        find: 'this.#tries > MAX_TRIES) return false;',
+        replace: 'this.#tries > MAX_TRIES) return true;',
       },
     ],
     caught: {
