@@ -1,7 +1,4 @@
-/**
- * The commands `history`, `watch` and `compact`: show past changes of keys, follow new ones, and
- * delete old revisions.
- */
+/** The commands `history` and `compact`: show past changes of keys, and delete old revisions. */
 
 import { defined } from '../../../base/defined.ts';
 import { LIMITS } from '../../../base/limits.ts';
@@ -11,11 +8,9 @@ import { formatStoredValue, formatStoredValueStart } from '../../../base/text/st
 import { formatTsvRow } from '../../../base/text/tsv.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type {
-  CallOptions,
   KeyHistoryWithOptionalOrigins,
   KeyVersionWithOptionalOrigin,
   PutOrDeleteEvent,
-  WatchQuery,
 } from '../../../client/kv-client.ts';
 import { predictEtcdDatabaseAction } from '../../explain/database-consequence.ts';
 import { formatCommand } from '../advised-command.ts';
@@ -34,17 +29,17 @@ import {
   getRequiredArgument,
   limitFlag,
   readOptions,
-  revisionFlag,
   rowLimit,
 } from '../common-args.ts';
 import { flag, parseIntegerInRange } from '../flag.ts';
 import { buildForms, type ShownLines } from '../result-forms.ts';
+import { formatEventForPipe } from './event-printer.ts';
 import { describeFolder, explainFolder, listPossibleFolders, withAdvice } from './folder.ts';
 import { noteReadablePart } from './readable-part.ts';
 import { formatTime, INCOMPLETE_LIST, readOrigins, readRecentChanges } from './recent-changes.ts';
-import { reportOutages } from './report-outages.ts';
 import { requireTransactionalStore } from './transactional-store.ts';
 import { keyVersionToJson, watchEventToJson } from './value-json.ts';
+import { WATCH_COMMAND } from './watch-command.ts';
 import { formatWriter, readWriterNames, type WriterNames, writerNameOf } from './writer-names.ts';
 
 const DEFAULT_VERSIONS = 50;
@@ -198,7 +193,7 @@ async function listPrefixHistory(
           ])
         : listRows(formatStoredValue).map((cells) => `rev ${cells.join('  ')}`.trimEnd());
     },
-    raw: () => changes.map((change) => `${formatTsvRow(eventFields(change))}\n`).join(''),
+    raw: () => changes.map(formatEventForPipe).join(''),
     json: () => ({
       prefix,
       changes: changes.map((change) => ({
@@ -339,122 +334,6 @@ function fieldsOf(version: KeyVersionWithOptionalOrigin): readonly string[] {
     : [String(version.revision), 'delete', ''];
 }
 
-const WATCH_FLAGS = {
-  prefix: flag.prefix('all keys that begin with this; "" means all keys'),
-  fromRevision: flag.integer('start at this revision, which may be an old one', 1),
-  rev: revisionFlag('the same, as in etcdctl; 0 starts after the newest'),
-  previous: flag.switch('also give the previous value in JSON; a terminal always shows it'),
-  limit: flag.integer('stop after this many changes', 1, 1e9),
-  ...CALL_FLAGS,
-};
-
-const watch = defineCommand({
-  name: 'watch',
-  group: 'keys and values',
-  summary: 'Show changes of a key, or of all keys with a prefix, as they happen, until Ctrl-C.',
-  params: [{ name: 'key', kind: 'key', summary: 'the key', required: false }],
-  flags: WATCH_FLAGS,
-  examples: [
-    'watch user:42',
-    'watch --prefix user: --previous',
-    'watch --prefix "" --from-revision 1200',
-  ],
-  effect: 'reads',
-  isEndless: () => true,
-  run: async (context, args) => {
-    const { driver, emit } = context;
-    const query = watchQuery(args);
-    const max = args.flags.limit ?? Number.POSITIVE_INFINITY;
-    let events = 0;
-    let last = 0;
-    const showsChanges = context.isInteractive === true;
-    const changes = driver.kv.watch(showsChanges ? { ...query, previous: true } : query, {
-      ...callOptions(context, args),
-      ...reportOutages(context),
-    });
-
-    if (query.key !== undefined) void warnOfFolder(context, query.key, callOptions(context, args));
-    for await (const event of changes) {
-      events += 1;
-      last = event.revision;
-      const { previous: _, ...bare } = event;
-      const forms = await buildForms(context, {
-        lines: () => (showsChanges ? describeWatchEvent(event) : [eventLine(event)]),
-        raw: () => `${formatTsvRow(eventFields(event))}\n`,
-        json: () => watchEventToJson(args.flags.previous ? event : bare),
-      });
-      await emit?.({ raw: '', ...forms });
-      if (events >= max) break;
-    }
-
-    return {
-      lines: [],
-      raw: '',
-      json: null,
-      exit: 0,
-      trailer: summarizeEvents(events, last),
-    } satisfies CommandResult;
-  },
-});
-
-/** The watch runs in any case, since a key of that name may still be created. */
-async function warnOfFolder(
-  context: CommandContext,
-  key: string,
-  options: CallOptions,
-): Promise<void> {
-  const advise = (prefix: string): string =>
-    `to watch its keys: ${formatCommand(context, 'watch', [], { prefix })}`;
-  const notice = await explainFolder(context, key, options, advise);
-  const found =
-    notice === null ? null : await context.driver.kv.get(key, options).catch(() => null);
-  if (notice !== null && found?.kv === null) {
-    await context.emit?.({ lines: [notice], json: null, raw: '', notice });
-  }
-}
-
-function watchQuery(args: CommandArgs<typeof WATCH_FLAGS>): WatchQuery {
-  const key = args.values.get('key');
-  const prefix = args.flags.prefix;
-  if ((key === undefined) === (prefix === null)) {
-    throw new UsageError('watch takes a key or --prefix', {
-      next: 'write watch KEY, or watch --prefix P; --prefix "" means all keys',
-    });
-  }
-
-  const fromRevision = args.flags.fromRevision ?? args.flags.rev;
-  return {
-    ...(key === undefined ? { prefix: prefix ?? '' } : { key }),
-    ...(fromRevision === null ? {} : { fromRevision }),
-    ...(args.flags.previous ? { previous: true } : {}),
-  };
-}
-
-async function describeWatchEvent(event: PutOrDeleteEvent): Promise<ShownLines> {
-  const { describeEvent } = await import('./event-rows.ts');
-  return { lines: describeEvent(event, event.key), showsChanges: true };
-}
-
-function eventLine({ type, key, revision, kv, previous }: PutOrDeleteEvent): string {
-  const before =
-    previous === undefined
-      ? ''
-      : `  was ${previous === null ? '(nil)' : formatStoredValue(previous.value)}`;
-  return type === 'put'
-    ? `rev ${revision}  put ${quoteConsoleShellWord(key)} ${formatStoredValue(kv?.value ?? '')}${before}`
-    : `rev ${revision}  del ${quoteConsoleShellWord(key)}${before}`;
-}
-
-function eventFields({ type, key, revision, kv }: PutOrDeleteEvent): readonly string[] {
-  return [String(revision), type, key, kv?.value ?? ''];
-}
-
-function summarizeEvents(events: number, last: number): string {
-  return events === 0
-    ? 'nothing changed'
-    : `${events} ${events === 1 ? 'change' : 'changes'}, the last at rev ${last}`;
-}
-
 const compact = defineCommand({
   name: 'compact',
   aliases: ['compaction'],
@@ -505,4 +384,4 @@ function compactionRevision(args: CommandArgs): number | null {
     : parseIntegerInRange(text, 'REVISION', 1, Number.MAX_SAFE_INTEGER);
 }
 
-export const KEY_HISTORY_COMMANDS: readonly CommandSpec[] = [history, watch, compact];
+export const KEY_HISTORY_COMMANDS: readonly CommandSpec[] = [history, WATCH_COMMAND, compact];

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { asLogIndex, asRevision, asWallClockTime } from '../../../../src/base/brand.ts';
 import type { KvClient, PutOrDeleteEvent } from '../../../../src/client/kv-client.ts';
 import type { PartialCommandResult } from '../../../../src/ops/commands/command.ts';
@@ -8,6 +8,7 @@ import {
 } from '../../../../src/ops/commands/render-result.ts';
 import { parseShellLineToCommand, runShellLine } from '../../../../src/ops/shell/run-line.ts';
 import type { KeyVersion } from '../../../../src/store/kv/history.ts';
+import { cli } from '../../../cli/fake-io.ts';
 import { withMethods } from '../../../support/fake-kv.ts';
 import { contextOf, fakeCluster } from '../fake-cluster.ts';
 
@@ -163,6 +164,26 @@ describe('watch', () => {
     ]);
 
     expect(parts).toHaveLength(3);
+  });
+
+  it.each([
+    [[], '4\tput\tk\t1\n6\tdelete\tk\t\n'],
+    [['--json', '--previous'], events.map((event) => `${JSON.stringify(event)}\n`).join('')],
+  ])('gives a pipe the changes that arrive together in one write, with %j', async (flags, text) => {
+    const firstWrite = Promise.withResolvers<void>();
+    const onOutput = vi.fn(firstWrite.resolve);
+    async function* watch() {
+      yield* events;
+      await firstWrite.promise;
+      yield* events;
+    }
+    const fake = fakeCluster();
+    const cluster = { ...fake, kv: withMethods(fake.kv, { watch }) };
+
+    const { out } = await cli(['watch', 'k', ...flags], { cluster, onOutput });
+
+    expect(out).toBe(text + text);
+    expect(onOutput).toHaveBeenCalledTimes(2);
   });
 
   it.each(['watch', 'watch k --prefix k', 'watch k --from-revision 0'])(
