@@ -22,6 +22,14 @@ describe('safe', () => {
     }
   });
 
+  it('treats each character alone as it does beside an unsafe one', () => {
+    const characters = Array.from({ length: 0x10000 }, (_, unit) => String.fromCharCode(unit));
+    const overlooked = characters.filter(
+      (character) => `${escapeForTerminal(character)}\\n` !== escapeForTerminal(`${character}\n`),
+    );
+    expect(overlooked).toEqual([]);
+  });
+
   it('is idempotent, and no control or invisible character survives, whatever comes', async () => {
     const anything = fc.string({ unit: anyCodePoint, maxLength: 60 });
     await fc.assert(

@@ -17,6 +17,7 @@ import { isNonUtf8ByteText } from '../byte-text.ts';
 import { escapeForTerminal } from '../safe.ts';
 import { formatByteSize } from './byte-size.ts';
 import { measureTextWidth } from './cell-width.ts';
+import { isJsonDocument } from './json-layout.ts';
 import { parseKubernetesObjectName } from './kubernetes-object.ts';
 import type { PagedText } from './paged-text.ts';
 import { quoteConsoleShellWord, quoteWordIfNeeded } from './quote.ts';
@@ -90,7 +91,7 @@ const isOpaque = (value: string): boolean =>
 const isShort = (value: string): boolean =>
   value.length <= MAX_LINE_UNITS &&
   !/\n./s.test(value) &&
-  !(value.length > MAX_ROW_CELLS / 2 && layOutValue(value, Infinity).kind === 'JSON');
+  !(value.length > MAX_ROW_CELLS / 2 && isJsonDocument(value));
 
 function markOf({ before, after }: KeyChange): string {
   if (after === null) return '-';

@@ -273,16 +273,15 @@ export async function planCopy(
   const sources = new Set(moves.map(({ source }) => source.key));
   const targets = new Set<string>();
   for (const { target } of moves) {
-    const name = quoteConsoleShellWord(target);
     const problem = dialect?.hasByteKeys && target !== '' ? null : findKeyProblem(target);
     if (problem !== null) throw new UsageError(`a new name is not valid: ${problem.detail}`);
     if (sources.has(target)) {
-      throw new UsageError(`${name} is both an old and a new name`, {
+      throw new UsageError(`${quoteConsoleShellWord(target)} is both an old and a new name`, {
         next: 'choose another name',
       });
     }
     if (targets.has(target)) {
-      throw new UsageError(`two keys would get the name ${name}`, {
+      throw new UsageError(`two keys would get the name ${quoteConsoleShellWord(target)}`, {
         next: `${verb} them separately`,
       });
     }

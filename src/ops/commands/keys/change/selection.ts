@@ -49,7 +49,7 @@ export async function visitSelection(
         if (visited.has(each.key) || match(each) === null || from.except?.includes(each.key)) {
           continue;
         }
-        visited.add(each.key);
+        if (selections.length > 1) visited.add(each.key);
         visit(each, from);
       }
     }
