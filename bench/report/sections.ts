@@ -81,6 +81,9 @@ export function sectionsFor({
         seconds: 70 + millions * (150 + 50 * rounds),
       },
     ],
+    sweep: [
+      { command: `sweep --keys ${keys / 1_000},${keys / 10}`, seconds: 300 + 900 * millions },
+    ],
     commands: [
       { command: `commands --rounds ${6 * rounds}`, seconds: 3 + 3 * rounds },
       { command: `first-screen --rounds ${2 * rounds}`, seconds: 15 + 16 * rounds },

@@ -2,16 +2,19 @@
 import { execFile } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { findNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
 import type { Cleanup } from '../cleanup.ts';
 import { freePort } from '../etcd/contenders.ts';
 import { EtcdCluster } from '../etcd/etcd-cluster.ts';
+import { cpuMicros } from '../etcd/measure.ts';
 import type { Situation } from './calls.ts';
 import type { Contents, Job } from './jobs.ts';
 import { recordsOf, type ValueKind } from './records.ts';
 
 const RECENT_SHARE = 1 / 10;
+const IDLE = { windowMs: 250, maxMicros: 10_000 };
 
 export class SweptStore {
   /** The folder of a built clone, whose commands start and fill the store. */
@@ -23,6 +26,8 @@ export class SweptStore {
   #target: readonly string[] = [];
   /** What b/ holds; null after a job has changed it. */
   #contents: Contents | null = 'nothing';
+  /** Whether many keys were written since the last job began. */
+  #hasWritten = false;
 
   constructor(clone: string, home: string, kind: ValueKind, keys: number) {
     this.clone = clone;
@@ -60,6 +65,8 @@ export class SweptStore {
   /** Gives the job what it needs, and returns its line without placeholders. */
   async prepare({ changesContents, line, needs }: Job): Promise<string> {
     if (needs !== undefined && needs !== this.#contents) await this.#fill(needs);
+    if (this.#hasWritten) await this.#waitUntilIdle();
+    this.#hasWritten = changesContents === true;
     if (changesContents) this.#contents = null;
 
     const { before, recentKeys } = this.situation;
@@ -71,12 +78,22 @@ export class SweptStore {
       .replace('RECENT', this.#fileOf('recent'));
   }
 
+  /** Snapshots and compactions follow many writes, and must not count for the next job. */
+  async #waitUntilIdle(): Promise<void> {
+    for (let isIdle = false; !isIdle;) {
+      const before = cpuMicros([this.pid]);
+      await sleep(IDLE.windowMs);
+      isIdle = cpuMicros([this.pid]) - before <= IDLE.maxMicros;
+    }
+  }
+
   async #load(): Promise<void> {
     const { keys, kind, recentKeys } = this.situation;
     const lines = recordsOf(kind, keys).map((record) => `${JSON.stringify(record)}\n`);
     writeFileSync(this.#fileOf('all'), lines.join(''));
     writeFileSync(this.#fileOf('recent'), lines.slice(0, recentKeys).join(''));
     await this.#import('all', 'a/');
+    this.#hasWritten = true;
   }
 
   async #fill(contents: Contents): Promise<void> {
@@ -87,6 +104,7 @@ export class SweptStore {
     this.situation = { ...this.situation, before: revision };
 
     if (contents !== 'nothing') await this.#import(contents, 'b/');
+    this.#hasWritten = true;
     this.#contents = contents;
   }
 
