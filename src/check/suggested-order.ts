@@ -2,13 +2,13 @@
  * Tries one order of a key group's operations before the linearizability search: that of the
  * reported revisions. Each step must satisfy the same rules as in the search, so a wrong revision
  * only costs time. Writes of unknown outcome have no revision. One pass puts each before its first
- * reader, and if that fails, unanswered-writes.ts looks for their places.
+ * reader, and if that fails, a small search looks for their places.
  */
 import type { KeyGroup } from './groups.ts';
 import { latestEffectMicros, type RecordedOperation } from './history.ts';
 import { createSequentialKvModel } from './kv-model.ts';
 import { NO_TRANSITION, type SequentialKvModel } from './model.ts';
-import { UnansweredWriteSearch } from './unanswered-writes.ts';
+import { UnansweredWriteSearch } from './unanswered-write-search.ts';
 
 /**
  * With more writes of unknown outcome, revision order is not tried: each write may have to be

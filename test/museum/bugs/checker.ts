@@ -9,7 +9,7 @@ export const CHECKER_BUGS: readonly Bug[] = [
     source: 'the definition of linearizability',
     edits: [
       {
-        file: 'check/unanswered-writes.ts',
+        file: 'check/unanswered-write-search.ts',
         find: 'if (!isCalled(at)) return false;',
         replace: '',
       },
@@ -26,7 +26,7 @@ export const CHECKER_BUGS: readonly Bug[] = [
     source: 'the definition of linearizability',
     edits: [
       {
-        file: 'check/unanswered-writes.ts',
+        file: 'check/unanswered-write-search.ts',
         find: 'this.#tries > MAX_TRIES) return false;',
         replace: 'this.#tries > MAX_TRIES) return true;',
       },
