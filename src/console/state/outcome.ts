@@ -8,7 +8,7 @@ import { findLeaderLoss } from '../../base/text/election-reason.ts';
 import { formatRoundedTime } from '../../base/text/measured-time.ts';
 import type { ActiveFault, ClusterEvent } from '../../ops/cluster/driver.ts';
 import { isRaftEventOfType } from '../../ops/explain/explanation-context.ts';
-import { formatFaultForecast } from '../../ops/explain/forecast.ts';
+import { type FaultForecast, formatFaultForecast } from '../../ops/explain/forecast.ts';
 import { type CommitTimes, compareCommitTimes, formatCommitTimes } from './commit-times.ts';
 import { formatOutageLength, listOutages, type Outage, type Phase } from './phases.ts';
 import { type CommitSample, FAULT_OBSERVATION_MS, type Prediction } from './predictions.ts';
@@ -272,9 +272,12 @@ function contradictions(seen: Observation): readonly Deviation[] {
     deviations.push({ text: 'writes continued' });
   }
 
-  if (!stops && isLongOutage(seen)) deviations.push({ text: 'writes stopped' });
+  if (!allowsOutage(forecast) && isLongOutage(seen)) deviations.push({ text: 'writes stopped' });
   return deviations;
 }
+
+const allowsOutage = ({ writes }: FaultForecast): boolean =>
+  writes !== 'go on' && writes !== 'pause';
 
 function isLongOutage({ prediction: { fault, forecast }, outages, end }: Observation): boolean {
   const stoppedMs = outages.reduce(
@@ -293,9 +296,8 @@ function verdictOf(seen: Observation, wrong: readonly string[]): PredictionOutco
 
   // Under steady writes, the gap ends only with the first commit of the new leader.
   const goesOn = first !== undefined && (!(waits || steady) || grown.some((at) => at > first.at));
-  const stops = forecast.writes === 'stop' || forecast.writes === 'stay stopped';
   const settled =
-    (stops || !isInGap(seen)) &&
+    (allowsOutage(forecast) || !isInGap(seen)) &&
     (forecast.election === true ? goesOn : end - fault.since >= SETTLED_MS);
   if (settled) return 'kept';
 

@@ -25,7 +25,13 @@ import {
 import { predictEtcdDatabaseAction } from './database-consequence.ts';
 import { listLastCopies } from './diagnosis/lost-files.ts';
 import { withObservedTroubles } from './diagnosis/margin.ts';
-import { electionMsOf, forecastImpact, formatElectionForecast, noticeOf } from './forecast.ts';
+import {
+  electionMsOf,
+  forecastImpact,
+  formatElectionForecast,
+  noticeOf,
+  worstConnectivityAfter,
+} from './forecast.ts';
 import { describeLinkFaultAfterUndo } from './link-rule.ts';
 import { predictMemberChange } from './member-consequence.ts';
 
@@ -343,9 +349,6 @@ function withoutFormer(status: ClusterStatus, links: LinkSet): ClusterStatus {
   return { ...status, faults: status.faults.filter((fault) => fault !== former) };
 }
 
-/** A link that loses this share, or delays by an election timeout, may be as bad as a cut one. */
-const SEVERE_LOSS = 0.5;
-
 function predictLink(
   status: ClusterStatus,
   action: ClusterAction & { type: 'link' },
@@ -369,9 +372,7 @@ function predictLink(
     countReachableVotes(leader, before) >= quorum &&
     countReachableVotes(leader, after) < quorum;
 
-  const isSevere = action.drop >= SEVERE_LOSS || action.delayMs[1] >= electionMsOf(status);
-  const ifCut = connectivityAfterAction(before, status, { ...action, drop: 1 });
-  const mayStop = stops || (isSevere && compare(status, before, ifCut).stops);
+  const mayStop = compare(status, before, worstConnectivityAfter(status, action)).stops;
 
   let end = '';
   if (stops) {

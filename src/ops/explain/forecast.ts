@@ -41,7 +41,7 @@ export interface FaultForecast {
    * milliseconds.
    */
   readonly withinMs: number;
-  readonly writes: 'go on' | 'pause' | 'stop' | 'stay stopped';
+  readonly writes: 'go on' | 'pause' | 'may stop' | 'stop' | 'stay stopped';
   /** The fault lies between clients and nodes, so writes may never reach the cluster. */
   readonly isOnClients?: true;
 }
@@ -100,11 +100,30 @@ const CLOSE_ENTRIES = 1_000;
 export const canForecastWith = (faults: readonly ActiveFault[]): boolean =>
   faults.every(({ action }) => action.type !== 'link' || action.only === undefined);
 
+/** A link that loses this share, or delays by an election timeout, may be as bad as a cut one. */
+const SEVERE_LOSS = 0.5;
+
+/** The links after the action, if those that it disturbs severely count as cut. */
+export function worstConnectivityAfter(
+  status: ClusterStatus,
+  action: ClusterAction,
+): ClusterConnectivity {
+  const isSevere =
+    action.type === 'link' &&
+    (action.drop >= SEVERE_LOSS || action.delayMs[1] >= electionMsOf(status));
+  const worst = isSevere ? { ...action, drop: 1 } : action;
+  return connectivityAfterAction(computeConnectivity(status), status, worst);
+}
+
 /** Predicts the outcome of an active fault from the cluster status just before it was injected. */
 export function forecastFault(before: ClusterStatus, fault: ActiveFault): FaultForecast {
   const after = connectivityAfterAction(computeConnectivity(before), before, fault.action);
   const forecast = forecastImpact(before, after, noticeOf(fault.action), isUnsure(before, fault));
-  return isClientFaultAction(fault.action) ? { ...forecast, isOnClients: true } : forecast;
+  if (isClientFaultAction(fault.action)) return { ...forecast, isOnClients: true };
+
+  const worst = forecastImpact(before, worstConnectivityAfter(before, fault.action), 'silence');
+  const mayStop = worst.writes === 'stop' && forecast.writes !== 'stop';
+  return mayStop ? { ...forecast, election: null, writes: 'may stop' } : forecast;
 }
 
 export function forecastImpact(
@@ -189,6 +208,7 @@ export function formatFaultForecast(forecast: FaultForecast): string {
   if (forecast.writes === 'stop' || forecast.writes === 'stay stopped') {
     return `no quorum: writes ${forecast.writes}`;
   }
+  if (forecast.writes === 'may stop') return 'writes may stop; an election is possible';
   if (forecast.election === true) {
     return `${lost}${formatElectionForecast(forecast)}, writes pause meanwhile`;
   }

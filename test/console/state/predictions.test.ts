@@ -313,6 +313,18 @@ describe('the forecast of a fault', () => {
     expect(judged(stuck, 5_000)).toMatchObject({ verdict: 'broken', wrong: ['writes stopped'] });
   });
 
+  it.each(['--delay 2s', '--drop 0.8'])(
+    'allows that writes stop with %s on all links',
+    (effect) => {
+      const bad = [set(`link n1,n2,n3 n1,n2,n3 ${effect}`)];
+      const start: readonly Frame[] = [...BUSY, [80, at(115, bad, 'n1', 4)]];
+      const expected = { verdict: 'kept', predicted: 'writes may stop; an election is possible' };
+
+      expect(judged([...start, [5_000, at(115, bad, null)]], 5_000)).toMatchObject(expected);
+      expect(judged([...start, [5_000, at(120, bad)]], 5_000)).toMatchObject(expected);
+    },
+  );
+
   it('does not call repeated stalls as predicted, and counts them', () => {
     const slow = [set('disk n2,n3 --slow 2s', { kind: 'disk' })];
     const stall = (ms: number, commit: number): readonly Frame[] => [
