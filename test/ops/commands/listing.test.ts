@@ -19,7 +19,7 @@ const KEYS = 4_500;
 const nameOf = (i: number): string => `k${String(i).padStart(4, '0')}`;
 
 /** Each change outruns the history of this store. */
-function createStore({ hasViews = true, canYield = true } = {}) {
+function createStore({ hasViews = true, canYield = true, losesViews = false } = {}) {
   const { cluster, machine, write } = changingStore(10, () => {});
   for (let i = 0; i < KEYS; i += 1) write(nameOf(i), 'old');
   const views = createViewHandlers(
@@ -38,8 +38,10 @@ function createStore({ hasViews = true, canYield = true } = {}) {
           if (!canYield && params.yields) throw new RpcError('INVALID_PARAMS');
           return views['view.open'](parseRpcParams('view.open', params), connection);
         },
-        'view.read': (params) =>
-          views['view.read'](parseRpcParams('view.read', params), connection),
+        'view.read': async (params) => {
+          if (losesViews) throw new RpcError('NO_QUORUM');
+          return views['view.read'](parseRpcParams('view.read', params), connection);
+        },
         'view.close': () => views['view.close']({}, connection),
       },
       call,
@@ -169,6 +171,18 @@ describe('a listing in a pipe', () => {
     expect(json).toMatchObject(failure);
     expect(Object.keys(JSON.parse(json.out))).toEqual(['kvs', 'error']);
   });
+
+  it.each(['range', 'range --reverse', 'keys', 'search old'])(
+    'blames the lost revision for %s if the node that held it has failed',
+    async (line) => {
+      expect(
+        await runOnBusyStore(line.split(' '), createStore({ losesViews: true })),
+      ).toMatchObject({
+        exit: 1,
+        err: expect.stringContaining('the output is incomplete: no node kept its revision'),
+      });
+    },
+  );
 
   it('starts again if its revision is lost before the first row is written', async () => {
     const { cluster } = changingStore(10, (write, page) => {

@@ -94,7 +94,7 @@ class RangeReader {
       }
     } catch (error) {
       if (view === null || !isCompacted(error)) throw error;
-      yield* this.#pagesOfView(view);
+      yield* this.#pagesOfView(view, error);
     } finally {
       if (view !== null) await closeView(kv, view);
     }
@@ -130,15 +130,20 @@ class RangeReader {
     }
   }
 
-  async *#pagesOfView(view: View): KeyPages {
+  /** If the view has ended, as it does with its node, the cause of the failure is `compaction`. */
+  async *#pagesOfView(view: View, compaction: unknown): KeyPages {
     const { kv, query, options } = this.#range;
     const read = query.reverse === true ? readViewBackwards : readViewForwards;
-    for await (const page of read(kv, view, this.#unread, toCallOptions(options))) {
-      const kvs = page.slice(0, this.#keysLeft);
-      this.#advance(kvs);
-      this.summary = { ...this.summary, more: this.#keysRead < this.summary.count };
-      yield query.keysOnly === true ? kvs.map((each) => ({ ...each, value: '' })) : kvs;
-      if (this.#keysLeft === 0) return;
+    try {
+      for await (const page of read(kv, view, this.#unread, toCallOptions(options))) {
+        const kvs = page.slice(0, this.#keysLeft);
+        this.#advance(kvs);
+        this.summary = { ...this.summary, more: this.#keysRead < this.summary.count };
+        yield query.keysOnly === true ? kvs.map((each) => ({ ...each, value: '' })) : kvs;
+        if (this.#keysLeft === 0) return;
+      }
+    } catch (error) {
+      throw error instanceof RpcError && !options.signal?.aborted ? compaction : error;
     }
   }
 }
