@@ -45,7 +45,9 @@ import { formatWriter, readWriterNames, type WriterNames, writerNameOf } from '.
 const DEFAULT_VERSIONS = 50;
 
 const HISTORY_FLAGS = {
-  prefix: flag.prefix('the changes of all keys that begin with this; "" means all keys'),
+  prefix: flag.prefix(
+    'the changes of all keys that begin with this, in whole revisions; "" means all keys',
+  ),
   limit: limitFlag(DEFAULT_VERSIONS),
   before: flag.integer('only versions older than this revision', 1),
   consistency: CONSISTENCY_FLAG,

@@ -1,7 +1,8 @@
 /**
  * Lists the recent changes of the keys with a prefix. No store has such a request, so a watch reads
  * them from the history. A watch only moves forwards, so the search reads ever longer spans of
- * revisions, from the newest to the oldest, until it has enough changes.
+ * revisions, from the newest to the oldest, until it has enough changes. It abandons a span that
+ * has far more changes than it needs, and approaches their end by halves.
  */
 
 import { RpcError } from '../../../base/errors.ts';
@@ -12,7 +13,7 @@ import type {
   ReadOptions,
 } from '../../../client/kv-client.ts';
 import type { Watch } from '../../../client/watch/watch.ts';
-import type { ClusterDriver, Replay } from '../../cluster/driver.ts';
+import type { ClusterDriver, Replay, ReplayQuery } from '../../cluster/driver.ts';
 
 /** A history without a limit is searched only this far back. */
 const MAX_SEARCHED_REVISIONS = 10_000;
@@ -20,6 +21,8 @@ const MAX_SEARCHED_REVISIONS = 10_000;
 const FIRST_SPAN = { revisions: 256, revisionsPerChange: 4 };
 /** The spans are few, since etcd makes its client wait for the end of each that has no changes. */
 const SPAN_GROWTH = 40;
+/** Reading this many changes in vain costs about as much as starting another span. */
+const MAX_SURPLUS = 2_000;
 const DEFAULT_DEADLINE_MS = 5_000;
 /** Under steady writes, the history may be compacted further while the watch opens. */
 const MAX_ATTEMPTS = 8;
@@ -59,26 +62,30 @@ export async function readRecentChanges(
     ? Math.max(1, last - MAX_SEARCHED_REVISIONS + 1)
     : 1;
 
-  const replay = driver.replay ?? replayByWatch(driver.kv);
   const keys = { prefix: query.prefix };
   let changes: readonly PutOrDeleteEvent[] = [];
   let since = last + 1;
   let oldest = first;
   let span = Math.max(FIRST_SPAN.revisions, FIRST_SPAN.revisionsPerChange * query.limit);
+  let growth = SPAN_GROWTH;
   for (let attempt = 0; since > oldest;) {
     const from = Math.max(oldest, since - span);
     const newest = new NewestRevisions(query.limit - changes.length);
     try {
-      const isComplete = await replay({ keys, from, last: since - 1 }, options, (event) =>
-        newest.add(event),
-      );
-      options.signal?.throwIfAborted();
+      const end = await readSpan(driver, { keys, from, last: since - 1 }, options, newest);
+      if ('abandonedAt' in end) {
+        span = Math.floor((since - end.abandonedAt) / 2);
+        growth = 1;
+        continue;
+      }
+
+      const { isComplete } = end;
       changes = changes.concat(newest.changes);
       since = newest.isCut ? (changes.at(-1)?.revision ?? from) : from;
       if (newest.isCut || !isComplete) {
         return { changes, more: newest.isCut || since > 1, since, revision, isComplete };
       }
-      span *= SPAN_GROWTH;
+      span *= growth;
     } catch (error) {
       if (!(error instanceof RpcError) || error.kind !== 'COMPACTED' || attempt === MAX_ATTEMPTS) {
         throw error;
@@ -91,9 +98,34 @@ export async function readRecentChanges(
   return { changes, more: since === first && first > 1, since, revision, isComplete: true };
 }
 
+type SpanEnd = { readonly isComplete: boolean } | { readonly abandonedAt: number };
+
+async function readSpan(
+  driver: ClusterDriver,
+  span: ReplayQuery,
+  options: ReadOptions,
+  newest: NewestRevisions,
+): Promise<SpanEnd> {
+  const replay = driver.replay ?? replayByWatch(driver.kv);
+  // On etcd, the halves without changes would take longer than the surplus.
+  const maxSurplus = driver.dialect?.keepsWholeHistory ? Number.POSITIVE_INFINITY : MAX_SURPLUS;
+  const abandon = new AbortController();
+  const signal = AbortSignal.any([abandon.signal, ...(options.signal ? [options.signal] : [])]);
+
+  const isComplete = await replay(span, { ...options, signal }, (event) => {
+    newest.add(event);
+    const reached = Math.max(span.from, event.revision);
+    if (newest.surplus > maxSurplus && reached < span.last) abandon.abort(reached);
+  });
+  options.signal?.throwIfAborted();
+
+  return abandon.signal.aborted ? { abandonedAt: abandon.signal.reason } : { isComplete };
+}
+
 /** Keeps the newest revisions that hold `limit` changes. */
 class NewestRevisions {
-  isCut = false;
+  /** The number of older changes that it has dropped. */
+  surplus = 0;
   readonly #revisions: PutOrDeleteEvent[][] = [];
   readonly #limit: number;
   #count = 0;
@@ -106,14 +138,19 @@ class NewestRevisions {
     return this.#revisions.toReversed().flat();
   }
 
+  get isCut(): boolean {
+    return this.surplus > 0;
+  }
+
   add(event: PutOrDeleteEvent): void {
     const revisions = this.#revisions;
     if (revisions.at(-1)?.[0]?.revision !== event.revision) revisions.push([]);
     revisions.at(-1)?.push(event);
     this.#count += 1;
     if (this.#count - (revisions[0]?.length ?? 0) < this.#limit) return;
-    this.#count -= revisions.shift()?.length ?? 0;
-    this.isCut = true;
+    const dropped = revisions.shift()?.length ?? 0;
+    this.#count -= dropped;
+    this.surplus += dropped;
   }
 }
 
@@ -134,6 +171,7 @@ function replayByWatch(kv: KvClient): Replay {
       for await (const event of reportsProgress(watch) ? untilRevision(watch, last) : watch) {
         if (event.revision > last) break;
         onChange(event);
+        if (signal?.aborted) break;
       }
       return true;
     } finally {

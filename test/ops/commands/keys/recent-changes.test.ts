@@ -10,11 +10,13 @@ const NEWEST = 60_000;
 
 /** A history in which the prefix has changed at these revisions. */
 function historyOf(revisions: readonly number[], compactedBelow = 0) {
-  const read = { revisions: 0 };
-  const replay: Replay = async ({ from, last }, _, onChange) => {
+  const read = { revisions: 0, changes: 0 };
+  const replay: Replay = async ({ from, last }, { signal }, onChange) => {
     if (from <= compactedBelow) throw new RpcError('COMPACTED', { compactedBelow });
     read.revisions += last - from + 1;
     for (const revision of revisions.filter((each) => each >= from && each <= last)) {
+      if (signal?.aborted) break;
+      read.changes += 1;
       onChange({ type: 'delete', key: 'k', revision: asRevision(revision), kv: null });
     }
     return true;
@@ -40,6 +42,20 @@ it('reads only the end of a long history for its newest changes', async () => {
   expect(await list(1, 30_000)).toEqual({ found: [29_999], more: true, since: 29_999 });
   expect(read.revisions).toBeLessThan(1_000);
 });
+
+it.each([60_000, 59_999, 59_000, 31_415, 1_000])(
+  'reads only a part of a burst of changes that has ended at %i',
+  async (end) => {
+    const burst = Array.from({ length: 200_000 }, (_, at) => end - 999 + Math.floor(at / 200));
+    const { list, read } = historyOf(burst);
+
+    const { found, more, since } = await list(201);
+
+    expect(found).toEqual(burst.slice(-400).reverse());
+    expect({ more, since }).toEqual({ more: true, since: end - 1 });
+    expect(read.changes).toBeLessThan(40_000);
+  },
+);
 
 it('finds old changes, and reads each revision once', async () => {
   const { list, read } = historyOf([1, 50_000, 59_744, 59_745]);
