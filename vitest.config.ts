@@ -17,7 +17,9 @@ const TIMED_TESTS = [
   ...searchCases(['test/process/blind-diagnosis.test.ts'], []),
 ];
 /** The folders in which many tests of the source wait for real sockets and timers. */
-const REAL_TIME_TESTS = ['test/{store/net,store/node,ops,cli}/**/*.test.{ts,tsx}'];
+const REAL_TIME_TESTS = [
+  'test/{protocol/connection,store/net,store/node,ops,cli}/**/*.test.{ts,tsx}',
+];
 const LEFT_OUT = IS_SHORT_RUN ? LONG_SOURCE_TESTS : [];
 const NO_LEAKS = './test/support/no-leaks.ts';
 /**
@@ -97,7 +99,7 @@ export default defineConfig({
           ...SOURCE_TESTS,
           name: 'unit',
           include: [
-            'test/{base,store,client,check,lab,console,docs,museum,model,released,walks}/**/*.test.{ts,tsx}',
+            'test/{base,protocol,store,client,check,lab,console,docs,museum,model,released,walks}/**/*.test.{ts,tsx}',
             'test/*.test.ts',
           ],
           exclude: [...REAL_TIME_TESTS, ...LEFT_OUT],

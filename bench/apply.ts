@@ -5,9 +5,9 @@
  *     npm run bench -- apply
  */
 import { asLogIndex, asRevision } from '../src/base/brand.ts';
+import { StateHashSum } from '../src/base/state-hash.ts';
 import { encodeKvCommand } from '../src/store/kv/command-text.ts';
 import { KvMachine } from '../src/store/kv/machine.ts';
-import { StateHashSum } from '../src/store/kv/state-hash.ts';
 import { hashClientSession, hashKeyValue, hashSessionReply } from '../src/store/kv/state-parts.ts';
 import { argumentsOf } from './arguments.ts';
 import { median, record } from './samples.ts';

@@ -9,7 +9,7 @@ import {
   resumeNode,
   spawnNodeProcess,
 } from '../src/ops/cluster/processes/processes.ts';
-import type { MemberStatus } from '../src/store/replica/status.ts';
+import type { MemberStatus } from '../src/protocol/status/status.ts';
 
 export type Loss = 'SIGKILL' | 'SIGSTOP' | 'cut';
 

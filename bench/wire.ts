@@ -10,6 +10,15 @@ import { fileURLToPath } from 'node:url';
 import { asLogIndex, asNodeId, asRevision, asTerm, asWallClockTime } from '../src/base/brand.ts';
 import { realClock } from '../src/base/clock.ts';
 import { ClusterClient } from '../src/client/cluster-client.ts';
+import { parseRpcParams } from '../src/protocol/calls/check.ts';
+import {
+  CLIENT_FRAME_LIMITS,
+  PEER_FRAME_LIMITS,
+  parseRpcFrame,
+} from '../src/protocol/calls/guard.ts';
+import { RpcSocket } from '../src/protocol/connection/rpc/rpc-socket.ts';
+import type { AppendRequest } from '../src/protocol/raft/messages.ts';
+import { decodeRaftMessage, encodeRaftMessage } from '../src/protocol/raft/raft-codec.ts';
 import type { KeyValue, KvCommand } from '../src/store/kv/commands.ts';
 import { createPublicRpcHandlers } from '../src/store/net/api/client-api.ts';
 import type {
@@ -17,14 +26,9 @@ import type {
   NodeAdminService,
   NodeKvService,
 } from '../src/store/net/api/service.ts';
-import { RpcSocket } from '../src/store/net/rpc/rpc-socket.ts';
 import { startWebSocketServer } from '../src/store/net/server.ts';
 import { systemClock } from '../src/store/node/process/real-clock.ts';
-import type { AppendRequest } from '../src/store/raft/messages.ts';
 import type { LogEntry } from '../src/store/raft/stored-state.ts';
-import { parseRpcParams } from '../src/store/wire/check.ts';
-import { CLIENT_FRAME_LIMITS, PEER_FRAME_LIMITS, parseRpcFrame } from '../src/store/wire/guard.ts';
-import { decodeRaftMessage, encodeRaftMessage } from '../src/store/wire/raft-codec.ts';
 import { argumentsOf } from './arguments.ts';
 import { record } from './samples.ts';
 

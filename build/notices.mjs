@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 const folders = new Set();
 
 /**
- * src/store/etcd-proto/generated is made from the .proto files in this package, which are etcd's.
+ * src/protocol/etcd/generated is made from the .proto files in this package, which are etcd's.
  */
 const ETCD3 = fileURLToPath(new URL('../node_modules/etcd3', import.meta.url));
 const ETCD_NOTICE = `${'='.repeat(80)}\netcd's API definitions (Apache-2.0)\n\nCopyright The etcd Authors. Licensed under the Apache License, Version 2.0: http://www.apache.org/licenses/LICENSE-2.0\n`;

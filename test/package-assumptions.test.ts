@@ -10,9 +10,9 @@ import { expect, it, onTestFinished } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
 import { realClock } from '../src/base/clock.ts';
 import { Body, Footer, Frame, Header } from '../src/console/terminal/layout.tsx';
-import { rememberConnectionFeatures } from '../src/store/net/rpc/connection-features.ts';
-import { FrameWriter } from '../src/store/net/rpc/frame-writer.ts';
-import { webSocketLimitOptions } from '../src/store/net/ws-limits.ts';
+import { rememberConnectionFeatures } from '../src/protocol/connection/rpc/connection-features.ts';
+import { FrameWriter } from '../src/protocol/connection/rpc/frame-writer.ts';
+import { webSocketLimitOptions } from '../src/protocol/connection/ws-limits.ts';
 
 it('Ink writes whole rows in place of their blanks, and cuts off only those below the body', () => {
   const body = ['\x1b[31mred\x1b[39m and plain', '', '宽 characters', 'has no room'];

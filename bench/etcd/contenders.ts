@@ -10,7 +10,7 @@ import type { BenchmarkTarget } from '../../src/lab/bench/load.ts';
 import { readAccessToken } from '../../src/ops/cluster/files/directory.ts';
 import { startCluster, stopCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { findNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
-import type { MemberStatus } from '../../src/store/replica/status.ts';
+import type { MemberStatus } from '../../src/protocol/status/status.ts';
 import type { Cleanup } from '../cleanup.ts';
 import { EtcdClient } from './etcd-client.ts';
 import { EtcdCluster } from './etcd-cluster.ts';

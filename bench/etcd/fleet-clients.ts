@@ -4,8 +4,8 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ClusterClient } from '../../src/client/cluster-client.ts';
-import { connectRpcSocket, REAL_DIAL_HOST } from '../../src/store/net/connect.ts';
-import type { RpcSocket } from '../../src/store/net/rpc/rpc-socket.ts';
+import { connectRpcSocket, REAL_DIAL_HOST } from '../../src/protocol/connection/connect.ts';
+import type { RpcSocket } from '../../src/protocol/connection/rpc/rpc-socket.ts';
 import type { Leader } from './contenders.ts';
 import { EtcdClient } from './etcd-client.ts';
 

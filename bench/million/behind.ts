@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '../../src/base/brand.ts';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import { spawnNodeProcess, stopNode } from '../../src/ops/cluster/processes/processes.ts';
-import type { MemberStatus } from '../../src/store/replica/status.ts';
+import type { MemberStatus } from '../../src/protocol/status/status.ts';
 import { record } from '../samples.ts';
 import { type Latencies, PacedLoad, putAll, summary } from './load.ts';
 import { type Cluster, statuses, Watch } from './watch.ts';

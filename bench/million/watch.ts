@@ -9,7 +9,7 @@ import type { ClusterClient } from '../../src/client/cluster-client.ts';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import type { ClusterConfig } from '../../src/ops/cluster/files/file-schemas.ts';
 import { findNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
-import type { MemberStatus } from '../../src/store/replica/status.ts';
+import type { MemberStatus } from '../../src/protocol/status/status.ts';
 import { record } from '../samples.ts';
 import { type Stalls, stallsSince } from './stalls.ts';
 

@@ -20,7 +20,7 @@ import {
   pauseNode,
   resumeNode,
 } from '../../src/ops/cluster/processes/processes.ts';
-import { dialWebSocket } from '../../src/store/net/connect.ts';
+import { dialWebSocket } from '../../src/protocol/connection/connect.ts';
 import { argumentsOf } from '../arguments.ts';
 import { Cleanup } from '../cleanup.ts';
 import { BROKEN_BOUND_EXIT_CODE, record } from '../samples.ts';

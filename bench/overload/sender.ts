@@ -7,7 +7,7 @@ import { Buffer } from 'node:buffer';
 import { randomBytes } from 'node:crypto';
 import { createConnection, type Socket } from 'node:net';
 import { OVERLOADS } from '../../src/base/overloads.ts';
-import { buildRpcErrorResponse } from '../../src/store/net/rpc/wire-errors.ts';
+import { buildRpcErrorResponse } from '../../src/protocol/connection/rpc/wire-errors.ts';
 
 export type Answer = 'accepted' | 'refused with a hint' | 'refused' | 'failed';
 

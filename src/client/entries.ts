@@ -1,8 +1,8 @@
 /** Iterates over the keys with a prefix at one revision, even if that revision is compacted. */
 import { RpcError } from '../base/errors.ts';
 import { LIMITS } from '../base/limits.ts';
+import { smallestKeyAfter } from '../protocol/keys/key-order.ts';
 import type { KeyValue, RangeQuery, RangeResult } from '../store/kv/commands.ts';
-import { smallestKeyAfter } from '../store/kv/key-order.ts';
 import type { KvClient, ReadOptions } from './kv-client.ts';
 import { readRangePages } from './range-pages.ts';
 

@@ -1,8 +1,13 @@
 /** Reads key ranges of any size in pages, since nodes limit the size of a response. */
 import { RpcError } from '../base/errors.ts';
 import { LIMITS } from '../base/limits.ts';
+import {
+  compareKeys,
+  minBound,
+  prefixRangeEnd,
+  smallestKeyAfter,
+} from '../protocol/keys/key-order.ts';
 import type { KeyValue, RangeQuery, RangeResult } from '../store/kv/commands.ts';
-import { compareKeys, minBound, prefixRangeEnd, smallestKeyAfter } from '../store/kv/key-order.ts';
 import type { KvClient, ReadOptions } from './kv-client.ts';
 
 /**

@@ -142,7 +142,13 @@ describe('start-up', () => {
       (name) => `ops/cluster/${name}`,
     );
 
-    for (const name of ['console', 'store/net', 'store/node', ...ofCluster]) {
+    for (const name of [
+      'console',
+      'protocol/connection',
+      'store/net',
+      'store/node',
+      ...ofCluster,
+    ]) {
       const folder = resolve(import.meta.dirname, '../../src', name);
       expect(existsSync(folder), `src/${name} has moved`).toBe(true);
       expect

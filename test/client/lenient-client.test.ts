@@ -4,8 +4,8 @@ import { asNodeId } from '../../src/base/brand.ts';
 import { RpcError } from '../../src/base/errors.ts';
 import { ClusterClient } from '../../src/client/cluster-client.ts';
 import { EventFormatter } from '../../src/ops/cluster/watch/event-formatter.ts';
-import type { RaftEvent } from '../../src/store/raft/messages.ts';
-import { parseNotificationParams, parseRpcResult } from '../../src/store/wire/check.ts';
+import { parseNotificationParams, parseRpcResult } from '../../src/protocol/calls/check.ts';
+import type { RaftEvent } from '../../src/protocol/raft/messages.ts';
 import { fakeCluster } from '../ops/cluster/fake-nodes.ts';
 import { fakeStatus } from '../support/fake-status.ts';
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { LIMITS } from '../../src/base/limits.ts';
 import { readRangePages } from '../../src/client/range-pages.ts';
-import { smallestKeyAfter } from '../../src/store/kv/key-order.ts';
+import { smallestKeyAfter } from '../../src/protocol/keys/key-order.ts';
 import { startStore } from '../support/start-store.ts';
 
 // The end of the range for the last prefix is one byte longer than the prefix.

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { decodeTransactionResult, encodeTransaction } from '../../src/client/transaction-codec.ts';
-import { parseRpcParams, parseRpcResult } from '../../src/store/wire/check.ts';
+import { parseRpcParams, parseRpcResult } from '../../src/protocol/calls/check.ts';
 
 const PICTURE = Uint8Array.of(0x89, 0x50, 0x4e, 0x47, 0xff, 0x00);
 

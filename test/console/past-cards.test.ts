@@ -6,7 +6,7 @@ import { type Moment, RecordingNavigator } from '../../src/console/state/recordi
 import { toShownStatus } from '../../src/console/state/shown-status.ts';
 import { ClusterRecording } from '../../src/ops/cluster/recording/recording.ts';
 import { isVictory } from '../../src/ops/explain/explanation-context.ts';
-import type { MemberStatus } from '../../src/store/replica/status.ts';
+import type { MemberStatus } from '../../src/protocol/status/status.ts';
 import { loadElections } from '../support/recorded-elections.ts';
 import { searchSize } from '../support/search-size.ts';
 import {

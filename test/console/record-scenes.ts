@@ -11,7 +11,7 @@ import { findLesson } from '../../src/lab/lesson/lessons.ts';
 import type { LessonLanguage } from '../../src/lab/lesson/text.ts';
 import type { ObservedNode } from '../../src/ops/cluster/driver.ts';
 import { findLeaderNode } from '../../src/ops/explain/log-cells.ts';
-import { CLUSTER_INVARIANTS } from '../../src/store/raft/invariants/invariant-list.ts';
+import { CLUSTER_INVARIANTS } from '../../src/protocol/raft/invariant-list.ts';
 import { NO_TRAFFIC } from '../support/fake-checks.ts';
 import { choosing, learn } from '../support/learner.ts';
 import { SCENES_FILE, type Scene, type SceneFrame } from '../support/recorded-scenes.ts';

@@ -12,7 +12,7 @@ import { VirtualEnvironment } from '../../src/lab/scenario/virtual-environment.t
 import type { ClusterAction } from '../../src/ops/cluster/actions.ts';
 import type { ClusterStatus, ObservedNode } from '../../src/ops/cluster/driver.ts';
 import { logMatrixCellAt } from '../../src/ops/explain/log-cells.ts';
-import type { LogRow } from '../../src/store/replica/status.ts';
+import type { LogRow } from '../../src/protocol/status/status.ts';
 import { consoleState, screenText } from '../support/console-state.ts';
 import { searchCases } from '../support/search-size.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { RPC_METHODS } from '../../src/store/wire/methods.ts';
+import { RPC_METHODS } from '../../src/protocol/calls/methods.ts';
 import { renderProtocolMarkdown } from './protocol-markdown.ts';
 
 describe('the protocol reference', () => {

@@ -9,7 +9,7 @@ import { once } from 'node:events';
 import type { ServerHttp2Stream } from 'node:http2';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
-import type { KeyValue } from '../../src/store/etcd-proto/generated/messages.ts';
+import type { KeyValue } from '../../src/protocol/etcd/generated/messages.ts';
 import { EtcdNodes } from '../store/net/etcd-api/nodes.ts';
 import { EtcdGrpc } from '../support/etcd-grpc.ts';
 import { type EtcdMembers, startEtcdMembers } from '../support/etcd-members.ts';

@@ -5,9 +5,9 @@
 
 import { describe, expect, it, vi } from 'vitest';
 import { createSeededRandom } from '../../src/base/random.ts';
-import type { Int64, TxnRequest } from '../../src/store/etcd-proto/generated/messages.ts';
-import type { Init } from '../../src/store/etcd-proto/schema.ts';
-import type { MethodName, RequestOf, ResponseOf } from '../../src/store/etcd-proto/services.ts';
+import type { Int64, TxnRequest } from '../../src/protocol/etcd/generated/messages.ts';
+import type { Init } from '../../src/protocol/etcd/schema.ts';
+import type { MethodName, RequestOf, ResponseOf } from '../../src/protocol/etcd/services.ts';
 import { bytes, tokenOf } from '../store/net/etcd-api/nodes.ts';
 import {
   ALL_KEYS,

@@ -11,7 +11,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import { LIMITS } from '../../src/base/limits.ts';
 import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
-import type { EtcdApiStatus } from '../../src/store/replica/status.ts';
+import type { EtcdApiStatus } from '../../src/protocol/status/status.ts';
 import { etcdEndpointsOf, etcdEnvOf } from '../support/etcd-access.ts';
 import { EtcdGrpc } from '../support/etcd-grpc.ts';
 import { needs } from '../support/programs.ts';

@@ -12,7 +12,7 @@ import {
   pauseNode,
   resumeNode,
 } from '../../src/ops/cluster/processes/processes.ts';
-import type { DiskFaultEffect } from '../../src/store/fault/plan.ts';
+import type { DiskFaultEffect } from '../../src/protocol/fault/plan.ts';
 import { RUNS_FULL_SEARCHES, searchSample } from '../support/search-size.ts';
 import { ids, leaderOf, sharedCluster, until } from './in-home.ts';
 

@@ -1,6 +1,6 @@
 /** Lists the fields of a schema, with their types and fixed values. */
 import type { z } from 'zod';
-import { zodToJsonSchema } from '../../src/store/wire/openrpc.ts';
+import { zodToJsonSchema } from '../../src/protocol/calls/openrpc.ts';
 import type { Entry } from './interface.ts';
 
 type Schema = z.core.JSONSchema.JSONSchema;

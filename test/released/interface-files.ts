@@ -37,7 +37,7 @@ export function listFilesAndHeaders(): Entry[] {
   };
 
   // No schema describes these names, so they are taken from the source.
-  const source = globSync('src/{store,client,ops/cluster}/**/*.ts', { cwd: ROOT })
+  const source = globSync('src/{protocol,store,client,ops/cluster}/**/*.ts', { cwd: ROOT })
     .map(readPage)
     .join('\n');
   const listLiterals = (kind: string, pattern: RegExp): Entry[] =>

@@ -17,7 +17,7 @@ import { ACKED_PREFIX } from '../../src/lab/torture/operator/acked-writes.ts';
 import { Operator } from '../../src/lab/torture/operator/operator.ts';
 import { Site } from '../../src/lab/torture/operator/site.ts';
 import { installInterruptHandler } from '../../src/ops/terminal/interrupt.ts';
-import { describeNodeUnreadiness } from '../../src/store/replica/readiness.ts';
+import { describeNodeUnreadiness } from '../../src/protocol/status/readiness.ts';
 import { Peaks } from './peaks.ts';
 
 const DEADLINE_MS = 120_000;

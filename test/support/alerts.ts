@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import type { SimNode } from '../../src/lab/sim/machine/node.ts';
+import type { MemberStatus } from '../../src/protocol/status/status.ts';
 import { NodeMetrics } from '../../src/store/node/report/metrics.ts';
-import type { MemberStatus } from '../../src/store/replica/status.ts';
 
 export const RULES = resolve(import.meta.dirname, '../../monitoring/alerts.yml');
 

@@ -14,7 +14,7 @@ import {
   RAFT_DISK_DATA_STATES,
   type RaftMessage,
   VOTE_REFUSAL_REASONS,
-} from '../../src/store/raft/messages.ts';
+} from '../../src/protocol/raft/messages.ts';
 import type { LogEntry } from '../../src/store/raft/stored-state.ts';
 import { anyCodePoint } from './code-points.ts';
 

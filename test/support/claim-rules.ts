@@ -8,7 +8,7 @@ import { majority } from '../../src/base/majority.ts';
 import type { ClusterStatus } from '../../src/ops/cluster/driver.ts';
 import type { Claim, ClaimKind, Tally } from '../../src/ops/explain/election-claim.ts';
 import type { ElectionStep } from '../../src/ops/explain/election-steps.ts';
-import type { MemberStatus } from '../../src/store/replica/status.ts';
+import type { MemberStatus } from '../../src/protocol/status/status.ts';
 import type { WatchedSimulation } from './watched-simulation.ts';
 
 export interface Truth {

@@ -17,12 +17,6 @@ import {
   nextTerm,
 } from '../../src/base/brand.ts';
 import { createSeededRandom, type RandomSource } from '../../src/base/random.ts';
-import { RaftCore, type RaftCoreLimits } from '../../src/store/raft/core.ts';
-import { InvariantChecker } from '../../src/store/raft/invariants/invariant-checker.ts';
-import type {
-  MembershipChange,
-  MembershipChangeStartResult,
-} from '../../src/store/raft/members/change.ts';
 import type {
   LinearizableReadMode,
   RaftCoreInput,
@@ -31,7 +25,13 @@ import type {
   RaftPersistBatch,
   RaftReady,
   ReadIndexTicket,
-} from '../../src/store/raft/messages.ts';
+} from '../../src/protocol/raft/messages.ts';
+import { RaftCore, type RaftCoreLimits } from '../../src/store/raft/core.ts';
+import { InvariantChecker } from '../../src/store/raft/invariants/invariant-checker.ts';
+import type {
+  MembershipChange,
+  MembershipChangeStartResult,
+} from '../../src/store/raft/members/change.ts';
 import type {
   HardState,
   LogEntry,

@@ -5,9 +5,9 @@
 import { assert } from '../../src/base/assert.ts';
 import { asMillis, asNodeId, type NodeId } from '../../src/base/brand.ts';
 import { createSeededRandom, type RandomSource } from '../../src/base/random.ts';
+import type { RaftMessage } from '../../src/protocol/raft/messages.ts';
 import { MembershipHistory } from '../../src/store/raft/log/membership-history.ts';
 import type { MembershipChange } from '../../src/store/raft/members/change.ts';
-import type { RaftMessage } from '../../src/store/raft/messages.ts';
 import { CoreCluster, ELECTION_MS } from './core-cluster.ts';
 
 type Action = () => void;

@@ -13,7 +13,7 @@ import type {
   DriverCapability,
 } from '../../src/ops/cluster/driver.ts';
 import { capabilitiesOf } from '../../src/ops/cluster/driver.ts';
-import { withNodeFaultDefaults } from '../../src/store/fault/node-fault-effect.ts';
+import { withNodeFaultDefaults } from '../../src/protocol/fault/node-fault-effect.ts';
 
 /** An open cluster of three nodes, and how its time passes. */
 export interface DriverUnderTest {

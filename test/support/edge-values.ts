@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import { LIMITS } from '../../src/base/limits.ts';
 import type { RandomSource } from '../../src/base/random.ts';
-import { zodToJsonSchema } from '../../src/store/wire/openrpc.ts';
+import { zodToJsonSchema } from '../../src/protocol/calls/openrpc.ts';
 
 type Schema = z.core.$ZodType;
 

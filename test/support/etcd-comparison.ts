@@ -8,11 +8,11 @@ import { isDeepStrictEqual } from 'node:util';
 import { expect, vi } from 'vitest';
 import { LIMITS } from '../../src/base/limits.ts';
 import { createSeededRandom } from '../../src/base/random.ts';
-import type * as etcd from '../../src/store/etcd-proto/generated/messages.ts';
-import { METHODS } from '../../src/store/etcd-proto/generated/methods.ts';
-import { messageToJson } from '../../src/store/etcd-proto/json.ts';
-import type { Init } from '../../src/store/etcd-proto/schema.ts';
-import type { MethodName, RequestOf } from '../../src/store/etcd-proto/services.ts';
+import type * as etcd from '../../src/protocol/etcd/generated/messages.ts';
+import { METHODS } from '../../src/protocol/etcd/generated/methods.ts';
+import { messageToJson } from '../../src/protocol/etcd/json.ts';
+import type { Init } from '../../src/protocol/etcd/schema.ts';
+import type { MethodName, RequestOf } from '../../src/protocol/etcd/services.ts';
 import type { EtcdGrpc, EtcdStream } from './etcd-grpc.ts';
 import { EtcdRequests } from './etcd-requests.ts';
 

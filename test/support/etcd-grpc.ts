@@ -1,13 +1,13 @@
 /** A plain gRPC client of etcd's API, for one member: it retries nothing. */
 import { on } from 'node:events';
 import { type ChannelCredentials, Client, credentials, Metadata } from '@grpc/grpc-js';
-import type { Init } from '../../src/store/etcd-proto/schema.ts';
+import type { Init } from '../../src/protocol/etcd/schema.ts';
 import {
   grpcMethod,
   type MethodName,
   type RequestOf,
   type ResponseOf,
-} from '../../src/store/etcd-proto/services.ts';
+} from '../../src/protocol/etcd/services.ts';
 
 export interface EtcdStream<M extends MethodName> {
   send(request: Init<RequestOf<M>>): void;

@@ -3,7 +3,7 @@
  * a user with all rights.
  */
 import { onTestFinished } from 'vitest';
-import { prefixRangeEnd } from '../../src/store/kv/key-order.ts';
+import { prefixRangeEnd } from '../../src/protocol/keys/key-order.ts';
 import { bytes, EtcdNodes, tokenOf } from '../store/net/etcd-api/nodes.ts';
 import { EtcdGrpc } from './etcd-grpc.ts';
 import { startEtcdMembers } from './etcd-members.ts';

@@ -3,8 +3,8 @@
  * differences in docs/reference/etcd-api.md.
  */
 import type { RandomSource } from '../../src/base/random.ts';
-import type * as etcd from '../../src/store/etcd-proto/generated/messages.ts';
-import type { Init } from '../../src/store/etcd-proto/schema.ts';
+import type * as etcd from '../../src/protocol/etcd/generated/messages.ts';
+import type { Init } from '../../src/protocol/etcd/schema.ts';
 
 const TEXT_KEYS = [
   '\0',

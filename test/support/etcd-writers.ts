@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { type ClientHttp2Session, connect, constants } from 'node:http2';
 import { pause } from '../../src/base/wait.ts';
-import { grpcMethod } from '../../src/store/etcd-proto/services.ts';
+import { grpcMethod } from '../../src/protocol/etcd/services.ts';
 
 const PUT = grpcMethod('Put');
 const HEADERS = {

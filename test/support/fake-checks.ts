@@ -7,7 +7,7 @@ import type {
 import {
   CLUSTER_INVARIANTS,
   type ClusterInvariantId,
-} from '../../src/store/raft/invariants/invariant-list.ts';
+} from '../../src/protocol/raft/invariant-list.ts';
 import { FAKE_NOW } from './fake-picture.ts';
 
 /** Everything was compared and holds; `broken` names what does not. */

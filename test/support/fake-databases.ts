@@ -4,7 +4,7 @@
  */
 import { asLogIndex, asNodeId, asRevision, asTerm } from '../../src/base/brand.ts';
 import type { ClusterStatus, DatabaseSize, ObservedNode } from '../../src/ops/cluster/driver.ts';
-import type { MemberStatus } from '../../src/store/replica/status.ts';
+import type { MemberStatus } from '../../src/protocol/status/status.ts';
 import { fakeClusterStatus, fakeIds, fakePeer, withNode } from './fake-picture.ts';
 
 const MIB = 1_024 * 1_024;

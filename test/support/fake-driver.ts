@@ -18,7 +18,7 @@ import type {
 } from '../../src/ops/cluster/driver.ts';
 import type { DriverChecks, SafetyChecks } from '../../src/ops/cluster/safety-checks.ts';
 import { ETCD_FAULT_LIMITS } from '../../src/ops/etcd/unsupported-faults.ts';
-import type { LogRow } from '../../src/store/replica/status.ts';
+import type { LogRow } from '../../src/protocol/status/status.ts';
 import { FakeKv } from './fake-kv.ts';
 import { FAKE_NOW, fakeClusterStatus, fakeFault } from './fake-picture.ts';
 

@@ -9,14 +9,14 @@ import { realClock } from '../../src/base/clock.ts';
 import { RpcError } from '../../src/base/errors.ts';
 import type { Backend, Call } from '../../src/client/call.ts';
 import { KvClient, type PutOrDeleteEvent, type RetriedWrite } from '../../src/client/kv-client.ts';
+import type { RpcMethodParamsInput } from '../../src/protocol/calls/methods.ts';
+import type { RpcCallContext } from '../../src/protocol/connection/rpc/rpc-handler.ts';
 import type { KeyValue, KvCommand } from '../../src/store/kv/commands.ts';
 import type { KeyVersion } from '../../src/store/kv/history.ts';
 import { type AppliedCommandResult, KvMachine } from '../../src/store/kv/machine.ts';
 import { createEmptyParts } from '../../src/store/kv/machine-parts.ts';
 import { isBinary } from '../../src/store/kv/memory/value-bytes.ts';
 import { createPublicRpcHandlers } from '../../src/store/net/api/client-api.ts';
-import type { RpcCallContext } from '../../src/store/net/rpc/rpc-handler.ts';
-import type { RpcMethodParamsInput } from '../../src/store/wire/methods.ts';
 import { copyAsJson } from './copy-as-json.ts';
 import { FakeService } from './fake-service.ts';
 

@@ -7,7 +7,13 @@ import {
   type WallClockTime,
 } from '../../src/base/brand.ts';
 import { RpcError } from '../../src/base/errors.ts';
-import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../../src/store/fault/plan.ts';
+import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../../src/protocol/fault/plan.ts';
+import type {
+  LogRow,
+  MemberStatus,
+  NodeEvent,
+  NodeEventTopic,
+} from '../../src/protocol/status/status.ts';
 import type { KvCommand } from '../../src/store/kv/commands.ts';
 import type { ReadonlyRevisionHistory } from '../../src/store/kv/history.ts';
 import { type AppliedCommandResult, KvMachine } from '../../src/store/kv/machine.ts';
@@ -23,12 +29,6 @@ import type {
 import type { MembershipChange } from '../../src/store/raft/members/change.ts';
 import type { LeaseRenewalResult } from '../../src/store/replica/lease-keeper.ts';
 import { toProposal } from '../../src/store/replica/proposal.ts';
-import type {
-  LogRow,
-  MemberStatus,
-  NodeEvent,
-  NodeEventTopic,
-} from '../../src/store/replica/status.ts';
 
 /**
  * The real state machine without Raft: a command is applied at once. No time passes, so no lease

@@ -1,5 +1,5 @@
 import { asLogIndex, asMillis, asRevision, asTerm, type NodeId } from '../../src/base/brand.ts';
-import type { MemberStatus } from '../../src/store/replica/status.ts';
+import type { MemberStatus } from '../../src/protocol/status/status.ts';
 
 /** A quiet follower with five committed entries. */
 export function fakeStatus(id: NodeId, changes: Partial<MemberStatus> = {}): MemberStatus {

@@ -22,7 +22,7 @@ import { dateHeal, describeRunChange } from '../../src/ops/cluster/watch/change-
 import { EventFormatter } from '../../src/ops/cluster/watch/event-formatter.ts';
 import { judgeSilentNode } from '../../src/ops/cluster/watch/silent-nodes.ts';
 import { ClusterStatusStore } from '../../src/ops/cluster/watch/status-store.ts';
-import { isClientFaultAction } from '../../src/store/fault/client-faults.ts';
+import { isClientFaultAction } from '../../src/protocol/fault/client-faults.ts';
 import { ConsoleSession } from './console-session.ts';
 
 export const FRAME_MS = 200;

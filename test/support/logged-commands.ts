@@ -1,5 +1,5 @@
 /** Completes the log rows of fixtures, which have only a text, with the fields that nodes report. */
-import type { LoggedCommand, LogRow } from '../../src/store/replica/status.ts';
+import type { LoggedCommand, LogRow } from '../../src/protocol/status/status.ts';
 
 export function withCommands<Row extends Pick<LogRow, 'commands' | 'kind' | 'sequences' | 'text'>>(
   row: Row,

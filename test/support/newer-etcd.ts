@@ -12,7 +12,7 @@ import {
   type MethodName,
   type RequestOf,
   type ResponseOf,
-} from '../../src/store/etcd-proto/services.ts';
+} from '../../src/protocol/etcd/services.ts';
 import type { Relay } from './slow-relay.ts';
 
 const PREFIX_BYTES = 5;

@@ -8,10 +8,10 @@ import { realClock } from '../../src/base/clock.ts';
 import { RpcError } from '../../src/base/errors.ts';
 import { pause } from '../../src/base/wait.ts';
 import { type ClientOptions, ClusterClient } from '../../src/client/cluster-client.ts';
+import type { RpcCallContext } from '../../src/protocol/connection/rpc/rpc-handler.ts';
 import type { KvCommand } from '../../src/store/kv/commands.ts';
 import { createPublicRpcHandlers } from '../../src/store/net/api/client-api.ts';
 import type { AppliedCommandReply } from '../../src/store/net/api/service.ts';
-import type { RpcCallContext } from '../../src/store/net/rpc/rpc-handler.ts';
 import { FakeService } from './fake-service.ts';
 
 /** What happens to one attempt of a write. */

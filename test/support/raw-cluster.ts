@@ -5,15 +5,19 @@ import type { WebSocket } from 'ws';
 import { realClock } from '../../src/base/clock.ts';
 import { poll } from '../../src/base/wait.ts';
 import { readAccessToken } from '../../src/ops/cluster/files/directory.ts';
-import { connectRpcSocket, type DialHost, dialWebSocket } from '../../src/store/net/connect.ts';
-import type { RpcSocket } from '../../src/store/net/rpc/rpc-socket.ts';
-import { isSnapshotFileName } from '../../src/store/storage/snapshots/snapshot-format.ts';
-import { parseNotificationParams, parseRpcResult } from '../../src/store/wire/check.ts';
+import { parseNotificationParams, parseRpcResult } from '../../src/protocol/calls/check.ts';
 import type {
   RpcMethodName,
   RpcMethodParams,
   RpcMethodResult,
-} from '../../src/store/wire/methods.ts';
+} from '../../src/protocol/calls/methods.ts';
+import {
+  connectRpcSocket,
+  type DialHost,
+  dialWebSocket,
+} from '../../src/protocol/connection/connect.ts';
+import type { RpcSocket } from '../../src/protocol/connection/rpc/rpc-socket.ts';
+import { isSnapshotFileName } from '../../src/store/storage/snapshots/snapshot-format.ts';
 
 type Nodes = readonly { readonly id: string; readonly url: string }[];
 

@@ -8,7 +8,7 @@ import { sleep } from '../../src/base/clock.ts';
 import { LIMITS } from '../../src/base/limits.ts';
 import type { SimCluster } from '../../src/lab/sim/machine/cluster.ts';
 import type { SimNode } from '../../src/lab/sim/machine/node.ts';
-import type { RaftMessage } from '../../src/store/raft/messages.ts';
+import type { RaftMessage } from '../../src/protocol/raft/messages.ts';
 import type { RaftCoreLimits } from '../../src/store/raft/options.ts';
 import { clientMachine, runTest, simCluster } from './sim-cluster.ts';
 

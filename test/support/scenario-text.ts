@@ -1,7 +1,7 @@
 /** How a scenario words entries, messages, events and members. */
 import type { LogIndex } from '../../src/base/brand.ts';
 import { asLogIndex, logIndexAfter } from '../../src/base/brand.ts';
-import type { RaftEvent, RaftMessage } from '../../src/store/raft/messages.ts';
+import type { RaftEvent, RaftMessage } from '../../src/protocol/raft/messages.ts';
 import type { LogEntry, LogEntryId } from '../../src/store/raft/stored-state.ts';
 import type { CoreCluster } from './core-cluster.ts';
 

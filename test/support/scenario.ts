@@ -9,7 +9,7 @@ import {
   asWallClockTime,
   type NodeId,
 } from '../../src/base/brand.ts';
-import type { LinearizableReadMode, RaftMessage } from '../../src/store/raft/messages.ts';
+import type { LinearizableReadMode, RaftMessage } from '../../src/protocol/raft/messages.ts';
 import type { LogEntryId } from '../../src/store/raft/stored-state.ts';
 import { CoreCluster, ELECTION_MS } from './core-cluster.ts';
 import {

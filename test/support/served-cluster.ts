@@ -7,7 +7,7 @@ import { SimEtcdClient } from '../../src/lab/sim/etcd/sim-etcd-client.ts';
 import { SimEtcdPorts } from '../../src/lab/sim/etcd/sim-etcd-ports.ts';
 import type { SimCluster, SimClusterOptions } from '../../src/lab/sim/machine/cluster.ts';
 import type { SimNode } from '../../src/lab/sim/machine/node.ts';
-import { describeNodeUnreadiness } from '../../src/store/replica/readiness.ts';
+import { describeNodeUnreadiness } from '../../src/protocol/status/readiness.ts';
 import { clientMachine, runTest, simCluster } from './sim-cluster.ts';
 
 /** The key that `keepWriting` changes. */

@@ -1,6 +1,6 @@
 import { type Clock, sleep } from '../../src/base/clock.ts';
 import type { SimCluster } from '../../src/lab/sim/machine/cluster.ts';
-import { shareLookups } from '../../src/store/net/shared-lookup.ts';
+import { shareLookups } from '../../src/protocol/connection/shared-lookup.ts';
 
 /** glibc gives up on one name server after this time. */
 export const RESOLVER_TIMEOUT_MS = 10_000;

@@ -3,13 +3,13 @@ import type { Millis, NodeId } from '../../src/base/brand.ts';
 import { createSeededRandom } from '../../src/base/random.ts';
 import type { SimCluster, SimClusterOptions } from '../../src/lab/sim/machine/cluster.ts';
 import { type SimNode, simDeadlineFromNow } from '../../src/lab/sim/machine/node.ts';
-import type { LinkFault } from '../../src/store/fault/plan.ts';
-import { createNodeIsolationFaults } from '../../src/store/fault/presets.ts';
+import type { LinkFault } from '../../src/protocol/fault/plan.ts';
+import { createNodeIsolationFaults } from '../../src/protocol/fault/presets.ts';
 import type {
   LinearizableReadMode,
   RaftEvent,
   RaftMessage,
-} from '../../src/store/raft/messages.ts';
+} from '../../src/protocol/raft/messages.ts';
 import type { ProposalAdmissionTraits } from '../../src/store/replica/options.ts';
 import type {
   LinearizableReadOutcome,

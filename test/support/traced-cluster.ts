@@ -13,10 +13,10 @@ import { TraceWatch } from '../../src/ops/cluster/watch/trace-watch.ts';
 import type { CommandContext } from '../../src/ops/commands/command.ts';
 import type { Journey, NoJourney } from '../../src/ops/explain/journey/journey.ts';
 import { parseShellLineToCommand, runShellLine } from '../../src/ops/shell/run-line.ts';
-import type { NotificationChannel } from '../../src/store/net/rpc/rpc-handler.ts';
+import type { RpcMethodParams } from '../../src/protocol/calls/methods.ts';
+import type { NotificationChannel } from '../../src/protocol/connection/rpc/rpc-handler.ts';
+import type { TraceRecord } from '../../src/protocol/status/trace.ts';
 import { type TraceClock, TracePublisher } from '../../src/store/node/trace/trace-publisher.ts';
-import type { TraceRecord } from '../../src/store/replica/trace.ts';
-import type { RpcMethodParams } from '../../src/store/wire/methods.ts';
 
 type Listener = Parameters<ClusterClient['trace']>[2];
 

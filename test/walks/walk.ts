@@ -5,7 +5,7 @@
 import { assert } from '../../src/base/assert.ts';
 import { asLogIndex, asNodeId, type NodeId } from '../../src/base/brand.ts';
 import { createSeededRandom, type RandomSource } from '../../src/base/random.ts';
-import { listMemberIds } from '../../src/store/raft/quorum.ts';
+import { listMemberIds } from '../../src/protocol/raft/quorum.ts';
 import { ELECTION_MS, HEARTBEAT_MS } from '../support/core-cluster.ts';
 import { add, begin, listStarts } from './starts.ts';
 import { TICK_MS, type World } from './world.ts';

@@ -4,13 +4,13 @@
  */
 import { assert } from '../../src/base/assert.ts';
 import type { NodeId } from '../../src/base/brand.ts';
+import type { RaftMessage } from '../../src/protocol/raft/messages.ts';
+import { containsVoterMajority, listMemberIds } from '../../src/protocol/raft/quorum.ts';
 import { initialMembership } from '../../src/store/node/config/config.ts';
 import {
   decodeConfiguration,
   MembershipHistory,
 } from '../../src/store/raft/log/membership-history.ts';
-import type { RaftMessage } from '../../src/store/raft/messages.ts';
-import { containsVoterMajority, listMemberIds } from '../../src/store/raft/quorum.ts';
 import { type ClusterOptions, CoreCluster, type CoreNode } from '../support/core-cluster.ts';
 
 /** The longest step of time after which a leader still keeps its lease and its majority. */

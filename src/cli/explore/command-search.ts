@@ -3,7 +3,7 @@ import { formatCountWithNoun } from '../../base/text/wording.ts';
 import type { Mark, PlaceCoverage } from '../../lab/explore/coverage.ts';
 import { type Fault, type FaultKind, formatFaults, HOLD_KINDS } from '../../lab/explore/faults.ts';
 import { type Found, Search } from '../../lab/explore/search.ts';
-import { MAX_WRITE_NUMBER } from '../../store/fault/plan-limits.ts';
+import { MAX_WRITE_NUMBER } from '../../protocol/fault/plan-limits.ts';
 import {
   describeOutcome,
   describeOutputs,

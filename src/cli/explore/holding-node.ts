@@ -1,7 +1,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { ClusterClient } from '../../client/cluster-client.ts';
-import type { ClientFaultEffect } from '../../store/fault/plan.ts';
-import type { HeldCall, HoldVerdict } from '../../store/wire/hold-methods.ts';
+import type { HeldCall, HoldVerdict } from '../../protocol/calls/hold-methods.ts';
+import type { ClientFaultEffect } from '../../protocol/fault/plan.ts';
 
 /** A busy machine must not end the search. */
 const DEADLINE_MS = 30_000;

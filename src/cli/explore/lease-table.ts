@@ -1,4 +1,4 @@
-import type { ClientRequest } from '../../store/wire/hold-methods.ts';
+import type { ClientRequest } from '../../protocol/calls/hold-methods.ts';
 
 interface Grant {
   readonly connection: number;

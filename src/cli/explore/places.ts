@@ -2,7 +2,7 @@
  * The place of a command's request: its method, and the part of its first key that is likely to be
  * the same in every run.
  */
-import type { ClientRequest } from '../../store/wire/hold-methods.ts';
+import type { ClientRequest } from '../../protocol/calls/hold-methods.ts';
 
 /** A part of a key that looks like a number or a random id. `v1` and `k8s` do not. */
 const VARYING = /^\d|\d.*\d|[-_.:]\d|[A-Z].*[a-z].*[A-Z].*[A-Z]|\d.{5}|.{4}\d/;

@@ -37,7 +37,7 @@ import type { LocalClusterEngine } from '../../ops/cluster/launch/engine.ts';
 import { startCluster as launch, stopAllNodes } from '../../ops/cluster/launch/lifecycle.ts';
 import { runShellLine } from '../../ops/shell/run-line.ts';
 import { openAnyLocalCluster } from '../../ops/terminal/open-local.ts';
-import { isClientFaultAction } from '../../store/fault/client-faults.ts';
+import { isClientFaultAction } from '../../protocol/fault/client-faults.ts';
 import { type LocalClientOptions, RaftKvClient } from '../client-library.ts';
 import { isNextTickFake } from '../real-time.ts';
 import { createTestHome } from './test-home.ts';

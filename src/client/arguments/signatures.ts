@@ -5,7 +5,7 @@
 
 import { LIMITS } from '../../base/limits.ts';
 import { propertiesOf } from '../../base/properties.ts';
-import { CLIENT_NAME } from '../../store/net/clients/client-name.ts';
+import { CLIENT_NAME } from '../../protocol/connection/client-name.ts';
 import {
   all,
   boolean,

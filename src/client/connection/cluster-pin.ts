@@ -4,8 +4,8 @@
  */
 import type { Clock } from '../../base/clock.ts';
 import { RpcError } from '../../base/errors.ts';
-import { unreachableNode } from '../../store/net/connect.ts';
-import { describeReplacedNode } from '../../store/net/connect-problem.ts';
+import { unreachableNode } from '../../protocol/connection/connect.ts';
+import { describeReplacedNode } from '../../protocol/connection/connect-problem.ts';
 import type { NodeConnection } from './connection.ts';
 
 /**

@@ -1,15 +1,15 @@
 /** Opens the connections of a client to the nodes over WebSocket. */
 
 import { isClientLimit } from '../../base/errors.ts';
-import { CLIENT_NAME_HEADER, OPERATOR_HEADER } from '../../store/net/clients/client-name.ts';
-import { type DialHost, REAL_DIAL_HOST } from '../../store/net/connect.ts';
-import { causeOfConnectError } from '../../store/net/connect-problem.ts';
+import { CLIENT_NAME_HEADER, OPERATOR_HEADER } from '../../protocol/connection/client-name.ts';
+import { type DialHost, REAL_DIAL_HOST } from '../../protocol/connection/connect.ts';
+import { causeOfConnectError } from '../../protocol/connection/connect-problem.ts';
 import {
   type ConnectionFeatures,
   connectionFeatures,
-} from '../../store/net/rpc/connection-features.ts';
-import type { NetworkLogger } from '../../store/net/rpc/rpc-handler.ts';
-import { RpcSocket } from '../../store/net/rpc/rpc-socket.ts';
+} from '../../protocol/connection/rpc/connection-features.ts';
+import type { NetworkLogger } from '../../protocol/connection/rpc/rpc-handler.ts';
+import { RpcSocket } from '../../protocol/connection/rpc/rpc-socket.ts';
 import { WriteBatcher } from '../write/write-batcher.ts';
 import type { NodeConnection, NodeDialer, NodeDialOptions } from './connection.ts';
 

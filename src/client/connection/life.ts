@@ -2,8 +2,8 @@
  * Keeps a client with one life of its cluster, so that it does not take an empty store for its data
  * (store/node/guard/cluster-life.ts).
  */
-import { LIFE_HEADER, NO_LIFE } from '../../store/net/clients/client-name.ts';
-import { parseNotificationParams } from '../../store/wire/check.ts';
+import { parseNotificationParams } from '../../protocol/calls/check.ts';
+import { LIFE_HEADER, NO_LIFE } from '../../protocol/connection/client-name.ts';
 import type { NodeConnection, NodeDialer } from './connection.ts';
 
 /**

@@ -1,5 +1,5 @@
 import { LIMITS } from '../../base/limits.ts';
-import { WINDOW } from '../../store/wire/session-numbers.ts';
+import { WINDOW } from '../../protocol/calls/session-numbers.ts';
 import type { ClientCall } from '../routing/client-call.ts';
 import type { LeaderFinder } from '../routing/leader-finder.ts';
 import type { Runtime } from '../runtime.ts';

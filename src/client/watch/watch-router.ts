@@ -5,8 +5,8 @@
 import type { Clock } from '../../base/clock.ts';
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
-import { parseRpcResult } from '../../store/wire/check.ts';
-import type { RpcMethodParams, RpcMethodParamsInput } from '../../store/wire/methods.ts';
+import { parseRpcResult } from '../../protocol/calls/check.ts';
+import type { RpcMethodParams, RpcMethodParamsInput } from '../../protocol/calls/methods.ts';
 import type { NodeConnection } from '../connection/connection.ts';
 import type { ConnectionPool, NodeEndpoint } from '../connection/connection-pool.ts';
 

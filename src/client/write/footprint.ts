@@ -2,8 +2,8 @@
  * The keys that a write changes and reads. The order of two writes matters only if one changes what
  * the other touches.
  */
-import { compareKeys } from '../../store/kv/key-order.ts';
-import type { RpcMethodName, RpcMethodParams } from '../../store/wire/methods.ts';
+import type { RpcMethodName, RpcMethodParams } from '../../protocol/calls/methods.ts';
+import { compareKeys } from '../../protocol/keys/key-order.ts';
 import { toKeyBounds } from '../range-pages.ts';
 
 export interface Point {

@@ -5,8 +5,8 @@
  */
 
 import type { ClusterAction } from '../../ops/cluster/actions.ts';
-import { isLastingFaultAction } from '../../store/fault/cluster-faults.ts';
-import { formatFaultLabel } from '../../store/fault/fault-label.ts';
+import { isLastingFaultAction } from '../../protocol/fault/cluster-faults.ts';
+import { formatFaultLabel } from '../../protocol/fault/fault-label.ts';
 import type { Timers } from '../state/pane.ts';
 import type { CommandStage } from '../state/state.ts';
 

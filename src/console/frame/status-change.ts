@@ -3,7 +3,11 @@
  * ignored.
  */
 import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
-import { type MemberStatus, problemSignature, whyNotServing } from '../../store/replica/status.ts';
+import {
+  type MemberStatus,
+  problemSignature,
+  whyNotServing,
+} from '../../protocol/status/status.ts';
 
 /**
  * `counters`: only indexes and counters have grown. `state`: a leader, term, role, fault or

@@ -10,7 +10,7 @@ import {
   followsLeader,
   newestVisibleLogIndex,
 } from '../../ops/explain/log-cells.ts';
-import type { LogRow, MemberStatus } from '../../store/replica/status.ts';
+import type { LogRow, MemberStatus } from '../../protocol/status/status.ts';
 import { type Loading, load, NOT_LOADED } from './load.ts';
 import { slot } from './slot.ts';
 import type { State } from './state.ts';

@@ -7,7 +7,7 @@ import {
   doesClusterReportLogEntries,
   findLeaderNode,
 } from '../../ops/explain/log-cells.ts';
-import type { MemberStatus } from '../../store/replica/status.ts';
+import type { MemberStatus } from '../../protocol/status/status.ts';
 import { LATE_WHEN_POLLED_MS, lateAfterMs } from './liveness.ts';
 
 /**

@@ -8,7 +8,7 @@ import { formatWithCommas, joinWithConjunction } from '../../base/text/wording.t
 import type { ObservedNode } from '../../ops/cluster/driver.ts';
 import { isDiskStalled, isReporting } from '../../ops/explain/diagnosis/reports.ts';
 import { lacksMetrics } from '../../ops/explain/log-cells.ts';
-import type { MemberStatus } from '../../store/replica/status.ts';
+import type { MemberStatus } from '../../protocol/status/status.ts';
 import { labelled, panelTitle, wrapLabelled } from '../drawing/panel.ts';
 import { dim, type Row, span, textRow } from '../drawing/rows.ts';
 import { type Columns, column, rightColumn, table } from '../drawing/table.ts';

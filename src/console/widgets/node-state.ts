@@ -1,8 +1,8 @@
 import { majority } from '../../base/majority.ts';
 import type { ActiveFault, ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import { verbOf } from '../../ops/explain/recent-faults.ts';
-import { cutCommandOf } from '../../store/fault/fault-label.ts';
-import { hasWithdrawn, whyNotServing } from '../../store/replica/status.ts';
+import { cutCommandOf } from '../../protocol/fault/fault-label.ts';
+import { hasWithdrawn, whyNotServing } from '../../protocol/status/status.ts';
 import type { Style } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 import { shapesOf } from './box.ts';

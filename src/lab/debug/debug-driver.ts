@@ -22,8 +22,8 @@ import type { SafetyChecks } from '../../ops/cluster/safety-checks.ts';
 import {
   CLUSTER_INVARIANTS,
   ClusterInvariantViolation,
-} from '../../store/raft/invariants/invariant-list.ts';
-import type { LogRow, MemberStatus } from '../../store/replica/status.ts';
+} from '../../protocol/raft/invariant-list.ts';
+import type { LogRow, MemberStatus } from '../../protocol/status/status.ts';
 import { MEAN_ROUND_TRIP_MS, type VirtualEnvironment } from '../scenario/virtual-environment.ts';
 import { formatAction } from './moves.ts';
 import type { DebugSession } from './session.ts';

@@ -2,8 +2,8 @@
 
 import { UsageError } from '../../base/usage-error.ts';
 import type { ClusterAction } from '../../ops/cluster/actions.ts';
-import { formatFaultCommand } from '../../store/fault/cluster-faults.ts';
-import { cutCommandOf } from '../../store/fault/fault-label.ts';
+import { formatFaultCommand } from '../../protocol/fault/cluster-faults.ts';
+import { cutCommandOf } from '../../protocol/fault/fault-label.ts';
 
 export const STEP = 'step';
 

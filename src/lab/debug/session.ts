@@ -15,7 +15,7 @@ import type {
 import { describeSplitVote } from '../../ops/cluster/trace/split-vote.ts';
 import type { CommandResult } from '../../ops/commands/command.ts';
 import { describeWriteError, expandHome } from '../../ops/commands/typed-path.ts';
-import type { LogRow } from '../../store/replica/status.ts';
+import type { LogRow } from '../../protocol/status/status.ts';
 import { parseScenarioCondition } from '../scenario/condition.ts';
 import { SCENARIO_TIMEOUT_MS } from '../scenario/interpreter.ts';
 import { parseScenarioStatement, specOfCommand } from '../scenario/statement.ts';

@@ -2,7 +2,7 @@
  * One page of a lesson in the learner's language. The console, the plain output and the JSON output
  * show the same page.
  */
-import type { LogRow } from '../../store/replica/status.ts';
+import type { LogRow } from '../../protocol/status/status.ts';
 import type { LessonDrawing } from './figure.ts';
 import type { LessonConsoleView, LessonName } from './lesson.ts';
 import type { ShownPrograms } from './programs.ts';

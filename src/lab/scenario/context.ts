@@ -9,8 +9,8 @@ import type { KvClient } from '../../client/kv-client.ts';
 import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import { parseNodeSet, parseSingleNodeId } from '../../ops/commands/node-set.ts';
 import { listLoggedCommands } from '../../ops/explain/node-facts.ts';
+import type { LogRow } from '../../protocol/status/status.ts';
 import type { FrameListener } from '../../store/net/frame-tap.ts';
-import type { LogRow } from '../../store/replica/status.ts';
 import type { ScenarioEnvironment } from './environment.ts';
 import type { ScenarioNames } from './names.ts';
 

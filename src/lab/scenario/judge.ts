@@ -5,8 +5,8 @@ import { majority } from '../../base/majority.ts';
 import type { ObservedNode } from '../../ops/cluster/driver.ts';
 import { describeSplitVote } from '../../ops/cluster/trace/split-vote.ts';
 import { listVoters } from '../../ops/explain/connectivity.ts';
+import type { LogRow } from '../../protocol/status/status.ts';
 import { isLogAtLeastAsUpToDate } from '../../store/raft/log/log.ts';
-import type { LogRow } from '../../store/replica/status.ts';
 import type { ScenarioCondition, ScenarioNodeState } from './condition.ts';
 import { describeEntry, type ScenarioContext } from './context.ts';
 

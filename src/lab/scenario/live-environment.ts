@@ -7,7 +7,7 @@ import type { Call } from '../../client/call.ts';
 import { createNodeDialer, dialNode } from '../../client/connection/dial.ts';
 import { callOnce } from '../../ops/cluster/call-once.ts';
 import type { ClusterDriver, ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
-import { REAL_DIAL_HOST } from '../../store/net/connect.ts';
+import { REAL_DIAL_HOST } from '../../protocol/connection/connect.ts';
 import { type FrameListener, tapFrames } from '../../store/net/frame-tap.ts';
 import type { ScenarioEnvironment } from './environment.ts';
 

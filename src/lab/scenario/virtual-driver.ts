@@ -35,17 +35,17 @@ import { FaultController } from '../../ops/cluster/faults/fault-controller.ts';
 import { toActiveFault } from '../../ops/cluster/faults/ledger.ts';
 import { listVoters } from '../../ops/cluster/voters.ts';
 import { describeExpiries } from '../../ops/cluster/watch/expiry-event.ts';
+import type { RpcMethodParamsInput } from '../../protocol/calls/methods.ts';
 import {
   type FaultAction,
   isLastingFaultAction,
   type LastingFaultAction,
-} from '../../store/fault/cluster-faults.ts';
-import type { RaftEvent, RaftStatus } from '../../store/raft/messages.ts';
+} from '../../protocol/fault/cluster-faults.ts';
+import type { RaftEvent, RaftStatus } from '../../protocol/raft/messages.ts';
+import type { LogRow, MemberStatus } from '../../protocol/status/status.ts';
 import { ExpiryBatcher, type LeaseExpiry } from '../../store/replica/expiry-batcher.ts';
 import { formatRaftLogRow } from '../../store/replica/log-row.ts';
 import type { Replica } from '../../store/replica/replica.ts';
-import type { LogRow, MemberStatus } from '../../store/replica/status.ts';
-import type { RpcMethodParamsInput } from '../../store/wire/methods.ts';
 import type { SimCluster } from '../sim/machine/cluster.ts';
 import type { SimNode } from '../sim/machine/node.ts';
 import { VirtualFaultHost } from './virtual-fault-host.ts';

@@ -4,12 +4,12 @@
  */
 import { asMillis } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
+import type { NotificationChannel, RpcHandler } from '../../protocol/connection/rpc/rpc-handler.ts';
+import type { MemberStatus } from '../../protocol/status/status.ts';
 import { createPublicRpcHandlers } from '../../store/net/api/client-api.ts';
-import type { NotificationChannel, RpcHandler } from '../../store/net/rpc/rpc-handler.ts';
 import { ReplicaService, replicaStatus } from '../../store/node/replica-service.ts';
 import { NodePublisher } from '../../store/node/report/publisher.ts';
 import type { Replica } from '../../store/replica/replica.ts';
-import type { MemberStatus } from '../../store/replica/status.ts';
 import type { SimNode } from '../sim/machine/node.ts';
 
 export const VIRTUAL_CLUSTER = 'virtual';

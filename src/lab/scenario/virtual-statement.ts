@@ -6,7 +6,7 @@ import {
   type InFlightMessage,
 } from '../../ops/cluster/trace/debugger.ts';
 import { parseIntegerInRange } from '../../ops/commands/flag.ts';
-import { MESSAGE_KINDS } from '../../store/replica/trace.ts';
+import { MESSAGE_KINDS } from '../../protocol/status/trace.ts';
 
 interface FlightStatement {
   readonly type: 'flight';

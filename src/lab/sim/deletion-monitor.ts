@@ -4,8 +4,8 @@
  */
 import { assert } from '../../base/assert.ts';
 import type { NodeId } from '../../base/brand.ts';
+import { singleKeyRange } from '../../protocol/keys/key-order.ts';
 import type { ReadonlyRevisionHistory } from '../../store/kv/history.ts';
-import { singleKeyRange } from '../../store/kv/key-order.ts';
 
 export class DeletionMonitor {
   readonly #keysByRevision = new Map<number, readonly string[]>();

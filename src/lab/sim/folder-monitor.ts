@@ -1,4 +1,6 @@
 import { assert } from '../../base/assert.ts';
+import type { RaftMessage, RaftStatus } from '../../protocol/raft/messages.ts';
+import type { Halt } from '../../protocol/status/halt.ts';
 import {
   type DiskPosition,
   decodeDiskReport,
@@ -7,8 +9,6 @@ import {
 import { DISK_FILE, readVerdict } from '../../store/node/data/disk-files.ts';
 import { isNodeStateEmpty } from '../../store/node/data/recovered-state.ts';
 import type { ProbedParts } from '../../store/node/host.ts';
-import type { RaftMessage, RaftStatus } from '../../store/raft/messages.ts';
-import type { Halt } from '../../store/replica/halt.ts';
 import type { RecoveredNodeState } from '../../store/replica/ports.ts';
 import type { StateDivergence } from '../../store/replica/state-comparison.ts';
 import type { PendingSimDiskOperation } from '../../store/storage/memory/memory-disk.ts';

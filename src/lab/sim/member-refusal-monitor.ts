@@ -5,8 +5,8 @@
  */
 import { assert } from '../../base/assert.ts';
 import { RpcError } from '../../base/errors.ts';
+import type { RaftStatus } from '../../protocol/raft/messages.ts';
 import type { MembershipChange } from '../../store/raft/members/change.ts';
-import type { RaftStatus } from '../../store/raft/messages.ts';
 import type { LogEntryId, MembershipConfiguration } from '../../store/raft/stored-state.ts';
 import type { MembershipChangeOutcome } from '../../store/replica/membership.ts';
 

@@ -1,12 +1,12 @@
 /**
  * Checks quorums and the rules of joint consensus (docs/decisions/0012-membership.md) from the logs
  * and messages of simulated nodes. A broken rule loses data only after several more faults, so the
- * rule itself is checked. Majorities are counted without raft/quorum.ts. message-monitor.ts has
- * found each vote and acknowledgement on its disk, so these are majorities of disks.
+ * rule itself is checked. Majorities are counted without quorum.ts. message-monitor.ts has found
+ * each vote and acknowledgement on its disk, so these are majorities of disks.
  */
 import { assert } from '../../base/assert.ts';
 import { asLogIndex, type NodeId } from '../../base/brand.ts';
-import type { RaftMessage, RaftStatus } from '../../store/raft/messages.ts';
+import type { RaftMessage, RaftStatus } from '../../protocol/raft/messages.ts';
 import type {
   LogEntry,
   LogEntryId,

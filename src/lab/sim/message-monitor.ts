@@ -1,6 +1,5 @@
 import { assert } from '../../base/assert.ts';
 import { asLogIndex, type LogIndex, type NodeId } from '../../base/brand.ts';
-import type { DiskReport } from '../../store/net/peers/disk-messages.ts';
 import type {
   AppendReply,
   AppendRequest,
@@ -11,7 +10,8 @@ import type {
   RaftStatus,
   ReadIndexReply,
   VoteRequest,
-} from '../../store/raft/messages.ts';
+} from '../../protocol/raft/messages.ts';
+import type { DiskReport } from '../../store/net/peers/disk-messages.ts';
 import type { LogEntryId } from '../../store/raft/stored-state.ts';
 import type { Replica } from '../../store/replica/replica.ts';
 import type { SimNode } from './machine/node.ts';

@@ -13,8 +13,8 @@
  */
 import { assert } from '../../base/assert.ts';
 import { RpcError } from '../../base/errors.ts';
+import { isCancellation } from '../../protocol/calls/cancellation.ts';
 import type { KvCommand, KvCommandReply, SessionRequestId } from '../../store/kv/commands.ts';
-import { isCancellation } from '../../store/wire/cancellation.ts';
 
 const PLACES = ['connection', 'replica'] as const;
 

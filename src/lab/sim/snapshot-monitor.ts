@@ -1,6 +1,6 @@
 import { assert } from '../../base/assert.ts';
+import type { RaftStatus } from '../../protocol/raft/messages.ts';
 import { PEER_DISKS_FILE } from '../../store/node/data/disk-files.ts';
-import type { RaftStatus } from '../../store/raft/messages.ts';
 import type { Replica } from '../../store/replica/replica.ts';
 import { DATA_DIR } from './machine/disk.ts';
 import type { SimNode } from './machine/node.ts';

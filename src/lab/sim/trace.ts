@@ -2,8 +2,8 @@
  * The trace of a simulation run: hashes all events, and keeps the last ones as text for failure
  * reports.
  */
-import { StateHasher } from '../../store/kv/state-hash.ts';
-import type { RaftMessage } from '../../store/raft/messages.ts';
+import { StateHasher } from '../../base/state-hash.ts';
+import type { RaftMessage } from '../../protocol/raft/messages.ts';
 import { describeRaftMessage } from './machine/network.ts';
 
 export interface SimTraceLine {

@@ -8,15 +8,21 @@ import { LIMITS } from '../../base/limits.ts';
 import { createSeededRandom } from '../../base/random.ts';
 import type { ClusterAction } from '../../ops/cluster/actions.ts';
 import type { ClusterStatus } from '../../ops/cluster/driver.ts';
-import { CLIENT_FAULTS } from '../../store/fault/client-faults.ts';
-import { type NodeFaultAction, PROCESS_AND_LINK_FAULTS } from '../../store/fault/cluster-faults.ts';
-import { pickTortureFaultTarget, type TortureFaultTargets } from '../../store/fault/descriptor.ts';
-import { withNodeFaultDefaults } from '../../store/fault/node-fault-effect.ts';
+import { CLIENT_FAULTS } from '../../protocol/fault/client-faults.ts';
+import {
+  type NodeFaultAction,
+  PROCESS_AND_LINK_FAULTS,
+} from '../../protocol/fault/cluster-faults.ts';
+import {
+  pickTortureFaultTarget,
+  type TortureFaultTargets,
+} from '../../protocol/fault/descriptor.ts';
+import { withNodeFaultDefaults } from '../../protocol/fault/node-fault-effect.ts';
 import {
   NODE_FAULT_KINDS,
   NODE_FAULTS,
   type NodeFaultDescriptor,
-} from '../../store/fault/node-faults.ts';
+} from '../../protocol/fault/node-faults.ts';
 import { type PlannedTortureFault, shuffleItems } from './schedule.ts';
 
 type TortureDraws = Readonly<

@@ -1,7 +1,7 @@
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { ClusterClient } from '../../client/cluster-client.ts';
 import type { CallOptions, KvClient } from '../../client/kv-client.ts';
-import { WINDOW } from '../../store/wire/session-numbers.ts';
+import { WINDOW } from '../../protocol/calls/session-numbers.ts';
 import { TORTURE_PREFIX } from './load.ts';
 
 /**

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { asWallClockTime } from '../../base/brand.ts';
 import { ClusterError } from '../../base/cluster-error.ts';
 import { LIMITS } from '../../base/limits.ts';
-import { smallestKeyAfter } from '../../store/kv/key-order.ts';
+import { smallestKeyAfter } from '../../protocol/keys/key-order.ts';
 import type { KvMachine } from '../../store/kv/machine.ts';
 import { rangeQueryOf } from '../../store/kv/range.ts';
 import { BackupEncoder } from '../../store/storage/snapshots/backup-format.ts';

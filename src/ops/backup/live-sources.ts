@@ -4,10 +4,10 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import { joinWithConjunction as list } from '../../base/text/wording.ts';
+import { clusterIdOf, type RecoveryState } from '../../protocol/calls/recovery-methods.ts';
+import { hasLostFiles } from '../../protocol/status/halt.ts';
+import { hasDamagedLog, hasHarmfulDamage } from '../../protocol/status/status.ts';
 import type { KvMachine } from '../../store/kv/machine.ts';
-import { hasLostFiles } from '../../store/replica/halt.ts';
-import { hasDamagedLog, hasHarmfulDamage } from '../../store/replica/status.ts';
-import { clusterIdOf, type RecoveryState } from '../../store/wire/recovery-methods.ts';
 import { COPIES_FOLDER } from '../cluster/deployment/platform-commands.ts';
 import { type CopyChoice, chooseCopies } from '../cluster/recovery/copied-disks.ts';
 import { describeUnusedRecords } from '../cluster/recovery/join/unused-records.ts';

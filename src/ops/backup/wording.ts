@@ -1,7 +1,7 @@
 /** The lines that `recover` and `restore` print both with and without --live. */
 import { formatByteSize } from '../../base/text/byte-size.ts';
 import { formatCountWithNoun, joinWithConjunction } from '../../base/text/wording.ts';
-import { listMemberIds } from '../../store/raft/quorum.ts';
+import { listMemberIds } from '../../protocol/raft/quorum.ts';
 import type { BackupDescription } from '../../store/storage/snapshots/backup-format.ts';
 import type { SurvivingNodeData } from '../cluster/recovery/folder-facts.ts';
 import {

@@ -3,8 +3,8 @@
  * offered for those groups.
  */
 import { ClusterError } from '../../base/cluster-error.ts';
-import { isClientFaultAction } from '../../store/fault/client-faults.ts';
-import { isNodeFaultAction, PROCESS_AND_LINK_FAULTS } from '../../store/fault/cluster-faults.ts';
+import { isClientFaultAction } from '../../protocol/fault/client-faults.ts';
+import { isNodeFaultAction, PROCESS_AND_LINK_FAULTS } from '../../protocol/fault/cluster-faults.ts';
 import type {
   ActionGroup,
   ActionGroups,

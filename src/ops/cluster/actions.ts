@@ -1,7 +1,7 @@
 /** The actions that `ClusterDriver.act` executes on a cluster, their groups, and their result. */
 
 import type { NodeId } from '../../base/brand.ts';
-import type { FaultAction } from '../../store/fault/cluster-faults.ts';
+import type { FaultAction } from '../../protocol/fault/cluster-faults.ts';
 
 export type RepairAction =
   | { readonly type: 'restart' | 'resume'; readonly nodes: readonly NodeId[] }

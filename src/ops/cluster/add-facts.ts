@@ -10,14 +10,14 @@ import { defined } from '../../base/defined.ts';
 import { type ConnectFailureCause, NO_ANSWER } from '../../base/errors.ts';
 import { nodeIdSchema } from '../../base/field-schemas.ts';
 import { parseDuration } from '../../base/text/duration.ts';
-import { causeOfCode, chooseMainCause } from '../../store/net/connect-problem.ts';
+import { causeOfCode, chooseMainCause } from '../../protocol/connection/connect-problem.ts';
 import type {
   LoggedCommand,
   LoggedError,
   LogRow,
   MemberStatus,
   PeerConnectionStatus,
-} from '../../store/replica/status.ts';
+} from '../../protocol/status/status.ts';
 import { type ExitCause, withoutLossAdvice } from '../../store/storage/storage-error.ts';
 import { addRaftEventFacts } from './add-reason-facts.ts';
 import type { ClusterEvent, NodeRoute, ObservedNode } from './driver.ts';

@@ -9,8 +9,8 @@ import { LIMITS } from '../../base/limits.ts';
 import { clamp } from '../../base/numbers.ts';
 import { type Call, routeOf } from '../../client/call.ts';
 import type { NodeDialer, NodeDialOptions } from '../../client/connection/connection.ts';
-import { parseRpcResult } from '../../store/wire/check.ts';
-import type { RpcMethodName } from '../../store/wire/methods.ts';
+import { parseRpcResult } from '../../protocol/calls/check.ts';
+import type { RpcMethodName } from '../../protocol/calls/methods.ts';
 
 export interface CallTarget extends Pick<NodeDialOptions, 'url' | 'token'> {
   readonly ca?: string | null;

@@ -4,8 +4,8 @@ import { connect as connectTcp, type Socket } from 'node:net';
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls';
 import { RpcError } from '../../base/errors.ts';
 import { dialNode } from '../../client/connection/dial.ts';
-import { describeConnectError } from '../../store/net/connect-problem.ts';
-import { parseRpcResult } from '../../store/wire/check.ts';
+import { parseRpcResult } from '../../protocol/calls/check.ts';
+import { describeConnectError } from '../../protocol/connection/connect-problem.ts';
 
 export type ConnectionCheckStepName =
   'address' | 'connection' | 'certificate' | 'version' | 'token' | 'login' | 'node';

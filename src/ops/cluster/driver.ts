@@ -8,11 +8,11 @@
 import type { LogIndex, NodeId, Term } from '../../base/brand.ts';
 import type { ConnectFailureCause } from '../../base/errors.ts';
 import type { KvClient, PutOrDeleteEvent, ReadOptions } from '../../client/kv-client.ts';
-import type { ClusterFaultKind, LastingFaultAction } from '../../store/fault/cluster-faults.ts';
-import type { NamedRules } from '../../store/net/access/key-rights.ts';
+import type { ClusterFaultKind, LastingFaultAction } from '../../protocol/fault/cluster-faults.ts';
+import type { NamedRules } from '../../protocol/keys/key-rights.ts';
+import type { RaftEvent } from '../../protocol/raft/messages.ts';
+import type { AddressAnswer, LogRow, MemberStatus } from '../../protocol/status/status.ts';
 import type { ClientSummary } from '../../store/net/api/service.ts';
-import type { RaftEvent } from '../../store/raft/messages.ts';
-import type { AddressAnswer, LogRow, MemberStatus } from '../../store/replica/status.ts';
 import type { ExitCause } from '../../store/storage/storage-error.ts';
 import type { ActionGroup, ActionOptions, ClusterAction, ClusterActionResult } from './actions.ts';
 import type { ClusterAudit, LogReadOptions } from './audit-report.ts';

@@ -8,10 +8,13 @@ import type {
   NodeDialOptions,
 } from '../../client/connection/connection.ts';
 import { isSafeTokenDestination } from '../../client/routing/leader-finder.ts';
+import { unreachableNode } from '../../protocol/connection/connect.ts';
+import {
+  causeOfConnectError,
+  describeDialFailure,
+} from '../../protocol/connection/connect-problem.ts';
+import { RELAY_FAILED, relayUrlOf } from '../../protocol/connection/relay-protocol.ts';
 import type { MemberAddress } from '../../store/net/api/service.ts';
-import { unreachableNode } from '../../store/net/connect.ts';
-import { causeOfConnectError, describeDialFailure } from '../../store/net/connect-problem.ts';
-import { RELAY_FAILED, relayUrlOf } from '../../store/net/relay-protocol.ts';
 import type { NodeRoute } from './driver.ts';
 
 /**

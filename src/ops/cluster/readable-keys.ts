@@ -6,11 +6,11 @@ import { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { dispatch } from '../../client/call.ts';
 import type { KvClient } from '../../client/kv-client.ts';
-import { compareKeys } from '../../store/kv/key-order.ts';
+import type { RpcMethodParamsInput, RpcMethodResult } from '../../protocol/calls/methods.ts';
+import { compareKeys } from '../../protocol/keys/key-order.ts';
+import type { NamedRules } from '../../protocol/keys/key-rights.ts';
 import { prefixFinder } from '../../store/kv/prefix-usage.ts';
 import { rangeQueryOf, resolveKeyRange } from '../../store/kv/range.ts';
-import type { NamedRules } from '../../store/net/access/key-rights.ts';
-import type { RpcMethodParamsInput, RpcMethodResult } from '../../store/wire/methods.ts';
 import type { KeyStorageUsageByPrefix } from './driver.ts';
 import { readablePrefixes } from './readable-prefixes.ts';
 

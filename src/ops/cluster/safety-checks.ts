@@ -3,7 +3,7 @@
 import type { WallClockTime } from '../../base/brand.ts';
 import type { LinearizabilityReport } from '../../check/linearizability-checker.ts';
 import type { Written } from '../../client/kv-client.ts';
-import type { ClusterInvariantDescription } from '../../store/raft/invariants/invariant-list.ts';
+import type { ClusterInvariantDescription } from '../../protocol/raft/invariant-list.ts';
 
 /** A Raft invariant and the result of its checks so far. A violation is permanent. */
 export interface InvariantCheckResult extends ClusterInvariantDescription {

@@ -7,7 +7,7 @@
 import { LIMITS } from '../../base/limits.ts';
 import { formatLine, type TypedFlags } from '../../base/text/advised-line.ts';
 import { joinWithConjunction as list } from '../../base/text/wording.ts';
-import type { ClusterSettings } from '../../store/replica/status.ts';
+import type { ClusterSettings } from '../../protocol/status/status.ts';
 
 export type SettingName = keyof ClusterSettings;
 

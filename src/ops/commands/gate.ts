@@ -11,8 +11,8 @@ import { ClusterError, errorMessageOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { formatDuration } from '../../base/text/duration.ts';
 import { UsageError, withNextStep } from '../../base/usage-error.ts';
-import { cutCommandOf, formatFaultLabel, nameLayout } from '../../store/fault/fault-label.ts';
-import { formatGroups } from '../../store/fault/link-faults.ts';
+import { cutCommandOf, formatFaultLabel, nameLayout } from '../../protocol/fault/fault-label.ts';
+import { formatGroups } from '../../protocol/fault/link-faults.ts';
 import { throwIfInterrupted } from '../cluster/action-handlers.ts';
 import {
   type ClusterAction,

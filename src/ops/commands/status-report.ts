@@ -5,7 +5,7 @@
 
 import { alignTextColumns } from '../../base/text/columns.ts';
 import { formatRoundedTime } from '../../base/text/measured-time.ts';
-import { whyNotServing } from '../../store/replica/status.ts';
+import { whyNotServing } from '../../protocol/status/status.ts';
 import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 import { adviseOnStopped } from '../cluster/files/home.ts';
 import { isServing } from '../explain/connectivity.ts';

@@ -1,5 +1,5 @@
 /** Reads the alarms of an etcd cluster. An alarm outlives the member that raised it. */
-import type { StatusResponse } from '../../store/etcd-proto/generated/messages.ts';
+import type { StatusResponse } from '../../protocol/etcd/generated/messages.ts';
 import type { EtcdAlarm, EtcdMemberAlarm } from '../cluster/driver.ts';
 import type { EtcdCaller } from './caller.ts';
 import { toHex } from './transport/transport.ts';

@@ -7,7 +7,7 @@ import { RpcError } from '../../base/errors.ts';
 import { LONGEST_TIMER_MS } from '../../base/wait.ts';
 import { toAbortError } from '../../client/call-errors.ts';
 import { ClientDeadline } from '../../client/waiting/deadline.ts';
-import type { MethodName, ResponseOf } from '../../store/etcd-proto/services.ts';
+import type { MethodName, ResponseOf } from '../../protocol/etcd/services.ts';
 import type { EtcdMember } from './members.ts';
 import { classifyEtcdFailure, type EtcdCallFailure, isRefusal } from './transport/call-error.ts';
 import type { Request } from './transport/channel.ts';

@@ -7,7 +7,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { NodeId } from '../../base/brand.ts';
 import type { ConnectFailureCause } from '../../base/errors.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';
-import type { Member, StatusResponse } from '../../store/etcd-proto/generated/messages.ts';
+import type { Member, StatusResponse } from '../../protocol/etcd/generated/messages.ts';
 import { describeTcpReachability, parseUrlHostAndPort } from '../cluster/connection-steps.ts';
 import type {
   ClusterEvent,

@@ -7,7 +7,7 @@ import { assert } from '../../base/assert.ts';
 import { asNodeId, type NodeId } from '../../base/brand.ts';
 import { ClusterError } from '../../base/cluster-error.ts';
 import { assertUnix } from '../../base/platform.ts';
-import { type FaultAction, isLastingFaultAction } from '../../store/fault/cluster-faults.ts';
+import { type FaultAction, isLastingFaultAction } from '../../protocol/fault/cluster-faults.ts';
 import type { ActionHandlers } from '../cluster/action-handlers.ts';
 import type { ClusterActionResult, RepairAction } from '../cluster/actions.ts';
 import type { FaultController } from '../cluster/faults/fault-controller.ts';

@@ -10,7 +10,7 @@ import { ClusterError, errorMessageOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { formatByteSize } from '../../base/text/byte-size.ts';
 import { ClientDeadline } from '../../client/waiting/deadline.ts';
-import type { MethodName, ResponseOf } from '../../store/etcd-proto/services.ts';
+import type { MethodName, ResponseOf } from '../../protocol/etcd/services.ts';
 import type { ActionHandlers } from '../cluster/action-handlers.ts';
 import type {
   ActionOptions,

@@ -2,13 +2,13 @@
 
 import { asLogIndex, asMillis, asRevision, asTerm, type NodeId } from '../../base/brand.ts';
 import { clamp } from '../../base/numbers.ts';
-import type { StatusResponse } from '../../store/etcd-proto/generated/messages.ts';
+import type { StatusResponse } from '../../protocol/etcd/generated/messages.ts';
 import type {
   PeerReplicationMode,
   PeerReplicationStatus,
   RaftRole,
-} from '../../store/raft/messages.ts';
-import type { MemberStatus, PeerConnectionStatus } from '../../store/replica/status.ts';
+} from '../../protocol/raft/messages.ts';
+import type { MemberStatus, PeerConnectionStatus } from '../../protocol/status/status.ts';
 import type { DatabaseSize } from '../cluster/driver.ts';
 import type { EtcdMember } from './members.ts';
 import {

@@ -2,8 +2,8 @@
 
 import { asNodeId, type NodeId } from '../../base/brand.ts';
 import { ClientDeadline, TIMED_OUT } from '../../client/waiting/deadline.ts';
-import type { Member } from '../../store/etcd-proto/generated/messages.ts';
-import { resolveHost } from '../../store/net/real-lookup.ts';
+import { resolveHost } from '../../protocol/connection/real-lookup.ts';
+import type { Member } from '../../protocol/etcd/generated/messages.ts';
 import { parseUrlHostAndPort } from '../cluster/connection-steps.ts';
 import { toHex } from './transport/transport.ts';
 

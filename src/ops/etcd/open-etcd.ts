@@ -3,8 +3,8 @@
 import { ClusterError, NoAnswerError } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { ClientDeadline } from '../../client/waiting/deadline.ts';
-import type { Int64, MemberListResponse } from '../../store/etcd-proto/generated/messages.ts';
-import { chooseMainCause } from '../../store/net/connect-problem.ts';
+import { chooseMainCause } from '../../protocol/connection/connect-problem.ts';
+import type { Int64, MemberListResponse } from '../../protocol/etcd/generated/messages.ts';
 import { EtcdCaller } from './caller.ts';
 import { describeListedMembers } from './cluster-observer.ts';
 import { EtcdDriver } from './etcd-driver.ts';

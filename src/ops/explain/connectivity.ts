@@ -11,10 +11,10 @@ import {
   type LastingFaultAction,
   listLinksCutByFault,
   listNodesAffectedByFault,
-} from '../../store/fault/cluster-faults.ts';
-import { operationsBlockedBy } from '../../store/fault/node-fault-effect.ts';
+} from '../../protocol/fault/cluster-faults.ts';
+import { operationsBlockedBy } from '../../protocol/fault/node-fault-effect.ts';
+import { hasWithdrawn, whyNotServing } from '../../protocol/status/status.ts';
 import { isFork } from '../../store/replica/state-comparison.ts';
-import { hasWithdrawn, whyNotServing } from '../../store/replica/status.ts';
 import type { ClusterAction } from '../cluster/actions.ts';
 import type { ActiveFault, ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 import { listVoters } from '../cluster/voters.ts';

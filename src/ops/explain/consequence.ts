@@ -6,10 +6,10 @@ import type { NodeId } from '../../base/brand.ts';
 import { majority } from '../../base/majority.ts';
 import { formatDuration } from '../../base/text/duration.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
-import type { ClientFaultAction } from '../../store/fault/client-faults.ts';
-import { findFaultDescriptor, type NodeFaultAction } from '../../store/fault/cluster-faults.ts';
-import { haveSameLinks, type LinkSet } from '../../store/fault/link-faults.ts';
-import { describeNodeFault, operationsBlockedBy } from '../../store/fault/node-fault-effect.ts';
+import type { ClientFaultAction } from '../../protocol/fault/client-faults.ts';
+import { findFaultDescriptor, type NodeFaultAction } from '../../protocol/fault/cluster-faults.ts';
+import { haveSameLinks, type LinkSet } from '../../protocol/fault/link-faults.ts';
+import { describeNodeFault, operationsBlockedBy } from '../../protocol/fault/node-fault-effect.ts';
 import type { ClusterAction, MembershipChangeAction } from '../cluster/actions.ts';
 import type { ClusterStatus } from '../cluster/driver.ts';
 import {

@@ -5,7 +5,7 @@
 
 import type { NodeId } from '../../base/brand.ts';
 import type { StatedReason } from '../../base/text/election-reason.ts';
-import type { VoteRefusalReason } from '../../store/raft/messages.ts';
+import type { VoteRefusalReason } from '../../protocol/raft/messages.ts';
 import type { ProcessReturn, ProcessStop } from '../cluster/driver.ts';
 import type { Leadership } from './elections.ts';
 

@@ -2,7 +2,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import { formatElectionReason } from '../../base/text/election-reason.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';
-import type { VoteRefusalReason } from '../../store/raft/messages.ts';
+import type { VoteRefusalReason } from '../../protocol/raft/messages.ts';
 import type { ProcessReturn, ProcessStop } from '../cluster/driver.ts';
 import {
   type Claim,

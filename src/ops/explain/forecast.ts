@@ -7,10 +7,10 @@ import type { NodeId } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { majority } from '../../base/majority.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';
-import { isClientFaultAction } from '../../store/fault/client-faults.ts';
-import { isNodeFaultAction } from '../../store/fault/cluster-faults.ts';
-import { operationsBlockedBy } from '../../store/fault/node-fault-effect.ts';
-import { whyNotServing } from '../../store/replica/status.ts';
+import { isClientFaultAction } from '../../protocol/fault/client-faults.ts';
+import { isNodeFaultAction } from '../../protocol/fault/cluster-faults.ts';
+import { operationsBlockedBy } from '../../protocol/fault/node-fault-effect.ts';
+import { whyNotServing } from '../../protocol/status/status.ts';
 import type { ClusterAction } from '../cluster/actions.ts';
 import type { ActiveFault, ClusterStatus } from '../cluster/driver.ts';
 import {

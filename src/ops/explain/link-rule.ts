@@ -1,7 +1,7 @@
 /** Finds the fault on a link, and formats it as flags of a command. */
 import type { NodeId } from '../../base/brand.ts';
-import { coversLink, type ImpairLinkFaultAction } from '../../store/fault/link-faults.ts';
-import { cutsLink } from '../../store/fault/plan.ts';
+import { coversLink, type ImpairLinkFaultAction } from '../../protocol/fault/link-faults.ts';
+import { cutsLink } from '../../protocol/fault/plan.ts';
 import type { ActiveFault, ClusterStatus } from '../cluster/driver.ts';
 
 export type LinkImpairment = Pick<

@@ -4,7 +4,7 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import { bisect } from '../../base/numbers.ts';
-import type { LogRow } from '../../store/replica/status.ts';
+import type { LogRow } from '../../protocol/status/status.ts';
 import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 
 /**

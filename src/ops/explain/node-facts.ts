@@ -1,13 +1,13 @@
 /** Reads the typed facts of links, shortages, events and log rows. */
 
-import { isClientFaultAction } from '../../store/fault/client-faults.ts';
-import type { RefusalKind } from '../../store/net/handshake-authenticator.ts';
+import { isClientFaultAction } from '../../protocol/fault/client-faults.ts';
 import type {
   LoggedCommand,
   LogRow,
   MemberStatus,
   PeerConnectionStatus,
-} from '../../store/replica/status.ts';
+} from '../../protocol/status/status.ts';
+import type { RefusalKind } from '../../store/net/handshake-authenticator.ts';
 import type { ClusterEvent, ProcessReturn, ProcessStop } from '../cluster/driver.ts';
 
 /** Whether the peer has rejected the last handshake. */

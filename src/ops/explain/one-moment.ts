@@ -5,7 +5,7 @@
  * after that moment, and it does not change statuses that are of one moment already.
  */
 import { asLogIndex } from '../../base/brand.ts';
-import type { MemberStatus } from '../../store/replica/status.ts';
+import type { MemberStatus } from '../../protocol/status/status.ts';
 import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 import { isReporting } from './diagnosis/reports.ts';
 

@@ -7,11 +7,11 @@
 
 import type { NodeId } from '../../base/brand.ts';
 import { majority } from '../../base/majority.ts';
-import { isClientFaultAction } from '../../store/fault/client-faults.ts';
-import { listLinksCutByFault } from '../../store/fault/cluster-faults.ts';
-import { connectsNodes } from '../../store/fault/link-faults.ts';
+import { isClientFaultAction } from '../../protocol/fault/client-faults.ts';
+import { listLinksCutByFault } from '../../protocol/fault/cluster-faults.ts';
+import { connectsNodes } from '../../protocol/fault/link-faults.ts';
+import { MAX_SILENT_MS } from '../../protocol/status/status.ts';
 import { COMMIT_TIME_WINDOW_MS } from '../../store/replica/commit-timer.ts';
-import { MAX_SILENT_MS } from '../../store/replica/status.ts';
 import type { ActiveFault, ClusterStatus, EndedFault, ObservedNode } from '../cluster/driver.ts';
 import { listVoters } from './connectivity.ts';
 import { isLocal } from './diagnosis/remedies.ts';

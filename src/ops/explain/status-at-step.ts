@@ -5,8 +5,8 @@
  */
 import { asLogIndex, asRevision, asTerm, type NodeId, type Term } from '../../base/brand.ts';
 import { clamp } from '../../base/numbers.ts';
-import type { RaftEvent } from '../../store/raft/messages.ts';
-import { isPeerSilent, type MemberStatus } from '../../store/replica/status.ts';
+import type { RaftEvent } from '../../protocol/raft/messages.ts';
+import { isPeerSilent, type MemberStatus } from '../../protocol/status/status.ts';
 import type { ClusterEvent, ClusterStatus, EndedFault, ObservedNode } from '../cluster/driver.ts';
 import { leaderOf, termOf } from '../cluster/watch/status-store.ts';
 import { faultsBlockingLink } from './connectivity.ts';

@@ -5,7 +5,7 @@ import { formatElectionReason } from '../../base/text/election-reason.ts';
 import { formatRoundedTime } from '../../base/text/measured-time.ts';
 import { citeManualPage } from '../../base/text/package-paths.ts';
 import { formatPastTime, joinWithConjunction } from '../../base/text/wording.ts';
-import type { VoteRefusalReason } from '../../store/raft/messages.ts';
+import type { VoteRefusalReason } from '../../protocol/raft/messages.ts';
 import type { ClusterEvent } from '../cluster/driver.ts';
 import {
   type ClusterEventOfRaftType,

@@ -2,7 +2,7 @@
 
 import { majority } from '../../base/majority.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';
-import { isClientFaultAction } from '../../store/fault/client-faults.ts';
+import { isClientFaultAction } from '../../protocol/fault/client-faults.ts';
 import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 import {
   countReachableVotes,

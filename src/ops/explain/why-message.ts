@@ -3,13 +3,13 @@
  * decides nothing.
  */
 import { formatCountWithNoun } from '../../base/text/wording.ts';
-import type { MessageVerdict } from '../../store/raft/verdict.ts';
+import type { MessageVerdict } from '../../protocol/raft/verdict.ts';
 import type {
   DropReason,
   MessageKind,
   ReceivedRecord,
   TracedMessage,
-} from '../../store/replica/trace.ts';
+} from '../../protocol/status/trace.ts';
 import type { MessageRow, TraceRow } from '../cluster/trace/message-log.ts';
 
 export type OutcomeTone = 'good' | 'bad' | 'plain';

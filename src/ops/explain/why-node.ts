@@ -13,7 +13,7 @@ import {
   formatWithCommas,
   joinWithConjunction,
 } from '../../base/text/wording.ts';
-import { hasWithdrawn, type MemberStatus } from '../../store/replica/status.ts';
+import { hasWithdrawn, type MemberStatus } from '../../protocol/status/status.ts';
 import type { ActiveFault, ObservedNode } from '../cluster/driver.ts';
 import { listVoters } from './connectivity.ts';
 import {

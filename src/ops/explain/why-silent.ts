@@ -1,7 +1,7 @@
 /** Explains why the messages of one node do not reach another, or why a node lags. */
 
 import type { NodeId } from '../../base/brand.ts';
-import { connectsNodes } from '../../store/fault/link-faults.ts';
+import { connectsNodes } from '../../protocol/fault/link-faults.ts';
 import type { ActiveFault, ObservedNode } from '../cluster/driver.ts';
 import { faultsBlockingLink } from './connectivity.ts';
 import { hasBlockedDisk } from './diagnosis/margin.ts';

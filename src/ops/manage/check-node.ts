@@ -1,7 +1,7 @@
 /** `node --check`: prints what stands in the way of a node's next start. */
+import type { StartProblem } from '../../protocol/status/status.ts';
 import { resolveNames } from '../../store/node/check/address.ts';
 import { checkNextStart } from '../../store/node/check/start-check.ts';
-import type { StartProblem } from '../../store/replica/status.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
 import { checkStoredData } from './check-stored-data.ts';

@@ -7,7 +7,7 @@ import { formatLine } from '../../base/text/advised-line.ts';
 import { formatByteSize } from '../../base/text/byte-size.ts';
 import { joinWithConjunction as list } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import type { ClusterSettings } from '../../store/replica/status.ts';
+import type { ClusterSettings } from '../../protocol/status/status.ts';
 import type { ClusterConfig } from '../cluster/files/file-schemas.ts';
 import { findCluster, findMemberProcesses } from '../cluster/files/find-cluster.ts';
 import { cliCommandForCluster, findUnusedClusterDir } from '../cluster/files/home.ts';

@@ -2,7 +2,7 @@
 
 import { quoteWordIfNeeded } from '../../base/text/quote.ts';
 import type { KvClient } from '../../client/kv-client.ts';
-import { prefixRangeEnd, smallestKeyAfter } from '../../store/kv/key-order.ts';
+import { prefixRangeEnd, smallestKeyAfter } from '../../protocol/keys/key-order.ts';
 
 export interface CompletionCandidate {
   readonly text: string;

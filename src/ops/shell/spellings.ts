@@ -5,7 +5,7 @@
 
 import type { CommandLineWord } from '../../base/text/command-line-words.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { smallestKeyAfter } from '../../store/kv/key-order.ts';
+import { smallestKeyAfter } from '../../protocol/keys/key-order.ts';
 import type { AdviceTarget } from '../commands/advised-command.ts';
 import type { CommandResult, CommandSpec } from '../commands/command.ts';
 import { flag, listFlags } from '../commands/flag.ts';

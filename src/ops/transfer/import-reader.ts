@@ -10,7 +10,7 @@ import {
   type TextEncoding,
 } from '../../base/text/decoding.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { findKeyProblem } from '../../store/kv/key-order.ts';
+import { findKeyProblem } from '../../protocol/keys/key-order.ts';
 import type { Dialect } from '../cluster/driver.ts';
 import type { ProgramFlags } from '../commands/program-commands.ts';
 import { identifyBinary, isBackup } from './formats/binary.ts';

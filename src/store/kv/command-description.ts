@@ -1,3 +1,4 @@
+import { smallestKeyAfter } from '../../protocol/keys/key-order.ts';
 import { decodeKvCommand } from './command-text.ts';
 import type {
   EtcdComparison,
@@ -6,7 +7,6 @@ import type {
   KvCommand,
   RangeQuery,
 } from './commands.ts';
-import { smallestKeyAfter } from './key-order.ts';
 import { bytesOf, isBinary, type StoredValue } from './memory/value-bytes.ts';
 
 /**

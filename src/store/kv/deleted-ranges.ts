@@ -8,8 +8,8 @@
  * misses one.
  */
 import { bytesToText, textToBytes } from '../../base/byte-text.ts';
+import { compareKeys, minBound, prefixRangeEnd } from '../../protocol/keys/key-order.ts';
 import { firstDifference } from './key-code.ts';
-import { compareKeys, minBound, prefixRangeEnd } from './key-order.ts';
 import type { KeyRangeBounds } from './range.ts';
 
 export interface DeletedRange extends KeyRangeBounds {

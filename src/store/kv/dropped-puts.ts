@@ -3,9 +3,9 @@
  * (docs/decisions/0021-quiet-watches.md).
  */
 import { LIMITS } from '../../base/limits.ts';
+import { rankIn, smallestKeyAfter } from '../../protocol/keys/key-order.ts';
 import type { StoredKeyValue } from './commands.ts';
 import type { ReadonlyRevisionHistory } from './history.ts';
-import { rankIn, smallestKeyAfter } from './key-order.ts';
 import { type KeyRangeBounds, ranksOf } from './range.ts';
 import type { VersionedKeyStore } from './versions.ts';
 

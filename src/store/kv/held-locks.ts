@@ -2,8 +2,8 @@
  * Finds the locks that a lease holds. A claim on a lock is a key `NAME/<lease id in hex>` of that
  * lease, and the oldest claim holds the lock (client/lock/claim.ts). An election is a lock too.
  */
+import { prefixRangeEnd } from '../../protocol/keys/key-order.ts';
 import type { StoredKeyValue } from './commands.ts';
-import { prefixRangeEnd } from './key-order.ts';
 import type { ReadonlyLeaseTable } from './lease-table.ts';
 import { ranksOf } from './range.ts';
 import type { ReadonlySkipList } from './skip-list.ts';

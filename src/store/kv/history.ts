@@ -12,11 +12,11 @@
 import { assert } from '../../base/assert.ts';
 import { asRevision, type Revision } from '../../base/brand.ts';
 import { historyUnitsFor, LIMITS } from '../../base/limits.ts';
+import { singleKeyRange } from '../../protocol/keys/key-order.ts';
 import { countKeyChangeUtf16Units, countSharedUnits, type KeyChange } from './change.ts';
 import type { StoredKeyValue } from './commands.ts';
 import { DeletedRanges } from './deleted-ranges.ts';
 import { KeyLifetimes } from './key-lifetimes.ts';
-import { singleKeyRange } from './key-order.ts';
 import type { PackedChange } from './memory/packed-changes.ts';
 import { RevisionRing } from './memory/revision-ring.ts';
 import { PastVersions } from './past-versions.ts';

@@ -16,7 +16,7 @@
  */
 
 import { ESCAPE_BASE, isEscapedByteAt } from '../../base/byte-text.ts';
-import { compareKeysFrom } from './key-order.ts';
+import { compareKeysFrom } from '../../protocol/keys/key-order.ts';
 
 const GROUP_UNITS = 3;
 const UNIT_BITS = 7;

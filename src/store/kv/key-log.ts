@@ -1,4 +1,4 @@
-import { sortKeys } from './key-order.ts';
+import { sortKeys } from '../../protocol/keys/key-order.ts';
 
 const BLOCK_KEYS = 512;
 

@@ -6,7 +6,7 @@
  * keys and the store's own protocol keep the lease's number. The public id of a lease is its alias,
  * or else its number, in decimal.
  */
-import type { StateHashSum } from './state-hash.ts';
+import type { StateHashSum } from '../../base/state-hash.ts';
 import { hashLease, hashLeaseAlias } from './state-parts.ts';
 
 export interface Lease {

@@ -1,9 +1,9 @@
 /** The state of the store as plain parts, which a snapshot reads and restores. */
 import { asRevision, type Revision } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
+import { StateHashSum } from '../../base/state-hash.ts';
 import { LeaseTable } from './lease-table.ts';
 import { type ClientSessionLimits, SessionTable } from './session-table.ts';
-import { StateHashSum } from './state-hash.ts';
 import {
   hashBinaryKeysMarker,
   hashClientSession,

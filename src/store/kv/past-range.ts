@@ -5,9 +5,9 @@
  */
 import type { Revision } from '../../base/brand.ts';
 import { bisect } from '../../base/numbers.ts';
+import { compareKeys, rankIn, smallestKeyAfter } from '../../protocol/keys/key-order.ts';
 import type { RangeQuery, StoredKeyValue, StoredRange } from './commands.ts';
 import type { ReadonlyRevisionHistory } from './history.ts';
-import { compareKeys, rankIn, smallestKeyAfter } from './key-order.ts';
 import { maxRangeRows, type RangeLimits, resolveKeyRange, toRangeResult } from './range.ts';
 import type { VersionedKeyStore } from './versions.ts';
 

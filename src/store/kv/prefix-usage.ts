@@ -4,9 +4,9 @@
  */
 
 import { byteTextLength } from '../../base/byte-text.ts';
+import { compareKeys, prefixRangeEnd } from '../../protocol/keys/key-order.ts';
 import { getChangedKey } from './change.ts';
 import type { ReadonlyRevisionHistory } from './history.ts';
-import { compareKeys, prefixRangeEnd } from './key-order.ts';
 import type { KeyRankIndex } from './versions.ts';
 
 export interface PrefixUsage {

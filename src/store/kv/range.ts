@@ -2,8 +2,8 @@
 import type { Revision } from '../../base/brand.ts';
 import { MAX_JSON_BYTES_PER_UNIT } from '../../base/json-size.ts';
 import { LIMITS } from '../../base/limits.ts';
+import { compareKeys, prefixRangeEnd } from '../../protocol/keys/key-order.ts';
 import type { RangeQuery, StoredKeyValue, StoredRange } from './commands.ts';
-import { compareKeys, prefixRangeEnd } from './key-order.ts';
 import { bytesOf, isBinary, type StoredValue } from './memory/value-bytes.ts';
 import type { ReadonlySkipList } from './skip-list.ts';
 import type { VersionedKeyStore } from './versions.ts';

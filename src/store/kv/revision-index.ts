@@ -2,7 +2,7 @@
  * Finds keys among the changes of one revision of the history. A large revision is indexed when it
  * is first searched.
  */
-import { rankIn, sortKeys } from './key-order.ts';
+import { rankIn, sortKeys } from '../../protocol/keys/key-order.ts';
 import type { RevisionRing } from './memory/revision-ring.ts';
 import { isInRange, type KeyRangeBounds } from './range.ts';
 

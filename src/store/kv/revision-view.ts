@@ -6,9 +6,9 @@
 import type { Revision } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
 import { createSeededRandom } from '../../base/random.ts';
+import { compareKeys, smallestKeyAfter } from '../../protocol/keys/key-order.ts';
 import type { StoredKeyValue } from './commands.ts';
 import type { ReadonlyRevisionHistory } from './history.ts';
-import { compareKeys, smallestKeyAfter } from './key-order.ts';
 import {
   DEFAULT_RANGE_LIMITS,
   type KeyRangeBounds,

@@ -1,6 +1,6 @@
 /** Filters and sorts the rows of a range as etcd does. Rows that sort equal keep their order. */
+import { compareKeys } from '../../protocol/keys/key-order.ts';
 import type { RowSelection, StoredKeyValue } from './commands.ts';
-import { compareKeys } from './key-order.ts';
 import { bytesOf } from './memory/value-bytes.ts';
 
 const NUMBERS = {

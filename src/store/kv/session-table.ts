@@ -8,9 +8,9 @@
  */
 
 import { LIMITS } from '../../base/limits.ts';
+import { StateHashSum } from '../../base/state-hash.ts';
 import type { KvCommandReply, SessionRequestId } from './commands.ts';
 import { unitsOf } from './memory/value-bytes.ts';
-import { StateHashSum } from './state-hash.ts';
 import { hashClientSession, hashSessionReply } from './state-parts.ts';
 
 interface Session {

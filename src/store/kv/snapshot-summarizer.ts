@@ -1,6 +1,6 @@
-import { compareKeys } from './key-order.ts';
+import { StateHashSum } from '../../base/state-hash.ts';
+import { compareKeys } from '../../protocol/keys/key-order.ts';
 import { decodeSnapshotChunk } from './snapshot-records.ts';
-import { StateHashSum } from './state-hash.ts';
 import {
   hashBinaryKeysMarker,
   hashClientSession,

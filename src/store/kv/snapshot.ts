@@ -5,8 +5,8 @@
  */
 import { asRevision, type Revision } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
+import { smallestKeyAfter } from '../../protocol/keys/key-order.ts';
 import { HistoryEncoder } from './history-records.ts';
-import { smallestKeyAfter } from './key-order.ts';
 import type { Lease } from './lease-table.ts';
 import { KvMachine } from './machine.ts';
 import { createEmptyParts, type KvMachineParts } from './machine-parts.ts';

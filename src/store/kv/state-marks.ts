@@ -4,10 +4,10 @@
  */
 
 import { asRevision, type Revision } from '../../base/brand.ts';
+import type { StateHashSum } from '../../base/state-hash.ts';
 import { hasBinaryKeys } from './binary-key-text.ts';
 import { isEtcdCommand, isTransactionalCommand, type KvCommand } from './commands.ts';
 import type { KvMachineParts } from './machine-parts.ts';
-import type { StateHashSum } from './state-hash.ts';
 import { hashBinaryKeysMarker, hashEtcdMarker, hashTransactionMarker } from './state-parts.ts';
 
 export class StateMarks {

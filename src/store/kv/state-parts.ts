@@ -1,3 +1,4 @@
+import { StateHasher, type StateHashSum } from '../../base/state-hash.ts';
 import type {
   KvCommandRefusalReason,
   KvCommandReply,
@@ -5,7 +6,6 @@ import type {
   TransactionOperationResult,
 } from './commands.ts';
 import { bytesOf, isBinary, type StoredValue } from './memory/value-bytes.ts';
-import { StateHasher, type StateHashSum } from './state-hash.ts';
 
 /**
  * First input of the hash of each part of the store's state, so that parts of different kinds never

@@ -10,6 +10,7 @@
 
 import { assert } from '../../base/assert.ts';
 import { asRevision, type Revision } from '../../base/brand.ts';
+import type { StateHashSum } from '../../base/state-hash.ts';
 import { countKeyChangeUtf16Units } from './change.ts';
 import type {
   EtcdTransactionCommand,
@@ -22,7 +23,6 @@ import type { KvMachineParts } from './machine-parts.ts';
 import type { StoredValue } from './memory/value-bytes.ts';
 import type { KeyRangeBounds } from './range.ts';
 import type { SessionTable } from './session-table.ts';
-import type { StateHashSum } from './state-hash.ts';
 import { StateMarks } from './state-marks.ts';
 import { hashKeyBytes, hashWithRevision } from './state-parts.ts';
 import {

@@ -6,6 +6,7 @@
 import type { Revision } from '../../base/brand.ts';
 import { byteTextLength } from '../../base/byte-text.ts';
 import { LIMITS } from '../../base/limits.ts';
+import { compareKeys, singleKeyRange } from '../../protocol/keys/key-order.ts';
 import type {
   EtcdComparison,
   EtcdOperation,
@@ -19,7 +20,6 @@ import type {
   TransactionCommand,
   TransactionOperationResult,
 } from './commands.ts';
-import { compareKeys, singleKeyRange } from './key-order.ts';
 import type { ReadonlyLeaseTable } from './lease-table.ts';
 import { bytesOf, type StoredValue } from './memory/value-bytes.ts';
 import {

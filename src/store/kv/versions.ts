@@ -9,8 +9,14 @@ import { assert } from '../../base/assert.ts';
 import type { Revision } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { createSeededRandom } from '../../base/random.ts';
+import { StateHashSum } from '../../base/state-hash.ts';
+import {
+  compareKeys,
+  minBound,
+  smallestKeyAfter,
+  sortKeys,
+} from '../../protocol/keys/key-order.ts';
 import { createKeyValue, type RangeQuery, type StoredKeyValue } from './commands.ts';
-import { compareKeys, minBound, smallestKeyAfter, sortKeys } from './key-order.ts';
 import type { OffHeapMemoryPage } from './memory/block-allocator.ts';
 import { type PackedKeyValue, packKeyValue } from './memory/packed-key-value.ts';
 import { PackedValues } from './memory/packed-values.ts';
@@ -18,7 +24,6 @@ import { type StoredValue, toStoredValue } from './memory/value-bytes.ts';
 import { PositionCache } from './position-cache.ts';
 import { type ReadonlySkipList, SkipList } from './skip-list.ts';
 import type { SnapshotKeyRecord } from './snapshot-records.ts';
-import { StateHashSum } from './state-hash.ts';
 
 /** The store's sorted keys, accessible by their rank. Each call takes O(log n) steps. */
 export interface KeyRankIndex {

@@ -6,8 +6,8 @@ import type { Clock } from '../../base/clock.ts';
 import type { RpcError } from '../../base/errors.ts';
 import { OverloadCounter } from '../../base/overload-counter.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
-import type { LimitUsage } from '../replica/status.ts';
-import type { NetworkLogger } from './rpc/rpc-handler.ts';
+import type { NetworkLogger } from '../../protocol/connection/rpc/rpc-handler.ts';
+import type { LimitUsage } from '../../protocol/status/status.ts';
 
 export type LimitName = 'connections' | 'watches';
 export type LimitSize = Pick<LimitUsage, 'limit' | 'source'>;

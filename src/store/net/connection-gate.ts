@@ -1,9 +1,16 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { RpcError } from '../../base/errors.ts';
+import { OPERATOR_HEADER } from '../../protocol/connection/client-name.ts';
+import { describeReplacedNode } from '../../protocol/connection/connect-problem.ts';
+import {
+  CLUSTER_HEADER,
+  LIMIT_HEADER,
+  REPLACED_HEADER,
+  SERVER_FEATURE_HEADERS,
+} from '../../protocol/connection/rpc/connection-features.ts';
+import type { NetworkLogger } from '../../protocol/connection/rpc/rpc-handler.ts';
 import type { VoterList } from '../raft/member-list.ts';
-import { OPERATOR_HEADER } from './clients/client-name.ts';
-import { describeReplacedNode } from './connect-problem.ts';
 import {
   type AccessToken,
   type AuthenticatedCaller,
@@ -18,13 +25,6 @@ import {
 } from './handshake-authenticator.ts';
 import { DISK_HEADERS } from './peers/disk-messages.ts';
 import { encodeMemberListHttpHeader, MEMBER_LIST_HTTP_HEADER } from './peers/member-list-header.ts';
-import {
-  CLUSTER_HEADER,
-  LIMIT_HEADER,
-  REPLACED_HEADER,
-  SERVER_FEATURE_HEADERS,
-} from './rpc/connection-features.ts';
-import type { NetworkLogger } from './rpc/rpc-handler.ts';
 
 type Headers = Readonly<Record<string, string>>;
 

@@ -8,10 +8,10 @@ import type { Duplex } from 'node:stream';
 import { realClock } from '../../base/clock.ts';
 import type { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
+import { noteClientWork } from '../../protocol/connection/long-turn.ts';
+import type { NetworkLogger } from '../../protocol/connection/rpc/rpc-handler.ts';
 import { ClientLimit } from './client-limit.ts';
 import type { AccessToken } from './handshake-authenticator.ts';
-import { noteClientWork } from './long-turn.ts';
-import type { NetworkLogger } from './rpc/rpc-handler.ts';
 
 export class ConnectionTable {
   readonly limit: ClientLimit;

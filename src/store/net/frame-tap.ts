@@ -1,7 +1,7 @@
 /** Reports the text of the frames that a program exchanges with nodes, so that it can be shown. */
 
-import type { DialHost } from './connect.ts';
-import type { FrameSocket } from './socket.ts';
+import type { DialHost } from '../../protocol/connection/connect.ts';
+import type { FrameSocket } from '../../protocol/connection/socket.ts';
 
 export interface TappedFrame {
   readonly direction: 'sent' | 'received';

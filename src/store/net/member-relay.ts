@@ -6,17 +6,17 @@ import {
   causeOfConnectError,
   createCertificateVerifier,
   describeConnectError,
-} from './connect-problem.ts';
-import type { ConnectionTable } from './connection-table.ts';
-import type { ClientIdentity } from './handshake-authenticator.ts';
-import { lookup } from './real-lookup.ts';
+} from '../../protocol/connection/connect-problem.ts';
+import { lookup } from '../../protocol/connection/real-lookup.ts';
 import {
   RELAY_CAUSE_HEADER,
   RELAY_FAILURE_HEADER,
   RELAY_HEADER,
   RELAY_TIMEOUT_HEADER,
-} from './relay-protocol.ts';
-import { LIMIT_HEADER } from './rpc/connection-features.ts';
+} from '../../protocol/connection/relay-protocol.ts';
+import { LIMIT_HEADER } from '../../protocol/connection/rpc/connection-features.ts';
+import type { ConnectionTable } from './connection-table.ts';
+import type { ClientIdentity } from './handshake-authenticator.ts';
 
 /**
  * Shorter than a client's timeout for a connection, so that the client learns where the attempt has

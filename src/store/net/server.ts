@@ -11,6 +11,11 @@ import { type WebSocket, WebSocketServer } from 'ws';
 import { asNodeId, type NodeId } from '../../base/brand.ts';
 import { realClock } from '../../base/clock.ts';
 import { LIMITS } from '../../base/limits.ts';
+import { noteClientWork } from '../../protocol/connection/long-turn.ts';
+import { parseRelayPath } from '../../protocol/connection/relay-protocol.ts';
+import { rememberConnectionFeatures } from '../../protocol/connection/rpc/connection-features.ts';
+import { flushQueuedWebSocketFrames } from '../../protocol/connection/rpc/frame-writer.ts';
+import { isLoopbackHost, webSocketLimitOptions } from '../../protocol/connection/ws-limits.ts';
 import { ConnectionGate, type ConnectionGateOptions } from './connection-gate.ts';
 import { ConnectionTable } from './connection-table.ts';
 import type {
@@ -19,13 +24,8 @@ import type {
   HandshakeAuthenticator,
 } from './handshake-authenticator.ts';
 import { createTextHttpPage, type HttpPageHandler, sendHttpPage } from './http-pages.ts';
-import { noteClientWork } from './long-turn.ts';
 import { MemberRelay } from './member-relay.ts';
 import { PROTOCOL_HEADERS } from './peers/protocol.ts';
-import { parseRelayPath } from './relay-protocol.ts';
-import { rememberConnectionFeatures } from './rpc/connection-features.ts';
-import { flushQueuedWebSocketFrames } from './rpc/frame-writer.ts';
-import { isLoopbackHost, webSocketLimitOptions } from './ws-limits.ts';
 
 // Loads node:http with `getBuiltinModule` instead of an import statement, which would read every
 // export. One of them is a getter that loads an HTTP client, which takes 40 ms at each start.

@@ -3,7 +3,7 @@ import { InvariantViolation } from '../../base/assert.ts';
 import { realClock } from '../../base/clock.ts';
 import { toError } from '../../base/cluster-error.ts';
 import { HAS_SIGNALS } from '../../base/platform.ts';
-import type { NodeCheck, StartProblem } from '../replica/status.ts';
+import type { NodeCheck, StartProblem } from '../../protocol/status/status.ts';
 import { exitCauseOf } from '../storage/storage-error.ts';
 import { listPorts, resolveNames } from './check/address.ts';
 import { reportFailedStart } from './check/failed-start.ts';

@@ -1,7 +1,7 @@
 import { asNodeId, type NodeId } from '../../base/brand.ts';
 import { OverloadCounter } from '../../base/overload-counter.ts';
-import type { NetworkLogger } from '../net/rpc/rpc-handler.ts';
-import type { MemberStatus, NodeCheck } from '../replica/status.ts';
+import type { NetworkLogger } from '../../protocol/connection/rpc/rpc-handler.ts';
+import type { MemberStatus, NodeCheck } from '../../protocol/status/status.ts';
 import { NodeCredentials } from './config/credentials.ts';
 import type { LoadedNodeConfig } from './config/load-config.ts';
 import type { NodeStorageHandles } from './data/open-disk.ts';

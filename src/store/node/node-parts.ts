@@ -3,8 +3,8 @@
 import type { Millis, NodeId } from '../../base/brand.ts';
 import { defined } from '../../base/defined.ts';
 import { LIMITS } from '../../base/limits.ts';
-import { CallAdmission, DEFAULT_ADMISSION_LIMITS } from '../net/rpc/call-admission.ts';
-import type { MemberStatus } from '../replica/status.ts';
+import type { MemberStatus } from '../../protocol/status/status.ts';
+import { CallAdmission, DEFAULT_ADMISSION_LIMITS } from '../net/call-admission.ts';
 import { ClientSide } from './client-side.ts';
 import { clusterSettingsOf } from './config/config.ts';
 import type { LoadedNodeConfig } from './config/load-config.ts';

@@ -11,7 +11,17 @@ import { type ErrorKind, RPC_ERRORS, RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { OVERLOADS } from '../../base/overloads.ts';
 import { sameUrl } from '../../base/same-url.ts';
-import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../fault/plan.ts';
+import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../../protocol/fault/plan.ts';
+import type { LinearizableReadMode } from '../../protocol/raft/messages.ts';
+import { describeHalt } from '../../protocol/status/halt.ts';
+import type {
+  LogRow,
+  MemberStatus,
+  NodeEvent,
+  NodeEventTopic,
+  PeerConnectionStatus,
+  StorageLimitWarning,
+} from '../../protocol/status/status.ts';
 import type { KvCommand } from '../kv/commands.ts';
 import type { ReadonlyRevisionHistory } from '../kv/history.ts';
 import type { Lease } from '../kv/lease-table.ts';
@@ -28,9 +38,7 @@ import type {
   PrefixUsageAnswer,
 } from '../net/api/service.ts';
 import type { MembershipChange } from '../raft/members/change.ts';
-import type { LinearizableReadMode } from '../raft/messages.ts';
 import type { GrowthGuard } from '../replica/growth-guard.ts';
-import { describeHalt } from '../replica/halt.ts';
 import { describeCatchUp } from '../replica/lag-timer.ts';
 import type { LeaseRenewalResult } from '../replica/lease-keeper.ts';
 import { formatRaftLogRow } from '../replica/log-row.ts';
@@ -40,14 +48,6 @@ import type { LinearizableReadOutcome, ProposalOutcome } from '../replica/pendin
 import type { RaftLogStore, ReplicaClock } from '../replica/ports.ts';
 import { toProposal } from '../replica/proposal.ts';
 import type { Replica } from '../replica/replica.ts';
-import type {
-  LogRow,
-  MemberStatus,
-  NodeEvent,
-  NodeEventTopic,
-  PeerConnectionStatus,
-  StorageLimitWarning,
-} from '../replica/status.ts';
 import { describeStuck } from '../replica/stuck-timer.ts';
 import type { NodeFaultController } from './faults/published-faults.ts';
 import type { CallProbe, NodeHost, ProcessMonitor } from './host.ts';

@@ -4,9 +4,9 @@
  * together with joint consensus.
  */
 import type { NodeId } from '../../base/brand.ts';
+import type { MemberHello } from '../../protocol/raft/messages.ts';
+import { containsVoterMajority, isVoter, listMemberIds } from '../../protocol/raft/quorum.ts';
 import { isLogAtLeastAsUpToDate } from './log/log.ts';
-import type { MemberHello } from './messages.ts';
-import { containsVoterMajority, isVoter, listMemberIds } from './quorum.ts';
 import type { LogEntryId, MembershipConfiguration } from './stored-state.ts';
 
 export const lastEntryOf = ({ lastIndex, lastTerm }: MemberHello): LogEntryId => ({

@@ -1,5 +1,5 @@
 import { assertUnreachable } from '../../base/assert.ts';
-import type { RaftMessage } from './messages.ts';
+import type { RaftMessage } from '../../protocol/raft/messages.ts';
 import type { RaftRoleHandler } from './roles/role-handler.ts';
 
 /** Passes a Raft message of the current term to the method of the node's role that handles it. */

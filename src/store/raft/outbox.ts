@@ -11,7 +11,7 @@ import type {
   RaftMessage,
   ReadIndexTicket,
   SnapshotPieceToSend,
-} from './messages.ts';
+} from '../../protocol/raft/messages.ts';
 import type { LogEntryId } from './stored-state.ts';
 
 interface Contents {

@@ -9,8 +9,8 @@
  */
 import { asLogIndex, type LogIndex, logIndexAfter } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
+import type { RaftPersistBatch, RaftReady } from '../../protocol/raft/messages.ts';
 import { isSameHardState } from './durability.ts';
-import type { RaftPersistBatch, RaftReady } from './messages.ts';
 import type { RaftState } from './state.ts';
 import type { HardState, LogEntry, StoredSnapshot } from './stored-state.ts';
 

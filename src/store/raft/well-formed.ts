@@ -3,7 +3,7 @@
  * checked types and integers.
  */
 import type { NodeId } from '../../base/brand.ts';
-import type { AppendRequest, RaftMessage } from './messages.ts';
+import type { AppendRequest, RaftMessage } from '../../protocol/raft/messages.ts';
 import type { LogEntryId } from './stored-state.ts';
 
 /**

@@ -8,7 +8,7 @@
  */
 import { assert } from '../../base/assert.ts';
 import type { Term } from '../../base/brand.ts';
-import type { RaftMessage, RaftPersistBatch, RaftReady } from '../raft/messages.ts';
+import type { RaftMessage, RaftPersistBatch, RaftReady } from '../../protocol/raft/messages.ts';
 
 export class AcknowledgementGuard {
   #term: Term;

@@ -6,7 +6,7 @@
  */
 
 import { formatByteSize } from '../../base/text/byte-size.ts';
-import type { StorageLimitWarning } from './status.ts';
+import type { StorageLimitWarning } from '../../protocol/status/status.ts';
 
 /**
  * Share of a memory limit above which writes are refused. The rest is for reads, deletes and

@@ -1,3 +1,5 @@
+import { smallestKeyAfter } from '../../protocol/keys/key-order.ts';
+import type { LoggedCommand, LogRow } from '../../protocol/status/status.ts';
 import { splitBatch } from '../kv/batch-text.ts';
 import {
   cut,
@@ -7,11 +9,9 @@ import {
 } from '../kv/command-description.ts';
 import { decodeKvCommand } from '../kv/command-text.ts';
 import type { EtcdStep, EtcdTransaction, KvCommand } from '../kv/commands.ts';
-import { smallestKeyAfter } from '../kv/key-order.ts';
 import { bytesOf, isBinary, type StoredValue } from '../kv/memory/value-bytes.ts';
 import { decodeConfiguration } from '../raft/log/membership-history.ts';
 import type { LogEntry } from '../raft/stored-state.ts';
-import type { LoggedCommand, LogRow } from './status.ts';
 
 const ROW_TEXT = 120;
 /**

@@ -4,13 +4,13 @@
  */
 
 import type { NodeId } from '../../base/brand.ts';
+import type { RaftCoreInput, RaftMessage, RaftStatus } from '../../protocol/raft/messages.ts';
+import type { MessageObserver } from '../../protocol/status/trace.ts';
 import type { RaftCore } from '../raft/core.ts';
 import type { VoterList } from '../raft/member-list.ts';
 import type { PeerView } from '../raft/members/admission.ts';
-import type { RaftCoreInput, RaftMessage, RaftStatus } from '../raft/messages.ts';
 import type { CatchUp } from './catch-up.ts';
 import type { StateExchange } from './state-exchange.ts';
-import type { MessageObserver } from './trace.ts';
 
 export interface PeerParts {
   readonly core: RaftCore;

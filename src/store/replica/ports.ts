@@ -4,10 +4,11 @@
  */
 
 import type { LogIndex, Millis, NodeId, WallClockTime } from '../../base/brand.ts';
+import type { RaftMessage, RaftPersistBatch } from '../../protocol/raft/messages.ts';
+import type { MemberStatus } from '../../protocol/status/generated/status.ts';
 import type { KvMachine } from '../kv/machine.ts';
 import type { SnapshotChunkSource } from '../kv/snapshot.ts';
 import type { LogEntrySequence } from '../raft/log/packed-row.ts';
-import type { RaftMessage, RaftPersistBatch } from '../raft/messages.ts';
 import type {
   HardState,
   LogEntryId,
@@ -15,7 +16,6 @@ import type {
   SnapshotMetadata,
   StoredSnapshot,
 } from '../raft/stored-state.ts';
-import type { MemberStatus } from './generated/status.ts';
 import type { SnapshotPace } from './snapshot-pace.ts';
 
 export type ErrorFirstCallback<T = void> = (error: Error | null, value: T) => void;

@@ -8,8 +8,8 @@
  * Each member then waits for a different time, and the leader for the longest.
  */
 import { asLogIndex, asMillis, type LogIndex, type Millis, type NodeId } from '../../base/brand.ts';
+import { listMemberIds } from '../../protocol/raft/quorum.ts';
 import type { KvMachine } from '../kv/machine.ts';
-import { listMemberIds } from '../raft/quorum.ts';
 import type { LogEntry, MembershipConfiguration } from '../raft/stored-state.ts';
 
 export interface QuietPolicy {

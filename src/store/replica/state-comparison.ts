@@ -8,7 +8,7 @@
  * `verdict` says whether this replica is the wrong one.
  */
 import type { LogIndex, NodeId, WallClockTime } from '../../base/brand.ts';
-import { tallyVotes } from '../raft/quorum.ts';
+import { tallyVotes } from '../../protocol/raft/quorum.ts';
 import type { LogEntry, LogEntryId, MembershipConfiguration } from '../raft/stored-state.ts';
 
 /**

@@ -20,8 +20,8 @@ import {
   type Term,
   type WallClockTime,
 } from '../../base/brand.ts';
-import type { MemberHello, RaftEvent, StateHashMessage } from '../raft/messages.ts';
-import { listMemberIds } from '../raft/quorum.ts';
+import type { MemberHello, RaftEvent, StateHashMessage } from '../../protocol/raft/messages.ts';
+import { listMemberIds } from '../../protocol/raft/quorum.ts';
 import type { LogEntry, MembershipConfiguration } from '../raft/stored-state.ts';
 import type { ReplicaOptions } from './options.ts';
 import type { CancelFunction } from './ports.ts';

@@ -8,7 +8,7 @@
  * leader, or waits for the rest of a large message.
  */
 import type { LogIndex, Millis } from '../../base/brand.ts';
-import type { AppendRequest } from '../raft/messages.ts';
+import type { AppendRequest } from '../../protocol/raft/messages.ts';
 
 export const STUCK_AFTER_MS = 5_000;
 

@@ -14,7 +14,7 @@ import { RequestInjector } from '../../../src/cli/explore/request-injector.ts';
 import type { TrialResult, TrialSetting } from '../../../src/cli/explore/trial.ts';
 import type { ClusterClient } from '../../../src/client/cluster-client.ts';
 import { type Fault, parseFaults } from '../../../src/lab/explore/faults.ts';
-import type { ClientRequest, HeldCall } from '../../../src/store/wire/hold-methods.ts';
+import type { ClientRequest, HeldCall } from '../../../src/protocol/calls/hold-methods.ts';
 
 type Step = readonly [connection: number, request: Partial<ClientRequest>];
 

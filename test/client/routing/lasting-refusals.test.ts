@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { RpcError } from '../../../src/base/errors.ts';
 import { type ErrorWithRetry, hasRetry } from '../../../src/client/call-errors.ts';
 import type { ClusterClient } from '../../../src/client/cluster-client.ts';
-import { WINDOW } from '../../../src/store/wire/session-numbers.ts';
+import { WINDOW } from '../../../src/protocol/calls/session-numbers.ts';
 import { inCluster } from '../../support/in-cluster.ts';
 import { clientMachine } from '../../support/sim-cluster.ts';
 import { VirtualClients } from '../../support/virtual-clients.ts';

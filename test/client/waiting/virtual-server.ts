@@ -11,10 +11,10 @@ import { REAL_RUNTIME } from '../../../src/client/runtime.ts';
 import { SimClock } from '../../../src/lab/sim/machine/clock.ts';
 import { EventQueue } from '../../../src/lab/sim/machine/event-queue.ts';
 import { SimProcess } from '../../../src/lab/sim/machine/sim-process.ts';
+import type { RpcCallContext } from '../../../src/protocol/connection/rpc/rpc-handler.ts';
 import type { KvCommand } from '../../../src/store/kv/commands.ts';
 import { createPublicRpcHandlers } from '../../../src/store/net/api/client-api.ts';
 import type { AppliedCommandReply } from '../../../src/store/net/api/service.ts';
-import type { RpcCallContext } from '../../../src/store/net/rpc/rpc-handler.ts';
 import { increment } from '../../support/many-calls.ts';
 import { OrderedStore } from '../../support/one-node-client.ts';
 

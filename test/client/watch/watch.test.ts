@@ -8,11 +8,11 @@ import { ClusterClient } from '../../../src/client/cluster-client.ts';
 import type { NodeConnection, NodeDialOptions } from '../../../src/client/connection/connection.ts';
 import type { WatchEvent, WatchOptions, WatchQuery } from '../../../src/client/kv-client.ts';
 import type { WatchNotice } from '../../../src/client/watch/watch-router.ts';
+import { parseRpcParams } from '../../../src/protocol/calls/check.ts';
+import { connectError } from '../../../src/protocol/connection/connect.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import { KvMachine } from '../../../src/store/kv/machine.ts';
 import { WatchRegistry } from '../../../src/store/net/api/watch-registry.ts';
-import { connectError } from '../../../src/store/net/connect.ts';
-import { parseRpcParams } from '../../../src/store/wire/check.ts';
 import { itInFakeTime } from '../../support/fake-time.ts';
 
 /** A node that has applied a part of the common log, and the watches on it. */

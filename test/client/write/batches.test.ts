@@ -4,8 +4,8 @@ import { LIMITS } from '../../../src/base/limits.ts';
 import type { ClusterClient } from '../../../src/client/cluster-client.ts';
 import type { SimNode } from '../../../src/lab/sim/machine/node.ts';
 import { WriteCounter } from '../../../src/ops/cluster/watch/write-counter.ts';
+import { parseRpcResult } from '../../../src/protocol/calls/check.ts';
 import { formatRaftLogRow } from '../../../src/store/replica/log-row.ts';
-import { parseRpcResult } from '../../../src/store/wire/check.ts';
 import { inCluster } from '../../support/in-cluster.ts';
 
 const putMany = (kv: ClusterClient, count: number, value = 'v') =>

@@ -14,7 +14,7 @@ import { formatBenchmarkReport, plotBenchmarkTimeline } from '../../../src/lab/b
 import { ResourceUsageMeter } from '../../../src/lab/bench/resource-usage-meter.ts';
 import type { BenchmarkResult } from '../../../src/lab/bench/result.ts';
 import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
-import type { MemberStatus } from '../../../src/store/replica/status.ts';
+import type { MemberStatus } from '../../../src/protocol/status/status.ts';
 import { fakeClusterStatus } from '../../support/fake-picture.ts';
 import { fakeStatus } from '../../support/fake-status.ts';
 

@@ -4,7 +4,7 @@ import { RaftKvClient } from '../../../src/cli/client-library.ts';
 import { ExploreRun, type RunResult } from '../../../src/lab/explore/explore-run.ts';
 import type { Fault } from '../../../src/lab/explore/faults.ts';
 import { currentProgram } from '../../../src/lab/explore/globals.ts';
-import { RpcSocket } from '../../../src/store/net/rpc/rpc-socket.ts';
+import { RpcSocket } from '../../../src/protocol/connection/rpc/rpc-socket.ts';
 
 const NODE = asNodeId('n1');
 const LISTENER = { onEvent: () => {}, onRecords: () => {}, onEnd: () => {} };

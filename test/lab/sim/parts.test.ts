@@ -19,6 +19,7 @@ import { DurabilityChecker } from '../../../src/lab/sim/machine/durability-check
 import { EventQueue } from '../../../src/lab/sim/machine/event-queue.ts';
 import { SimFolder } from '../../../src/lab/sim/machine/sim-folder.ts';
 import { SimTrace } from '../../../src/lab/sim/trace.ts';
+import type { RaftPersistBatch } from '../../../src/protocol/raft/messages.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type {
   KvCommand,
@@ -28,7 +29,6 @@ import type {
 import { KvMachine } from '../../../src/store/kv/machine.ts';
 import { createEmptyParts } from '../../../src/store/kv/machine-parts.ts';
 import { BEFORE_FIRST_LOG_ENTRY } from '../../../src/store/raft/log/log.ts';
-import type { RaftPersistBatch } from '../../../src/store/raft/messages.ts';
 import type { LogEntry } from '../../../src/store/raft/stored-state.ts';
 import type { RaftLogStore, RecoveredNodeState } from '../../../src/store/replica/ports.ts';
 

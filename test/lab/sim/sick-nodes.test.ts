@@ -9,18 +9,18 @@ import { createSeededRandom } from '../../../src/base/random.ts';
 import { SimMemberChangeInjector } from '../../../src/lab/sim/faults/member-change-injector.ts';
 import type { SimClusterOptions } from '../../../src/lab/sim/machine/cluster.ts';
 import type { SimNode } from '../../../src/lab/sim/machine/node.ts';
-import type { LinkFault } from '../../../src/store/fault/plan.ts';
-import { KvMachine } from '../../../src/store/kv/machine.ts';
-import { CODES, EtcdError, etcdError } from '../../../src/store/net/etcd-api/errors.ts';
+import type { LinkFault } from '../../../src/protocol/fault/plan.ts';
 import {
   HALT_CAUSES,
   type Halt,
   isVerdict,
   RECOVERY_HALTS,
-} from '../../../src/store/replica/halt.ts';
+} from '../../../src/protocol/status/halt.ts';
+import { MESSAGE_KINDS } from '../../../src/protocol/status/trace.ts';
+import { KvMachine } from '../../../src/store/kv/machine.ts';
+import { CODES, EtcdError, etcdError } from '../../../src/store/net/etcd-api/errors.ts';
 import { MAX_LAG_MS } from '../../../src/store/replica/lag-timer.ts';
 import { frequentSnapshotPolicy } from '../../../src/store/replica/snapshotter.ts';
-import { MESSAGE_KINDS } from '../../../src/store/replica/trace.ts';
 import { expectAlertFor, type Scrape, scrape } from '../../support/alerts.ts';
 import { isInstalled, needs } from '../../support/programs.ts';
 import { searchCases, searchSize } from '../../support/search-size.ts';

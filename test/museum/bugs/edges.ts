@@ -41,7 +41,7 @@ export const EDGE_BUGS: readonly Bug[] = [
     source: 'release 0.2.0',
     edits: [
       {
-        file: 'store/wire/raft-frames.ts',
+        file: 'protocol/raft/raft-frames.ts',
         find: 'return fits\n',
         replace: 'return fits || roomBytes > 0\n',
       },

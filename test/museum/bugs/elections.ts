@@ -202,7 +202,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
     source: 'Raft §5.2, as often got wrong',
     edits: [
       {
-        file: 'store/raft/quorum.ts',
+        file: 'protocol/raft/quorum.ts',
         find: 'const majority = (voters.length >> 1) + 1;',
         replace: 'const majority = (voters.length + 1) >> 1;',
       },

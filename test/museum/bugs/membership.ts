@@ -8,7 +8,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
     source: 'Raft §6',
     edits: [
       {
-        file: 'store/raft/quorum.ts',
+        file: 'protocol/raft/quorum.ts',
         find: 'asLogIndex(highestQuorumValue(configuration, match))',
         replace: 'asLogIndex(majorityValue(configuration.voters, match))',
       },
@@ -21,7 +21,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
     source: 'Raft §6',
     edits: [
       {
-        file: 'store/raft/quorum.ts',
+        file: 'protocol/raft/quorum.ts',
         find: 'if (configuration.outgoing.length === 0) return incoming;',
         replace: 'if (configuration.outgoing.length >= 0) return incoming;',
       },

@@ -8,12 +8,12 @@ export const WIRE_BUGS: readonly Bug[] = [
     source: '#38: JavaScript',
     edits: [
       {
-        file: 'store/kv/key-order.ts',
+        file: 'protocol/keys/key-order.ts',
         find: 'if (a === b) return 0;\n',
         replace: 'if (a === b) return 0;\n  if (a !== b) return a < b ? -1 : 1;\n',
       },
     ],
-    caught: { by: 'test', file: 'store/kv/key-order.test.ts', name: 'the order of keys' },
+    caught: { by: 'test', file: 'protocol/keys/key-order.test.ts', name: 'the order of keys' },
   },
   {
     name: 'half-characters-stored',
@@ -21,14 +21,14 @@ export const WIRE_BUGS: readonly Bug[] = [
     source: '#38: JavaScript',
     edits: [
       {
-        file: 'store/kv/key-order.ts',
+        file: 'protocol/keys/key-order.ts',
         find: 'if (!text.isWellFormed()) {\n    return { kind',
         replace: 'if (text.length < 0) {\n    return { kind',
       },
     ],
     caught: {
       by: 'test',
-      file: 'store/kv/key-order.test.ts',
+      file: 'protocol/keys/key-order.test.ts',
       name: 'what may be stored > refuses half characters',
     },
   },
@@ -45,7 +45,7 @@ export const WIRE_BUGS: readonly Bug[] = [
     ],
     caught: {
       by: 'test',
-      file: 'store/wire/raft-codec.test.ts',
+      file: 'protocol/raft/raft-codec.test.ts',
       name: 'a message between peers > never passes with a member spoilt',
     },
   },
@@ -55,14 +55,14 @@ export const WIRE_BUGS: readonly Bug[] = [
     source: '#39: typeof null; RFC 8259 texts that are no calls',
     edits: [
       {
-        file: 'store/wire/guard.ts',
+        file: 'protocol/calls/guard.ts',
         find: "return typeof value === 'object' && value !== null && !Array.isArray(value);",
         replace: "return typeof value === 'object' && !Array.isArray(value);",
       },
     ],
     caught: {
       by: 'test',
-      file: 'store/wire/guard.test.ts',
+      file: 'protocol/calls/guard.test.ts',
       name: 'a frame > never makes the guard throw',
     },
   },
@@ -72,12 +72,12 @@ export const WIRE_BUGS: readonly Bug[] = [
     source: '#40: JavaScript, prototype pollution',
     edits: [
       {
-        file: 'store/wire/guard.ts',
+        file: 'protocol/calls/guard.ts',
         find: "return 'a call has only jsonrpc, method, id and params';",
         replace: 'break;',
       },
       {
-        file: 'store/wire/guard.ts',
+        file: 'protocol/calls/guard.ts',
         find: 'calls.push(item as JsonRpcRequest);',
         replace:
           'calls.push(Object.entries(item as object).reduce((copy, [name, value]) => Object.assign(copy, { [name]: value }), {}) as JsonRpcRequest);',

@@ -4,7 +4,7 @@ import { asNodeId } from '../../../src/base/brand.ts';
 import { realClock } from '../../../src/base/clock.ts';
 import { diagnoseConnection } from '../../../src/ops/cluster/connection-steps.ts';
 import { findFreePorts } from '../../../src/ops/cluster/files/ports.ts';
-import { RpcSocket } from '../../../src/store/net/rpc/rpc-socket.ts';
+import { RpcSocket } from '../../../src/protocol/connection/rpc/rpc-socket.ts';
 import { type NodeWebSocketServer, startWebSocketServer } from '../../../src/store/net/server.ts';
 import { accessTokens } from '../../support/access-tokens.ts';
 import { CLUSTER, MEMBERS, TOKENS } from '../../support/fake-node.ts';

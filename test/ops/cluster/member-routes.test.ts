@@ -5,7 +5,11 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { dialNode } from '../../../src/client/connection/dial.ts';
-import { dialWebSocket, REAL_DIAL_HOST, unreachableNode } from '../../../src/store/net/connect.ts';
+import {
+  dialWebSocket,
+  REAL_DIAL_HOST,
+  unreachableNode,
+} from '../../../src/protocol/connection/connect.ts';
 import { runCommand } from '../../process/run-command.ts';
 import {
   call,

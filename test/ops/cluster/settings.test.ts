@@ -4,7 +4,7 @@ import {
   resolveSettings,
   type SettingsRecord,
 } from '../../../src/ops/cluster/settings.ts';
-import type { ClusterSettings } from '../../../src/store/replica/status.ts';
+import type { ClusterSettings } from '../../../src/protocol/status/status.ts';
 
 const slow = { electionMs: 750 };
 const slower = { electionMs: 1_000 };

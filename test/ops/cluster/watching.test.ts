@@ -4,8 +4,8 @@ import { asNodeId, asTerm } from '../../../src/base/brand.ts';
 import type { ActiveFault, ObservedNode } from '../../../src/ops/cluster/driver.ts';
 import { EventFormatter } from '../../../src/ops/cluster/watch/event-formatter.ts';
 import { ClusterStatusStore } from '../../../src/ops/cluster/watch/status-store.ts';
-import type { RaftEvent } from '../../../src/store/raft/messages.ts';
-import type { MemberStatus } from '../../../src/store/replica/status.ts';
+import type { RaftEvent } from '../../../src/protocol/raft/messages.ts';
+import type { MemberStatus } from '../../../src/protocol/status/status.ts';
 
 const n1 = asNodeId('n1');
 const n2 = asNodeId('n2');

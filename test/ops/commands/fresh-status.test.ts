@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { asNodeId, asTerm } from '../../../src/base/brand.ts';
 import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { runShellLine } from '../../../src/ops/shell/run-line.ts';
-import type { MemberStatus } from '../../../src/store/replica/status.ts';
+import type { MemberStatus } from '../../../src/protocol/status/status.ts';
 import { fakeClusterStatus, withNode } from '../../support/fake-picture.ts';
 import { contextOf, fakeCluster } from './fake-cluster.ts';
 

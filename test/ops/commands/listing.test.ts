@@ -10,8 +10,8 @@ import { dispatch } from '../../../src/client/call.ts';
 import type { CommandContext, ResultForm } from '../../../src/ops/commands/command.ts';
 import { buildForms } from '../../../src/ops/commands/result-forms.ts';
 import { runShellLine } from '../../../src/ops/shell/run-line.ts';
+import { parseRpcParams } from '../../../src/protocol/calls/check.ts';
 import { createViewHandlers } from '../../../src/store/net/api/view-api.ts';
-import { parseRpcParams } from '../../../src/store/wire/check.ts';
 import { cli, type Run } from '../../cli/fake-io.ts';
 import { changingStore } from '../../support/changing-store.ts';
 

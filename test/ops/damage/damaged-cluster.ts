@@ -19,8 +19,8 @@ import {
   readNodeStatuses,
 } from '../../../src/ops/cluster/launch/wait-for-leader.ts';
 import { createLocalClusterClient } from '../../../src/ops/cluster/local-client.ts';
+import { type MemberStatus, whyNotServing } from '../../../src/protocol/status/status.ts';
 import type { NodeHost, NodeProbe } from '../../../src/store/node/host.ts';
-import { type MemberStatus, whyNotServing } from '../../../src/store/replica/status.ts';
 import { ids, until } from '../../process/in-home.ts';
 import { runCommand } from '../../process/run-command.ts';
 import { NodeGroup } from '../../support/node-group.ts';

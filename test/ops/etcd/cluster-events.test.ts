@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { asMillis, asNodeId, asTerm, type NodeId } from '../../../src/base/brand.ts';
 import type { ClusterStatus, ObservedNode } from '../../../src/ops/cluster/driver.ts';
 import { EtcdClusterEvents } from '../../../src/ops/etcd/cluster-events.ts';
-import type { MemberStatus } from '../../../src/store/replica/status.ts';
+import type { MemberStatus } from '../../../src/protocol/status/status.ts';
 import { fakeStatus } from '../../support/fake-status.ts';
 
 const IDS = ['n1', 'n2', 'n3'].map(asNodeId);

@@ -11,7 +11,7 @@ import {
   subtractHistogram,
 } from '../../../src/ops/etcd/metrics-page.ts';
 import { parseRaftPage } from '../../../src/ops/etcd/raft-page.ts';
-import { messageFromJson } from '../../../src/store/etcd-proto/json.ts';
+import { messageFromJson } from '../../../src/protocol/etcd/json.ts';
 
 const member = (name: string, memberId: string) => ({
   id: asNodeId(name),

@@ -5,7 +5,7 @@ import { judgeStop } from '../../../src/ops/explain/can-stop.ts';
 import { predictActionConsequence } from '../../../src/ops/explain/consequence.ts';
 import { countSpareNodes } from '../../../src/ops/explain/diagnosis/summary.ts';
 import { runShellLine } from '../../../src/ops/shell/run-line.ts';
-import type { MemberStatus } from '../../../src/store/replica/status.ts';
+import type { MemberStatus } from '../../../src/protocol/status/status.ts';
 import { fakeClusterStatus, fakeFault, withNode } from '../../support/fake-picture.ts';
 import { contextOf, fakeCluster } from '../commands/fake-cluster.ts';
 

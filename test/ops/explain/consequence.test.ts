@@ -4,8 +4,8 @@ import type { ClusterAction } from '../../../src/ops/cluster/actions.ts';
 import type { ActiveFault, ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { parseStoredFault } from '../../../src/ops/cluster/faults/active-fault.ts';
 import { predictActionConsequence } from '../../../src/ops/explain/consequence.ts';
-import type { DiskFaultEffect } from '../../../src/store/fault/plan.ts';
-import { ringPartitionGroups } from '../../../src/store/fault/presets.ts';
+import type { DiskFaultEffect } from '../../../src/protocol/fault/plan.ts';
+import { ringPartitionGroups } from '../../../src/protocol/fault/presets.ts';
 import { clusterStatusOf, faultOf } from '../commands/fake-cluster.ts';
 
 const ids = (text: string): ReturnType<typeof asNodeId>[] => text.split(',').map(asNodeId);

@@ -10,7 +10,7 @@ import {
 } from '../../../src/ops/commands/status-report.ts';
 import { countSpareNodes } from '../../../src/ops/explain/diagnosis/summary.ts';
 import { explainLeadership } from '../../../src/ops/explain/why-leader.ts';
-import type { PeerConnectionStatus } from '../../../src/store/replica/status.ts';
+import type { PeerConnectionStatus } from '../../../src/protocol/status/status.ts';
 import { fakeClusterStatus, fakeFault, withNode } from '../../support/fake-picture.ts';
 import { examine } from '../../support/findings.ts';
 

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { NodeId } from '../../../src/base/brand.ts';
 import type { Claim } from '../../../src/ops/explain/election-claim.ts';
 import { describeClaim } from '../../../src/ops/explain/election-sentences.ts';
-import type { VoteRefusalReason } from '../../../src/store/raft/messages.ts';
+import type { VoteRefusalReason } from '../../../src/protocol/raft/messages.ts';
 
 const node = (number: number): NodeId => `n${number}` as NodeId;
 

@@ -16,11 +16,13 @@ import {
   reachesHaltedPeer,
   shortageKind,
 } from '../../../src/ops/explain/node-facts.ts';
+import { connectError } from '../../../src/protocol/connection/connect.ts';
+import { describeConnectError } from '../../../src/protocol/connection/connect-problem.ts';
+import type { LogRow, PeerConnectionStatus } from '../../../src/protocol/status/status.ts';
+import { raftLogRowSchema } from '../../../src/protocol/status/status-schema.ts';
 import { encodeBatch } from '../../../src/store/kv/batch-text.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type { KvCommand } from '../../../src/store/kv/commands.ts';
-import { connectError } from '../../../src/store/net/connect.ts';
-import { describeConnectError } from '../../../src/store/net/connect-problem.ts';
 import { ConnectionGate } from '../../../src/store/net/connection-gate.ts';
 import {
   PEER_HANDSHAKE_HEADERS as HEADERS,
@@ -30,8 +32,6 @@ import { MEMBER_LIST_HTTP_HEADER } from '../../../src/store/net/peers/member-lis
 import { PROTOCOL_HEADERS } from '../../../src/store/net/peers/protocol.ts';
 import { GrowthGuard } from '../../../src/store/replica/growth-guard.ts';
 import { formatRaftLogRow } from '../../../src/store/replica/log-row.ts';
-import type { LogRow, PeerConnectionStatus } from '../../../src/store/replica/status.ts';
-import { raftLogRowSchema } from '../../../src/store/wire/status-schema.ts';
 import { fakeClusterStatus, fakeEvent, fakeIds, fakeStatus } from '../../support/fake-picture.ts';
 
 const rowOf = (data: string): LogRow =>

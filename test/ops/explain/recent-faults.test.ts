@@ -4,7 +4,7 @@ import type { ActiveFault, ClusterStatus } from '../../../src/ops/cluster/driver
 import { findHungMajority } from '../../../src/ops/explain/diagnosis/hung-disks.ts';
 import { listLiveFindings } from '../../../src/ops/explain/findings.ts';
 import { applyRecentFaults } from '../../../src/ops/explain/recent-faults.ts';
-import type { MemberStatus } from '../../../src/store/replica/status.ts';
+import type { MemberStatus } from '../../../src/protocol/status/status.ts';
 import {
   FAKE_NOW,
   fakeClusterStatus,

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { StatusLine } from '../../../src/ops/terminal/status-line.ts';
-import { RpcSocket } from '../../../src/store/net/rpc/rpc-socket.ts';
+import { RpcSocket } from '../../../src/protocol/connection/rpc/rpc-socket.ts';
 import type { RunningNode } from '../../../src/store/node/start-node.ts';
 import { cli } from '../../cli/fake-io.ts';
 import { createFolders, startFolder, succeed } from './node-folders.ts';

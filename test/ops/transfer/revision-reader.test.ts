@@ -3,8 +3,8 @@ import { asNodeId } from '../../../src/base/brand.ts';
 import { RpcError } from '../../../src/base/errors.ts';
 import { OverloadCounter } from '../../../src/base/overload-counter.ts';
 import { dispatch } from '../../../src/client/call.ts';
+import { parseRpcParams } from '../../../src/protocol/calls/check.ts';
 import { createViewHandlers } from '../../../src/store/net/api/view-api.ts';
-import { parseRpcParams } from '../../../src/store/wire/check.ts';
 import { cli } from '../../cli/fake-io.ts';
 import { changingStore } from '../../support/changing-store.ts';
 

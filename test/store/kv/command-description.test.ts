@@ -2,6 +2,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asRevision } from '../../../src/base/brand.ts';
 import { bytesToText } from '../../../src/base/byte-text.ts';
+import { singleKeyRange } from '../../../src/protocol/keys/key-order.ts';
 import { describeKvCommand } from '../../../src/store/kv/command-description.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type {
@@ -9,7 +10,6 @@ import type {
   TransactionKeyComparison,
   TransactionOperation,
 } from '../../../src/store/kv/commands.ts';
-import { singleKeyRange } from '../../../src/store/kv/key-order.ts';
 import { anyCommand } from './command-arbitraries.ts';
 
 describe('a command for people', () => {

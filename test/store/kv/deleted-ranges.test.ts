@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { createSeededRandom } from '../../../src/base/random.ts';
+import { singleKeyRange } from '../../../src/protocol/keys/key-order.ts';
 import { DeletedRanges } from '../../../src/store/kv/deleted-ranges.ts';
-import { singleKeyRange } from '../../../src/store/kv/key-order.ts';
 
 it('misses no deletion, however few ranges it may keep', async () => {
   const key = fc.string({

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { asRevision } from '../../../src/base/brand.ts';
-import { singleKeyRange } from '../../../src/store/kv/key-order.ts';
+import { singleKeyRange } from '../../../src/protocol/keys/key-order.ts';
 import { isInRange } from '../../../src/store/kv/range.ts';
 import { AppliedStore } from '../../support/applied-store.ts';
 

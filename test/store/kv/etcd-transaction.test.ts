@@ -7,7 +7,7 @@ import { asLogIndex, asTerm, asWallClockTime } from '../../../src/base/brand.ts'
 import { LIMITS } from '../../../src/base/limits.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
 import { StoreModel } from '../../../src/lab/sim/clients/store-model.ts';
-import { decodeMessage, encodeMessage } from '../../../src/store/etcd-proto/binary.ts';
+import { decodeMessage, encodeMessage } from '../../../src/protocol/etcd/binary.ts';
 import { describeKvCommand } from '../../../src/store/kv/command-description.ts';
 import { decodeKvCommand, encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { StateHashSum } from '../../../src/base/state-hash.ts';
 import { LeaseTable } from '../../../src/store/kv/lease-table.ts';
-import { StateHashSum } from '../../../src/store/kv/state-hash.ts';
 
 describe('a lease table that is restored from a snapshot', () => {
   it('names a lease of which it has only keys, and lists leases in the order of their records', () => {

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { asRevision } from '../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
+import { StateHashSum } from '../../../src/base/state-hash.ts';
 import type { KvCommandReply } from '../../../src/store/kv/commands.ts';
 import { SessionTable } from '../../../src/store/kv/session-table.ts';
-import { StateHashSum } from '../../../src/store/kv/state-hash.ts';
 import { hashClientSession, hashSessionReply } from '../../../src/store/kv/state-parts.ts';
 
 const EXPIRED: KvCommandReply = { type: 'session-expired' };

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { realClock } from '../../../src/base/clock.ts';
+import { connectRpcSocket, REAL_DIAL_HOST } from '../../../src/protocol/connection/connect.ts';
 import { ClientLimit } from '../../../src/store/net/client-limit.ts';
-import { connectRpcSocket, REAL_DIAL_HOST } from '../../../src/store/net/connect.ts';
 import { ConnectionTable } from '../../../src/store/net/connection-table.ts';
 import { InsecureListenError, startWebSocketServer } from '../../../src/store/net/server.ts';
 import { accessTokens } from '../../support/access-tokens.ts';

@@ -4,7 +4,7 @@
  */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
-import type { RpcHandler } from '../../../src/store/net/rpc/rpc-handler.ts';
+import type { RpcHandler } from '../../../src/protocol/connection/rpc/rpc-handler.ts';
 import { FakeNode, TOKENS } from '../../support/fake-node.ts';
 
 let node: FakeNode;

@@ -8,13 +8,13 @@ import {
   dialWebSocket,
   REAL_DIAL_HOST,
   type WebSocketDialOptions,
-} from '../../../src/store/net/connect.ts';
+} from '../../../src/protocol/connection/connect.ts';
+import { RpcSocket } from '../../../src/protocol/connection/rpc/rpc-socket.ts';
 import { ConnectionTable } from '../../../src/store/net/connection-table.ts';
 import {
   type AuthenticatedCaller,
   PEER_HANDSHAKE_HEADERS,
 } from '../../../src/store/net/handshake-authenticator.ts';
-import { RpcSocket } from '../../../src/store/net/rpc/rpc-socket.ts';
 import { type NodeWebSocketServer, startWebSocketServer } from '../../../src/store/net/server.ts';
 import { accessTokens } from '../../support/access-tokens.ts';
 import { CLUSTER, MEMBERS, TOKENS } from '../../support/fake-node.ts';

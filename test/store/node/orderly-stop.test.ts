@@ -11,7 +11,7 @@ import type { SimCluster } from '../../../src/lab/sim/machine/cluster.ts';
 import { SIM_TOKENS } from '../../../src/lab/sim/machine/host.ts';
 import type { SimNode } from '../../../src/lab/sim/machine/node.ts';
 import { simUrlOf } from '../../../src/lab/sim/machine/node-settings.ts';
-import { connectRpcSocket } from '../../../src/store/net/connect.ts';
+import { connectRpcSocket } from '../../../src/protocol/connection/connect.ts';
 import { runUntil, simCluster } from '../../support/sim-cluster.ts';
 
 class World {

@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
-import type { MemberHello, RaftMessage } from '../../../src/store/raft/messages.ts';
+import type { MemberHello, RaftMessage } from '../../../src/protocol/raft/messages.ts';
 import { CoreCluster } from '../../support/core-cluster.ts';
 
 const N1 = asNodeId('n1');

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, type NodeId } from '../../../src/base/brand.ts';
-import type { RaftMessage } from '../../../src/store/raft/messages.ts';
+import type { RaftMessage } from '../../../src/protocol/raft/messages.ts';
 import { CoreCluster } from '../../support/core-cluster.ts';
 
 const N1 = asNodeId('n1');

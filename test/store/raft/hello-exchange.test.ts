@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asMillis, asNodeId, asTerm, type NodeId } from '../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
+import type { MemberHello } from '../../../src/protocol/raft/messages.ts';
 import { RaftCore } from '../../../src/store/raft/core.ts';
-import type { MemberHello } from '../../../src/store/raft/messages.ts';
 
 const N1 = asNodeId('n1');
 const N2 = asNodeId('n2');

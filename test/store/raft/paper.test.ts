@@ -12,12 +12,6 @@ import {
   asWallClockTime,
 } from '../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
-import {
-  RaftCore,
-  type RaftCoreLimits,
-  type RaftCoreOptions,
-} from '../../../src/store/raft/core.ts';
-import { encodeConfiguration } from '../../../src/store/raft/log/membership-history.ts';
 import type {
   AppendReply,
   AppendRequest,
@@ -26,7 +20,13 @@ import type {
   RaftReady,
   VoteReply,
   VoteRequest,
-} from '../../../src/store/raft/messages.ts';
+} from '../../../src/protocol/raft/messages.ts';
+import {
+  RaftCore,
+  type RaftCoreLimits,
+  type RaftCoreOptions,
+} from '../../../src/store/raft/core.ts';
+import { encodeConfiguration } from '../../../src/store/raft/log/membership-history.ts';
 import type { LogEntry, LogEntryId } from '../../../src/store/raft/stored-state.ts';
 
 const entry = (index: number, at: number, data = `${index}@${at}`): LogEntry => ({

@@ -12,9 +12,9 @@ import {
   type NodeId,
 } from '../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
+import type { RaftCoreInput, RaftMessage, RaftReady } from '../../../src/protocol/raft/messages.ts';
 import { RaftCore } from '../../../src/store/raft/core.ts';
 import { BEFORE_FIRST_LOG_ENTRY } from '../../../src/store/raft/log/log.ts';
-import type { RaftCoreInput, RaftMessage, RaftReady } from '../../../src/store/raft/messages.ts';
 import type { RaftCoreLimits } from '../../../src/store/raft/options.ts';
 import type {
   LogEntry,

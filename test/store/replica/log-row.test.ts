@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
 import { asLogIndex, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
+import { findJsonComplexityProblem } from '../../../src/protocol/calls/scan.ts';
 import { encodeBatch } from '../../../src/store/kv/batch-text.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import { formatRaftLogRow } from '../../../src/store/replica/log-row.ts';
-import { findJsonComplexityProblem } from '../../../src/store/wire/scan.ts';
 
 const write = { type: 'put', key: 'k', value: '', lease: null } as const;
 

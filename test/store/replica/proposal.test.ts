@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
+import type { AppendRequest } from '../../../src/protocol/raft/messages.ts';
+import { decodeRaftFrame, encodeRaftFrame } from '../../../src/protocol/raft/raft-frames.ts';
 import type { KvCommand } from '../../../src/store/kv/commands.ts';
-import type { AppendRequest } from '../../../src/store/raft/messages.ts';
 import { type Proposal, toProposal } from '../../../src/store/replica/proposal.ts';
-import { decodeRaftFrame, encodeRaftFrame } from '../../../src/store/wire/raft-frames.ts';
 
 const put = (value: string, sequence = 1): Proposal =>
   toProposal({ type: 'put', key: 'k', value, request: { session: 1, sequence, acknowledged: 0 } });

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
-import type { RaftPersistBatch } from '../../../src/store/raft/messages.ts';
+import type { RaftPersistBatch } from '../../../src/protocol/raft/messages.ts';
 import type { LogEntry } from '../../../src/store/raft/stored-state.ts';
 import type { ErrorFirstCallback, RaftLogStore } from '../../../src/store/replica/ports.ts';
 import type { DiskFile } from '../../../src/store/storage/disk.ts';

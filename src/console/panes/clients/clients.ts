@@ -11,7 +11,7 @@ import {
   NO_CLIENT_LIST,
   NO_CLIENTS,
 } from '../../../ops/commands/cluster/clients-command.ts';
-import { isClientFaultAction } from '../../../store/fault/client-faults.ts';
+import { isClientFaultAction } from '../../../protocol/fault/client-faults.ts';
 import { COPY, FAULT_MENU, FILTER, HEAL_KEYS, LAST_VIEW, WHY_PROBLEM } from '../../actions/keys.ts';
 import { MOVE_KEYS } from '../../actions/list.ts';
 import { TRAFFIC_KEYS } from '../../actions/traffic.ts';

@@ -12,10 +12,13 @@ import { predictActionConsequence } from '../../../ops/explain/consequence.ts';
 import type {
   ClientFaultAction,
   ClientLinkFaultAction,
-} from '../../../store/fault/client-faults.ts';
-import { formatFaultCommand, type NodeFaultAction } from '../../../store/fault/cluster-faults.ts';
-import { formatFaultLabel } from '../../../store/fault/fault-label.ts';
-import { parseNodeFaultFlags } from '../../../store/fault/node-fault-effect.ts';
+} from '../../../protocol/fault/client-faults.ts';
+import {
+  formatFaultCommand,
+  type NodeFaultAction,
+} from '../../../protocol/fault/cluster-faults.ts';
+import { formatFaultLabel } from '../../../protocol/fault/fault-label.ts';
+import { parseNodeFaultFlags } from '../../../protocol/fault/node-fault-effect.ts';
 import { listUnsettledLines } from '../../actions/commands.ts';
 import type { State } from '../../state/state.ts';
 

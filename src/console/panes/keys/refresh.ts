@@ -4,8 +4,8 @@
  */
 
 import type { KvClient, ReadOptions } from '../../../client/kv-client.ts';
+import { smallestKeyAfter } from '../../../protocol/keys/key-order.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
-import { smallestKeyAfter } from '../../../store/kv/key-order.ts';
 import {
   isStoreNewer,
   type Loading,

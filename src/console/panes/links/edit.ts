@@ -14,7 +14,7 @@ import {
   type LinkImpairment,
   NO_LINK_IMPAIRMENT,
 } from '../../../ops/explain/link-rule.ts';
-import { formatLinkEnds, type Link, type LinkSet } from '../../../store/fault/link-faults.ts';
+import { formatLinkEnds, type Link, type LinkSet } from '../../../protocol/fault/link-faults.ts';
 import { act, openCommandLine } from '../../actions/commands.ts';
 import { startTask } from '../../state/messages.ts';
 import { slot } from '../../state/slot.ts';

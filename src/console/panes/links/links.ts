@@ -8,7 +8,7 @@ import {
   findNewestLinkFault,
   formatLinkImpairment,
 } from '../../../ops/explain/link-rule.ts';
-import { formatLinkEnds } from '../../../store/fault/link-faults.ts';
+import { formatLinkEnds } from '../../../protocol/fault/link-faults.ts';
 import {
   bind,
   COPY,

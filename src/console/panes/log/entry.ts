@@ -17,7 +17,7 @@ import {
   explainPendingCommit,
   WILL_BE_DELETED,
 } from '../../../ops/explain/why-entry.ts';
-import type { LogRow } from '../../../store/replica/status.ts';
+import type { LogRow } from '../../../protocol/status/status.ts';
 import { logsOf } from '../../state/logs.ts';
 import type { State } from '../../state/state.ts';
 

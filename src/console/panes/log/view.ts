@@ -13,7 +13,7 @@ import {
   logMatrixCellAt,
   newestVisibleLogIndex,
 } from '../../../ops/explain/log-cells.ts';
-import type { LogRow } from '../../../store/replica/status.ts';
+import type { LogRow } from '../../../protocol/status/status.ts';
 import { drawPressOffer } from '../../actions/offers.ts';
 import type { Area } from '../../drawing/layout.ts';
 import { filterRemark, panelTitle } from '../../drawing/panel.ts';

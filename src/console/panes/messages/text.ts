@@ -14,7 +14,7 @@ import {
   listMessageFields,
   rpcNameOf,
 } from '../../../ops/explain/why-message.ts';
-import type { TracedMessage } from '../../../store/replica/trace.ts';
+import type { TracedMessage } from '../../../protocol/status/trace.ts';
 import { keyFor } from '../../input/keymap.ts';
 import type { State } from '../../state/state.ts';
 import { type TraceLine, traceView } from './lines.ts';

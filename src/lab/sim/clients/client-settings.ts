@@ -3,7 +3,7 @@
  * to end a call.
  */
 import { createSeededRandom } from '../../../base/random.ts';
-import type { KeyRule } from '../../../store/net/access/key-rights.ts';
+import type { KeyRule } from '../../../protocol/keys/key-rights.ts';
 import type { AccessToken } from '../../../store/net/handshake-authenticator.ts';
 import { ETCD_PREFIX, ETCD_PROGRAMS } from '../etcd/etcd-keys.ts';
 import { createLimitedToken } from '../machine/host.ts';

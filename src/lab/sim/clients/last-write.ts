@@ -7,7 +7,7 @@
 import { assert } from '../../../base/assert.ts';
 import { RpcError } from '../../../base/errors.ts';
 import type { KvClient, Written } from '../../../client/kv-client.ts';
-import { WINDOW } from '../../../store/wire/session-numbers.ts';
+import { WINDOW } from '../../../protocol/calls/session-numbers.ts';
 import type { RequestTap } from './client-machine.ts';
 import { REPEATABLE_VALUE } from './history.ts';
 

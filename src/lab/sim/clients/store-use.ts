@@ -5,8 +5,8 @@
 import { asRevision } from '../../../base/brand.ts';
 import { bytesToText } from '../../../base/byte-text.ts';
 import { createSeededRandom, type RandomSource } from '../../../base/random.ts';
+import { singleKeyRange } from '../../../protocol/keys/key-order.ts';
 import type { TransactionKeyComparison, TransactionOperation } from '../../../store/kv/commands.ts';
-import { singleKeyRange } from '../../../store/kv/key-order.ts';
 import type { MillisecondRange } from '../machine/disk.ts';
 import { SIM_ALL_KEYS_QUERY, type SimClientRequest } from './history.ts';
 

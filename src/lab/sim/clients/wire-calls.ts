@@ -9,15 +9,15 @@ import type { KvClient, ReadOptions } from '../../../client/kv-client.ts';
 import { readRangePages } from '../../../client/range-pages.ts';
 import { decodeSwap, decodeWireKeyValues, encodeWireValue } from '../../../client/values.ts';
 import type {
+  RpcMethodName,
+  RpcMethodParamsInput,
+  RpcMethodResult,
+} from '../../../protocol/calls/methods.ts';
+import type {
   KeyValue,
   TransactionKeyComparison,
   TransactionOperation,
 } from '../../../store/kv/commands.ts';
-import type {
-  RpcMethodName,
-  RpcMethodParamsInput,
-  RpcMethodResult,
-} from '../../../store/wire/methods.ts';
 import { SIM_ALL_KEYS_QUERY, type SimClientRequest, type SimOperationResult } from './history.ts';
 
 export type SimSuccess = Extract<SimOperationResult, { readonly outcome: 'ok' }> & {

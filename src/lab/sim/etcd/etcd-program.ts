@@ -2,13 +2,9 @@ import { assert } from '../../../base/assert.ts';
 import { asRevision } from '../../../base/brand.ts';
 import { sleep } from '../../../base/clock.ts';
 import type { RandomSource } from '../../../base/random.ts';
-import type {
-  Int64,
-  KeyValue,
-  ResponseHeader,
-} from '../../../store/etcd-proto/generated/messages.ts';
-import type { Init } from '../../../store/etcd-proto/schema.ts';
-import type { MethodName, RequestOf, ResponseOf } from '../../../store/etcd-proto/services.ts';
+import type { Int64, KeyValue, ResponseHeader } from '../../../protocol/etcd/generated/messages.ts';
+import type { Init } from '../../../protocol/etcd/schema.ts';
+import type { MethodName, RequestOf, ResponseOf } from '../../../protocol/etcd/services.ts';
 import type { StoredKeyValue } from '../../../store/kv/commands.ts';
 import { CODES, EtcdError, etcdError, notRunError } from '../../../store/net/etcd-api/errors.ts';
 import { ClientMachine } from '../clients/client-machine.ts';

@@ -1,7 +1,7 @@
 import { assert } from '../../../base/assert.ts';
 import { type Clock, sleep } from '../../../base/clock.ts';
 import type { RandomSource } from '../../../base/random.ts';
-import type { WatchResponse } from '../../../store/etcd-proto/generated/messages.ts';
+import type { WatchResponse } from '../../../protocol/etcd/generated/messages.ts';
 import type { StoreModel } from '../clients/store-model.ts';
 import { drawMs, type MillisecondRange } from '../machine/disk.ts';
 import { DATA_KEYS, DATA_RANGE } from './etcd-keys.ts';

@@ -1,13 +1,13 @@
 import type { NodeId } from '../../../base/brand.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { RandomSource } from '../../../base/random.ts';
-import type { Init } from '../../../store/etcd-proto/schema.ts';
+import type { Init } from '../../../protocol/etcd/schema.ts';
 import {
   grpcMethod,
   type MethodName,
   type RequestOf,
   type ResponseOf,
-} from '../../../store/etcd-proto/services.ts';
+} from '../../../protocol/etcd/services.ts';
 import {
   CODES,
   cancelledError,

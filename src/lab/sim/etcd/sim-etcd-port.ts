@@ -3,7 +3,8 @@
  * gateway: messages travel as protocol buffers over a simulated socket. Logins, admission control
  * and all handlers are those of a real node.
  */
-import { grpcMethod, type MethodName } from '../../../store/etcd-proto/services.ts';
+import { grpcMethod, type MethodName } from '../../../protocol/etcd/services.ts';
+import type { EtcdApiStatus } from '../../../protocol/status/status.ts';
 import { EtcdApi } from '../../../store/net/etcd-api/api.ts';
 import { type Call, isStream, type StreamMethod } from '../../../store/net/etcd-api/call.ts';
 import { EtcdConnection } from '../../../store/net/etcd-api/connection.ts';
@@ -11,7 +12,6 @@ import { type EtcdError, etcdError } from '../../../store/net/etcd-api/errors.ts
 import type { EtcdPortOptions } from '../../../store/net/etcd-api/port.ts';
 import { answerUnary } from '../../../store/net/etcd-api/unary-call.ts';
 import type { EtcdListener } from '../../../store/node/host.ts';
-import type { EtcdApiStatus } from '../../../store/replica/status.ts';
 import type { SimProcess } from '../machine/sim-process.ts';
 import type { SimSocket } from '../machine/sim-socket.ts';
 

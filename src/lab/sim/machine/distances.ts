@@ -1,5 +1,5 @@
 import { createSeededRandom } from '../../../base/random.ts';
-import type { RaftMessage } from '../../../store/raft/messages.ts';
+import type { RaftMessage } from '../../../protocol/raft/messages.ts';
 
 export interface Distances {
   /** The longest round trip between two regions. */

@@ -5,8 +5,8 @@
 
 import { assert } from '../../../base/assert.ts';
 import { asTerm, type Term } from '../../../base/brand.ts';
+import type { RaftPersistBatch } from '../../../protocol/raft/messages.ts';
 import type { DiskPosition } from '../../../store/net/peers/disk-messages.ts';
-import type { RaftPersistBatch } from '../../../store/raft/messages.ts';
 import type { HardState, LogEntryId } from '../../../store/raft/stored-state.ts';
 import type { RaftLogStore, RecoveredNodeState } from '../../../store/replica/ports.ts';
 

@@ -5,15 +5,15 @@
 import { assert } from '../../../base/assert.ts';
 import type { NodeId } from '../../../base/brand.ts';
 import type { FlightVerb, InFlightMessage } from '../../../ops/cluster/trace/debugger.ts';
-import { Tracer, traceMessage } from '../../../store/node/trace/tracer.ts';
-import type { RaftMessage } from '../../../store/raft/messages.ts';
+import type { RaftMessage } from '../../../protocol/raft/messages.ts';
 import type {
   DropReason,
   MessageObserver,
   SentRecord,
   TracedMessage,
   TraceRecord,
-} from '../../../store/replica/trace.ts';
+} from '../../../protocol/status/trace.ts';
+import { Tracer, traceMessage } from '../../../store/node/trace/tracer.ts';
 import type { EventQueue } from './event-queue.ts';
 
 /** The way of one message through the network. */

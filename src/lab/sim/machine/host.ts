@@ -1,7 +1,7 @@
 import { lazyValue } from '../../../base/once.ts';
 import type { RandomSource } from '../../../base/random.ts';
 import { readProgramVersion } from '../../../base/text/program-version.ts';
-import type { KeyRule } from '../../../store/net/access/key-rights.ts';
+import type { KeyRule } from '../../../protocol/keys/key-rights.ts';
 import { TokenLimits } from '../../../store/net/access/token-limits.ts';
 import type { AccessToken } from '../../../store/net/handshake-authenticator.ts';
 import type { NodeConfig } from '../../../store/node/config/config.ts';

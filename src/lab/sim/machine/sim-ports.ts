@@ -10,18 +10,18 @@ import {
   replacedError,
   unreachableNode,
   type WebSocketDialOptions,
-} from '../../../store/net/connect.ts';
-import { describeConnectError } from '../../../store/net/connect-problem.ts';
-import { ConnectionGate, type GateVerdict } from '../../../store/net/connection-gate.ts';
-import type { HandshakeRequest } from '../../../store/net/handshake-authenticator.ts';
-import { PROTOCOL_HEADERS } from '../../../store/net/peers/protocol.ts';
+} from '../../../protocol/connection/connect.ts';
+import { describeConnectError } from '../../../protocol/connection/connect-problem.ts';
 import {
   parseRelayPath,
   RELAY_FAILURE_HEADER,
   RELAY_HEADER,
-} from '../../../store/net/relay-protocol.ts';
-import { rememberConnectionFeatures } from '../../../store/net/rpc/connection-features.ts';
-import { flushQueuedWebSocketFrames } from '../../../store/net/rpc/frame-writer.ts';
+} from '../../../protocol/connection/relay-protocol.ts';
+import { rememberConnectionFeatures } from '../../../protocol/connection/rpc/connection-features.ts';
+import { flushQueuedWebSocketFrames } from '../../../protocol/connection/rpc/frame-writer.ts';
+import { ConnectionGate, type GateVerdict } from '../../../store/net/connection-gate.ts';
+import type { HandshakeRequest } from '../../../store/net/handshake-authenticator.ts';
+import { PROTOCOL_HEADERS } from '../../../store/net/peers/protocol.ts';
 import type { ListenOptions, NodeListener } from '../../../store/node/host.ts';
 import type { SimProcess } from './sim-process.ts';
 import { type SimCarrier, SimSocket } from './sim-socket.ts';

@@ -1,5 +1,5 @@
-import type { FrameSocket, RaftMessagePort } from '../../../store/net/socket.ts';
-import type { RaftMessage } from '../../../store/raft/messages.ts';
+import type { FrameSocket, RaftMessagePort } from '../../../protocol/connection/socket.ts';
+import type { RaftMessage } from '../../../protocol/raft/messages.ts';
 import type { SimProcess } from './sim-process.ts';
 
 /** The way from one machine to another. */

@@ -1,6 +1,6 @@
 /** Reads what a data folder would still hold if the power failed at this moment. */
 import { assert } from '../../../base/assert.ts';
-import type { RaftPersistBatch } from '../../../store/raft/messages.ts';
+import type { RaftPersistBatch } from '../../../protocol/raft/messages.ts';
 import type { HardState } from '../../../store/raft/stored-state.ts';
 import {
   decodeHardStateCopy,

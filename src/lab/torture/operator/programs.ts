@@ -12,8 +12,8 @@ import {
   type ConnectionConfig,
   operatorFolderPaths as paths,
 } from '../../../ops/cluster/files/operator-folder.ts';
+import { parseRpcResult } from '../../../protocol/calls/check.ts';
 import { parseFirstAccessToken } from '../../../store/node/config/access-tokens.ts';
-import { parseRpcResult } from '../../../store/wire/check.ts';
 import { LongLivedClients } from '../long-lived-clients.ts';
 import { ACKED_PREFIX, AckedWrites } from './acked-writes.ts';
 import { withSlowdown } from './slowdown.ts';

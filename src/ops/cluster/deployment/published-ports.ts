@@ -4,7 +4,7 @@
  */
 import type { NodeDialer } from '../../../client/connection/connection.ts';
 import { dialNode } from '../../../client/connection/dial.ts';
-import { causeOfConnectError } from '../../../store/net/connect-problem.ts';
+import { causeOfConnectError } from '../../../protocol/connection/connect-problem.ts';
 import { readConnectionConfig } from '../files/operator-folder.ts';
 import { OPERATOR_MOUNT } from './compose.ts';
 import { readDeployment } from './deployment.ts';

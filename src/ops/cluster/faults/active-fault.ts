@@ -1,5 +1,5 @@
-import { formatFaultLabel } from '../../../store/fault/fault-label.ts';
-import { parseFault } from '../../../store/fault/parse-fault.ts';
+import { formatFaultLabel } from '../../../protocol/fault/fault-label.ts';
+import { parseFault } from '../../../protocol/fault/parse-fault.ts';
 import type { ActiveFault, StoredFault } from '../driver.ts';
 
 export const MAX_ACTIVE_FAULTS = 64;

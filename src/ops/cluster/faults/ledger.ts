@@ -6,16 +6,16 @@
 import { readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
-import { buildFaultRules, type ClusterFaultKind } from '../../../store/fault/cluster-faults.ts';
-import { haveSameLinks } from '../../../store/fault/link-faults.ts';
-import { parseFault } from '../../../store/fault/parse-fault.ts';
+import { buildFaultRules, type ClusterFaultKind } from '../../../protocol/fault/cluster-faults.ts';
+import { haveSameLinks } from '../../../protocol/fault/link-faults.ts';
+import { parseFault } from '../../../protocol/fault/parse-fault.ts';
 import {
   type ActiveFaultRules,
   CLIENT_PLAN_FILE,
   type ClientFault,
   LOST_REPLIES_FOLDER,
   NO_ACTIVE_FAULT_RULES,
-} from '../../../store/fault/plan.ts';
+} from '../../../protocol/fault/plan.ts';
 import type { ActiveFault, EndedFault, StoredFault } from '../driver.ts';
 import { clusterFilePaths } from '../files/directory.ts';
 import { readPrivateFile, replacePrivateFile } from '../files/private-files.ts';

@@ -8,14 +8,14 @@ import { ClusterError } from '../../../base/cluster-error.ts';
 import { findJsonSyntaxProblem } from '../../../base/json-problem.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { lazyValue } from '../../../base/once.ts';
-import { CLUSTER_FAULT_KINDS } from '../../../store/fault/cluster-faults.ts';
-import { MAX_LINK_FAULT_RULES, MAX_NODE_FAULT_RULES } from '../../../store/fault/plan-limits.ts';
+import { CLUSTER_FAULT_KINDS } from '../../../protocol/fault/cluster-faults.ts';
+import { MAX_LINK_FAULT_RULES, MAX_NODE_FAULT_RULES } from '../../../protocol/fault/plan-limits.ts';
 import {
   clientFaultSchema,
   clockFaultSchema,
   diskFaultSchema,
   linkFaultSchema,
-} from '../../../store/fault/plan-schema.ts';
+} from '../../../protocol/fault/plan-schema.ts';
 import {
   MAX_ACTIVE_FAULTS,
   MAX_FAULT_COMMAND_LENGTH,

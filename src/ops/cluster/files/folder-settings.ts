@@ -3,9 +3,9 @@
  * its nodes.
  */
 import { z } from 'zod';
+import type { ClusterSettings, MemberStatus } from '../../../protocol/status/status.ts';
+import { clusterSettingsSchema } from '../../../protocol/status/status-schema.ts';
 import { clusterSettingsOf, NodeConfig } from '../../../store/node/config/config.ts';
-import type { ClusterSettings, MemberStatus } from '../../../store/replica/status.ts';
-import { clusterSettingsSchema } from '../../../store/wire/status-schema.ts';
 import { describeResolution, type ResolvedSettings, resolveSettings } from '../settings.ts';
 import { parseJsonFileTextOrNull } from './file-schemas.ts';
 import { isPath } from './home.ts';

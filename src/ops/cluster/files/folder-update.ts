@@ -10,11 +10,11 @@ import { dirname, join } from 'node:path';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { fsyncDir } from '../../../base/file-system.ts';
 import { editedFileText } from '../../../base/text/edited-text.ts';
+import type { MemberStatus } from '../../../protocol/status/status.ts';
 import { LIMITED_TOKEN_FILE } from '../../../store/node/config/access-tokens.ts';
 import { NodeConfig } from '../../../store/node/config/config.ts';
 import { belongTogether } from '../../../store/node/config/load-config.ts';
 import { formatMembersFile, MEMBERS_FILE_NAME } from '../../../store/node/config/members-file.ts';
-import type { MemberStatus } from '../../../store/replica/status.ts';
 import {
   deploymentFiles,
   describeDelivery,

@@ -4,7 +4,7 @@
  */
 import { z } from 'zod';
 import { majority } from '../../../base/majority.ts';
-import { lifeSchema } from '../../../store/wire/status-schema.ts';
+import { lifeSchema } from '../../../protocol/status/status-schema.ts';
 import { parseJsonFileTextOrNull } from './file-schemas.ts';
 import { operatorFolderPaths } from './operator-folder.ts';
 import { readPrivateFile, replacePrivateFile } from './private-files.ts';

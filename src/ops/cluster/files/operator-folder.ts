@@ -13,7 +13,7 @@ import { z } from 'zod';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { assertUnix } from '../../../base/platform.ts';
-import { clusterSettingsSchema } from '../../../store/wire/status-schema.ts';
+import { clusterSettingsSchema } from '../../../protocol/status/status-schema.ts';
 import type { SettingsRecord } from '../settings.ts';
 import type { AccessTokenRole } from './directory.ts';
 import { EtcdApiSettings, parseJsonFileOrThrow } from './file-schemas.ts';

@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { poll } from '../../../base/wait.ts';
-import type { StartProblem } from '../../../store/replica/status.ts';
+import type { StartProblem } from '../../../protocol/status/status.ts';
 import {
   clusterFilePaths,
   hasNodeConfig,

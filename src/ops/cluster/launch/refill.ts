@@ -8,7 +8,7 @@ import { majority } from '../../../base/majority.ts';
 import { clamp } from '../../../base/numbers.ts';
 import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
-import { type MemberStatus, whyNotServing } from '../../../store/replica/status.ts';
+import { type MemberStatus, whyNotServing } from '../../../protocol/status/status.ts';
 import { throwIfInterrupted } from '../action-handlers.ts';
 import type { ClusterActionResult } from '../actions.ts';
 import { createBriefFault } from '../faults/ended-faults.ts';

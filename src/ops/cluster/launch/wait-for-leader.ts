@@ -5,8 +5,12 @@ import { ClusterError } from '../../../base/cluster-error.ts';
 import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
-import { isVerdict } from '../../../store/replica/halt.ts';
-import { hasDamagedLog, type MemberStatus, whyNotServing } from '../../../store/replica/status.ts';
+import { isVerdict } from '../../../protocol/status/halt.ts';
+import {
+  hasDamagedLog,
+  type MemberStatus,
+  whyNotServing,
+} from '../../../protocol/status/status.ts';
 import { readLedger, toActiveFault } from '../faults/ledger.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { cliCommandForCluster } from '../files/home.ts';

@@ -9,10 +9,10 @@ import { formatLine } from '../../../base/text/advised-line.ts';
 import { poll } from '../../../base/wait.ts';
 import type { NodeConnection } from '../../../client/connection/connection.ts';
 import { isSafeTokenDestination } from '../../../client/routing/leader-finder.ts';
-import { parseRelayPath, relayUrlOf } from '../../../store/net/relay-protocol.ts';
+import { parseRpcResult } from '../../../protocol/calls/check.ts';
+import { parseRelayPath, relayUrlOf } from '../../../protocol/connection/relay-protocol.ts';
+import type { MemberStatus } from '../../../protocol/status/status.ts';
 import { parseFirstAccessToken } from '../../../store/node/config/access-tokens.ts';
-import type { MemberStatus } from '../../../store/replica/status.ts';
-import { parseRpcResult } from '../../../store/wire/check.ts';
 import type { AccessTokenRole } from '../files/directory.ts';
 import {
   type ConnectionConfig,

@@ -9,7 +9,7 @@ import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts'
 import { removeFile } from '../../../base/file-system.ts';
 import { HAS_SIGNALS } from '../../../base/platform.ts';
 import { poll } from '../../../base/wait.ts';
-import { RUNS_FILE } from '../../../store/node/health/runs-file.ts';
+import { RUNS_FILE } from '../../../protocol/process/file-names.ts';
 import { CLUSTER_FILE_ENV_VARIABLE } from '../../../store/node/process/deleted-cluster.ts';
 import type { NodeProcessState } from '../driver.ts';
 import { clusterFilePaths } from '../files/directory.ts';

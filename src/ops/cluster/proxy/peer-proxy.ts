@@ -21,7 +21,7 @@ import { pipeline } from 'node:stream/promises';
 import { asWallClockTime, type NodeId } from '../../../base/brand.ts';
 import { createSeededRandom } from '../../../base/random.ts';
 import { pause } from '../../../base/wait.ts';
-import { LinkFilter } from '../../../store/fault/link-filter.ts';
+import { LinkFilter } from '../../../protocol/fault/link-filter.ts';
 import { findConnectionOwner } from '../processes/process-table.ts';
 import { DelayLine } from './delay-line.ts';
 import type { ProxiedMember, ProxySettings } from './proxy-settings.ts';

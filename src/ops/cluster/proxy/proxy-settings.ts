@@ -2,7 +2,7 @@
  * What the peer proxies of a local etcd cluster must do, as the cluster's files and processes say.
  */
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
-import type { LinkFault } from '../../../store/fault/plan.ts';
+import type { LinkFault } from '../../../protocol/fault/plan.ts';
 import { combineActiveFaultRules, readLedger } from '../faults/ledger.ts';
 import { clusterFilePaths, listNodeFolders } from '../files/directory.ts';
 import { type EtcdPeerPorts, parseEtcdPeerPorts } from '../files/etcd-config.ts';

@@ -10,7 +10,7 @@ import {
 } from '../../../base/field-schemas.ts';
 import { lazyValue } from '../../../base/once.ts';
 import { renderTimelineText } from '../../../check/timeline.ts';
-import { CLUSTER_INVARIANTS } from '../../../store/raft/invariants/invariant-list.ts';
+import { CLUSTER_INVARIANTS } from '../../../protocol/raft/invariant-list.ts';
 import type { InvariantCheckResult, SafetyChecks } from '../safety-checks.ts';
 
 /**

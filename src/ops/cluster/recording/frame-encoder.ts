@@ -4,7 +4,7 @@
  */
 
 import type { NodeId } from '../../../base/brand.ts';
-import type { MemberStatus } from '../../../store/replica/status.ts';
+import type { MemberStatus } from '../../../protocol/status/status.ts';
 import type { ClusterEvent, ClusterStatus, ObservedNode } from '../driver.ts';
 import { toStoredFault } from '../faults/active-fault.ts';
 import type { RecordedNodeChange, RecordingFrame } from './read-frame.ts';

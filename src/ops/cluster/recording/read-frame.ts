@@ -14,11 +14,11 @@ import {
 } from '../../../base/field-schemas.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { lazyValue } from '../../../base/once.ts';
-import type { ClusterFaultKind } from '../../../store/fault/cluster-faults.ts';
+import { traceRecordsSchema } from '../../../protocol/calls/trace-methods.ts';
+import type { ClusterFaultKind } from '../../../protocol/fault/cluster-faults.ts';
+import { addressAnswerSchema } from '../../../protocol/status/link-schema.ts';
+import { memberStatusSchema, raftEventSchema } from '../../../protocol/status/status-schema.ts';
 import { EXIT_CAUSES } from '../../../store/storage/storage-error.ts';
-import { addressAnswerSchema } from '../../../store/wire/link-schema.ts';
-import { memberStatusSchema, raftEventSchema } from '../../../store/wire/status-schema.ts';
-import { traceRecordsSchema } from '../../../store/wire/trace-methods.ts';
 import { addEventFacts, addNodeFacts, addStatusFacts } from '../add-facts.ts';
 import type { ClusterEvent, ClusterStatus, ObservedNode } from '../driver.ts';
 import { parseStoredFault } from '../faults/active-fault.ts';

@@ -5,7 +5,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { joinWithConjunction as list } from '../../../base/text/wording.ts';
-import { clusterIdOf, type RecoveryState } from '../../../store/wire/recovery-methods.ts';
+import { clusterIdOf, type RecoveryState } from '../../../protocol/calls/recovery-methods.ts';
 import { type FolderReading, readFolder } from './folder-facts.ts';
 import type { UnusedRecords } from './join/unused-records.ts';
 import type { LivePlan } from './live-plan.ts';

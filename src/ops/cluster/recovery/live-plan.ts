@@ -5,8 +5,8 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { formatLine, type TypedFlags } from '../../../base/text/advised-line.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
-import { isVoter, listMemberIds } from '../../../store/raft/quorum.ts';
-import type { RecoveryState } from '../../../store/wire/recovery-methods.ts';
+import type { RecoveryState } from '../../../protocol/calls/recovery-methods.ts';
+import { isVoter, listMemberIds } from '../../../protocol/raft/quorum.ts';
 import type { Survey } from './member-calls.ts';
 import {
   describeGroups,

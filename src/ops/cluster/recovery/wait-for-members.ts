@@ -4,14 +4,14 @@ import { type Clock, sleep } from '../../../base/clock.ts';
 import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
 import { formatLine, type TypedFlags } from '../../../base/text/advised-line.ts';
 import { joinWithConjunction as list } from '../../../base/text/wording.ts';
-import type { MemberAddress } from '../../../store/net/api/service.ts';
-import { listMemberIds } from '../../../store/raft/quorum.ts';
-import type { MemberStatus } from '../../../store/replica/status.ts';
 import {
   clusterIdOf,
   type RecoveryState,
   type Successor,
-} from '../../../store/wire/recovery-methods.ts';
+} from '../../../protocol/calls/recovery-methods.ts';
+import { listMemberIds } from '../../../protocol/raft/quorum.ts';
+import type { MemberStatus } from '../../../protocol/status/status.ts';
+import type { MemberAddress } from '../../../store/net/api/service.ts';
 import type { MemberCalls } from './member-calls.ts';
 import { idsOf, originOf } from './plan.ts';
 

@@ -7,7 +7,7 @@ import {
   hasHarmfulDamage,
   type MemberStatus,
   whyNotServing,
-} from '../../../store/replica/status.ts';
+} from '../../../protocol/status/status.ts';
 import type { LastCopies, SavedCopy } from '../driver.ts';
 import { readUncheckedClusterConfig } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';

@@ -9,7 +9,7 @@ import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { fsyncDir, rename } from '../../../base/file-system.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
-import type { MemberStatus } from '../../../store/replica/status.ts';
+import type { MemberStatus } from '../../../protocol/status/status.ts';
 import type { SavedCopy } from '../driver.ts';
 import { hiddenStemOf, reserveTemporaryPath } from '../files/temporary.ts';
 import { type BackupSummary, copyIntoBackup } from './backup-copy.ts';

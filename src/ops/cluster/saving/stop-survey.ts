@@ -6,13 +6,13 @@
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
 import { poll } from '../../../base/wait.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
-import { tallyVotes } from '../../../store/raft/quorum.ts';
-import { hasLostFiles } from '../../../store/replica/halt.ts';
+import { tallyVotes } from '../../../protocol/raft/quorum.ts';
+import { hasLostFiles } from '../../../protocol/status/halt.ts';
 import {
   hasDamagedFiles,
   type MemberStatus,
   whyNotServing,
-} from '../../../store/replica/status.ts';
+} from '../../../protocol/status/status.ts';
 import { mayHoldLog } from '../files/data-files.ts';
 import { clusterFilePaths } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';

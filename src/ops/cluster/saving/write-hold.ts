@@ -10,7 +10,7 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { pause, poll } from '../../../base/wait.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
-import type { ActiveFaultRules } from '../../../store/fault/plan.ts';
+import type { ActiveFaultRules } from '../../../protocol/fault/plan.ts';
 import { combineActiveFaultRules, EMPTY_LEDGER, readLedger } from '../faults/ledger.ts';
 import { storeNodeAccess } from '../faults/node-access.ts';
 import { findNodeProcess } from '../processes/processes.ts';

@@ -1,7 +1,7 @@
 /** The interface of a cluster in virtual time. */
 import type { NodeId } from '../../../base/brand.ts';
-import type { LogRow } from '../../../store/replica/status.ts';
-import type { TracedMessage } from '../../../store/replica/trace.ts';
+import type { LogRow } from '../../../protocol/status/status.ts';
+import type { TracedMessage } from '../../../protocol/status/trace.ts';
 
 export const FLIGHT_VERBS = ['deliver', 'drop', 'duplicate', 'hold'] as const;
 export type FlightVerb = (typeof FLIGHT_VERBS)[number];

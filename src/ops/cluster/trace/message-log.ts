@@ -11,7 +11,7 @@ import type {
   SentRecord,
   TracedMessage,
   TraceRecord,
-} from '../../../store/replica/trace.ts';
+} from '../../../protocol/status/trace.ts';
 import { addReasonFacts } from '../add-reason-facts.ts';
 
 export interface MessageRow {

@@ -1,6 +1,6 @@
 import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun, joinWithConjunction } from '../../../base/text/wording.ts';
-import { tallyVotes } from '../../../store/raft/quorum.ts';
+import { tallyVotes } from '../../../protocol/raft/quorum.ts';
 import type { ClusterStatus } from '../driver.ts';
 
 /**

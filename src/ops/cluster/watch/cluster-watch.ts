@@ -5,14 +5,14 @@ import { type ConnectFailureCause, NO_ANSWER, RpcError } from '../../../base/err
 import { findLeaderLoss } from '../../../base/text/election-reason.ts';
 import { describeMemberChange } from '../../../base/text/member-text.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
-import { isClientFaultAction } from '../../../store/fault/client-faults.ts';
-import { haveSameLinks } from '../../../store/fault/link-faults.ts';
-import { AddressProbes } from '../../../store/net/address-probes.ts';
+import { AddressProbes } from '../../../protocol/connection/address-probes.ts';
+import { isClientFaultAction } from '../../../protocol/fault/client-faults.ts';
+import { haveSameLinks } from '../../../protocol/fault/link-faults.ts';
+import type { MemberStatus, NodeEvent } from '../../../protocol/status/status.ts';
 import {
   describeStateDivergence,
   type StateDivergence,
 } from '../../../store/replica/state-comparison.ts';
-import type { MemberStatus, NodeEvent } from '../../../store/replica/status.ts';
 import { addRaftEventFacts } from '../add-reason-facts.ts';
 import type { ActiveFault, ClusterEvent, EndedFault, NodeRoute, ObservedNode } from '../driver.ts';
 import { readActiveFaults, readEndedFaults } from '../faults/ledger.ts';

@@ -3,7 +3,7 @@
  * nodes. It reads slowly enough not to burden the node.
  */
 import { asLogIndex, type LogIndex, type Term } from '../../../base/brand.ts';
-import type { LogRow, MemberStatus } from '../../../store/replica/status.ts';
+import type { LogRow, MemberStatus } from '../../../protocol/status/status.ts';
 
 const PAGE_ROWS = 256;
 /**

@@ -4,6 +4,7 @@
  * some operations are left out and counted.
  */
 import { asWallClockTime } from '../../../base/brand.ts';
+import { StateHasher } from '../../../base/state-hash.ts';
 import type { RecordedOperation } from '../../../check/history.ts';
 import { describeOperation } from '../../../check/operation-description.ts';
 import {
@@ -12,7 +13,6 @@ import {
   type RecordedOperationResponse,
 } from '../../../check/operation-recorder.ts';
 import type { WindowedVerdict } from '../../../check/windows.ts';
-import { StateHasher } from '../../../store/kv/state-hash.ts';
 import type { LinearizabilityStatus } from '../safety-checks.ts';
 
 /**

@@ -13,19 +13,19 @@ import {
   type Term,
   type WallClockTime,
 } from '../../../base/brand.ts';
-import { InvariantChecker } from '../../../store/raft/invariants/invariant-checker.ts';
 import {
   CLUSTER_INVARIANTS,
   type ClusterInvariantId,
   type ClusterInvariantViolation,
-} from '../../../store/raft/invariants/invariant-list.ts';
+} from '../../../protocol/raft/invariant-list.ts';
+import type { RaftEvent } from '../../../protocol/raft/messages.ts';
+import type { LogRow, MemberStatus } from '../../../protocol/status/status.ts';
+import { InvariantChecker } from '../../../store/raft/invariants/invariant-checker.ts';
 import type {
   KnownLogRange,
   LogEntryForInvariantCheck,
 } from '../../../store/raft/invariants/observed-member.ts';
-import type { RaftEvent } from '../../../store/raft/messages.ts';
 import type { LogEntryId } from '../../../store/raft/stored-state.ts';
-import type { LogRow, MemberStatus } from '../../../store/replica/status.ts';
 import type { ComparedLogRange, InvariantCheckResult } from '../safety-checks.ts';
 import { CommittedReader, LogPageReadScheduler } from './committed-reader.ts';
 import { WriteCounter } from './write-counter.ts';

@@ -4,8 +4,8 @@
  */
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
-import { listMemberIds } from '../../../store/raft/quorum.ts';
-import type { MemberStatus } from '../../../store/replica/status.ts';
+import { listMemberIds } from '../../../protocol/raft/quorum.ts';
+import type { MemberStatus } from '../../../protocol/status/status.ts';
 import { readClusterConfig } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import type { ClusterStatusStore } from './status-store.ts';

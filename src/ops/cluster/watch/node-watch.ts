@@ -3,7 +3,7 @@ import type { NodeId } from '../../../base/brand.ts';
 import { RpcError } from '../../../base/errors.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
 import { isOtherCluster } from '../../../client/connection/cluster-pin.ts';
-import type { NodeEvent, NodeEventTopic } from '../../../store/replica/status.ts';
+import type { NodeEvent, NodeEventTopic } from '../../../protocol/status/status.ts';
 
 const TOPICS: readonly NodeEventTopic[] = ['raft', 'status', 'fault', 'lease'];
 /** A node of release 0.14.0 refuses a whole subscription that names any other topic. */

@@ -3,8 +3,8 @@
  */
 import { errorMessageOf } from '../../../base/cluster-error.ts';
 import { RpcError } from '../../../base/errors.ts';
-import { withoutUrl } from '../../../store/net/connect-problem.ts';
-import { isPeerHeard } from '../../../store/replica/status.ts';
+import { withoutUrl } from '../../../protocol/connection/connect-problem.ts';
+import { isPeerHeard } from '../../../protocol/status/status.ts';
 import type { ObservedNode } from '../driver.ts';
 
 /** Describes the error of a call to the node at `url` as a clause. */

@@ -3,7 +3,7 @@
  * called once per turn.
  */
 import { asTerm, type NodeId, type Term } from '../../../base/brand.ts';
-import type { NamedRules } from '../../../store/net/access/key-rights.ts';
+import type { NamedRules } from '../../../protocol/keys/key-rights.ts';
 import { addNodeFacts, addStatusFacts } from '../add-facts.ts';
 import type {
   ActiveFault,

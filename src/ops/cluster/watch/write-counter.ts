@@ -3,7 +3,7 @@
  * revision may grow at most by the number of distinct writes in the log between them. A retry has
  * the session and sequence number of the first attempt, so it is not a distinct write.
  */
-import type { LogRow } from '../../../store/replica/status.ts';
+import type { LogRow } from '../../../protocol/status/status.ts';
 import { SequenceSet } from './sequence-set.ts';
 
 const MAX_COUNTS = 8_192;

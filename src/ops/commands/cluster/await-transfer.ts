@@ -5,7 +5,7 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { poll } from '../../../base/wait.ts';
-import type { MemberStatus } from '../../../store/replica/status.ts';
+import type { MemberStatus } from '../../../protocol/status/status.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { electionTimeoutMsOf, isReporting } from '../../explain/diagnosis/reports.ts';
 import { formatCommand } from '../advised-command.ts';

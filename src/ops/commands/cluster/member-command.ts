@@ -9,7 +9,7 @@ import { alignTextColumns } from '../../../base/text/columns.ts';
 import { didYouMean } from '../../../base/text/suggest.ts';
 import { formatCountWithNoun, joinWithConjunction } from '../../../base/text/wording.ts';
 import { UsageError } from '../../../base/usage-error.ts';
-import { whyNotServing } from '../../../store/replica/status.ts';
+import { whyNotServing } from '../../../protocol/status/status.ts';
 import type { MembershipChangeAction, NewMemberAddress } from '../../cluster/actions.ts';
 import type { ClusterStatus, Dialect, ObservedNode } from '../../cluster/driver.ts';
 import { parseMachineAddresses } from '../../cluster/files/machine-address.ts';

@@ -6,9 +6,9 @@ import type { NodeId } from '../../../base/brand.ts';
 import { RpcError } from '../../../base/errors.ts';
 import type { KvClient, ReadOptions } from '../../../client/kv-client.ts';
 import { readRangePages } from '../../../client/range-pages.ts';
+import { compareKeys } from '../../../protocol/keys/key-order.ts';
+import { hasWithdrawn } from '../../../protocol/status/status.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
-import { compareKeys } from '../../../store/kv/key-order.ts';
-import { hasWithdrawn } from '../../../store/replica/status.ts';
 import type { ClusterDriver } from '../../cluster/driver.ts';
 
 /**

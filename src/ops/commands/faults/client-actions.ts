@@ -6,14 +6,14 @@ import {
   type LoseReplyFaultAction,
   NO_CLIENT_FAULTS,
   parseClientEnd,
-} from '../../../store/fault/client-faults.ts';
-import type { WriteMethod } from '../../../store/fault/client-write.ts';
-import { formatFaultCommand } from '../../../store/fault/cluster-faults.ts';
-import type { ImpairLinkFaultAction } from '../../../store/fault/link-faults.ts';
+} from '../../../protocol/fault/client-faults.ts';
+import type { WriteMethod } from '../../../protocol/fault/client-write.ts';
+import { formatFaultCommand } from '../../../protocol/fault/cluster-faults.ts';
+import type { ImpairLinkFaultAction } from '../../../protocol/fault/link-faults.ts';
 import {
   MAX_CLIENT_NAME_LENGTH,
   MAX_FAULT_PREFIX_LENGTH,
-} from '../../../store/fault/plan-limits.ts';
+} from '../../../protocol/fault/plan-limits.ts';
 import { MAX_FAULT_COMMAND_LENGTH } from '../../cluster/faults/active-fault.ts';
 import type { CommandContext } from '../command.ts';
 import { faultScope } from '../common-args.ts';

@@ -9,25 +9,25 @@ import { LIMITS } from '../../../base/limits.ts';
 import { parseDuration, parseDurationRange } from '../../../base/text/duration.ts';
 import { formatPreciseTime } from '../../../base/text/measured-time.ts';
 import { UsageError } from '../../../base/usage-error.ts';
-import { WRITE_METHODS } from '../../../store/fault/client-write.ts';
+import { WRITE_METHODS } from '../../../protocol/fault/client-write.ts';
 import {
   type NodeFaultAction,
   PROCESS_AND_LINK_FAULTS,
-} from '../../../store/fault/cluster-faults.ts';
-import type { ImpairLinkFaultAction } from '../../../store/fault/link-faults.ts';
-import { parseNodeFaultFlags } from '../../../store/fault/node-fault-effect.ts';
+} from '../../../protocol/fault/cluster-faults.ts';
+import type { ImpairLinkFaultAction } from '../../../protocol/fault/link-faults.ts';
+import { parseNodeFaultFlags } from '../../../protocol/fault/node-fault-effect.ts';
 import {
   NODE_FAULT_KINDS,
   NODE_FAULTS,
   type NodeFaultDescriptor,
   type NodeFaultOption,
-} from '../../../store/fault/node-faults.ts';
+} from '../../../protocol/fault/node-faults.ts';
 import {
   MAX_FAULT_SEED,
   MAX_LOST_REPLIES,
   MAX_WRITE_NUMBER,
-} from '../../../store/fault/plan-limits.ts';
-import { MESSAGE_KINDS } from '../../../store/replica/trace.ts';
+} from '../../../protocol/fault/plan-limits.ts';
+import { MESSAGE_KINDS } from '../../../protocol/status/trace.ts';
 import type { ClusterAction } from '../../cluster/actions.ts';
 import type { ActiveFault, ClusterStatus } from '../../cluster/driver.ts';
 import { toStoredFault } from '../../cluster/faults/active-fault.ts';

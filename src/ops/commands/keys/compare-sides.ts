@@ -2,8 +2,8 @@
 
 import type { CallOptions, KvClient } from '../../../client/kv-client.ts';
 import { readRangePages } from '../../../client/range-pages.ts';
+import { compareKeys } from '../../../protocol/keys/key-order.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
-import { compareKeys } from '../../../store/kv/key-order.ts';
 import { type KeySelection, rangeOf } from './change/selection.ts';
 
 export interface Side extends KeySelection {

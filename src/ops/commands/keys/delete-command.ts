@@ -7,7 +7,7 @@ import { formatPreciseTime } from '../../../base/text/measured-time.ts';
 import { formatWithCommas } from '../../../base/text/wording.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type { KeyRange } from '../../../client/transaction.ts';
-import { singleKeyRange } from '../../../store/kv/key-order.ts';
+import { singleKeyRange } from '../../../protocol/keys/key-order.ts';
 import { formatCommand } from '../advised-command.ts';
 import {
   type CommandArgs,

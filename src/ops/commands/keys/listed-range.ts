@@ -14,8 +14,8 @@ import {
   retryReadWhenCompacted,
   toKeyBounds,
 } from '../../../client/range-pages.ts';
+import { compareKeys, smallestKeyAfter } from '../../../protocol/keys/key-order.ts';
 import type { KeyValue, RangeQuery, RangeResult } from '../../../store/kv/commands.ts';
-import { compareKeys, smallestKeyAfter } from '../../../store/kv/key-order.ts';
 import { isInRange, type KeyRangeBounds } from '../../../store/kv/range.ts';
 import { describeLostRevision } from '../../cluster/saving/revision-reader.ts';
 import {

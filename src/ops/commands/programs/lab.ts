@@ -3,7 +3,7 @@
 import { LIMITS } from '../../../base/limits.ts';
 import { citeManualPage } from '../../../base/text/package-paths.ts';
 import { UsageError } from '../../../base/usage-error.ts';
-import { MAX_WRITE_NUMBER } from '../../../store/fault/plan-limits.ts';
+import { MAX_WRITE_NUMBER } from '../../../protocol/fault/plan-limits.ts';
 import { LESSON_LANGUAGES } from '../command.ts';
 import { flag, parseIntegerInRange } from '../flag.ts';
 import { param, program, SCREEN_FLAGS } from './define.ts';

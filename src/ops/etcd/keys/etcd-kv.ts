@@ -5,14 +5,14 @@ import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { type CallTable, dispatch, type RouteOptions } from '../../../client/call.ts';
 import { type CallOptions, KvClient } from '../../../client/kv-client.ts';
-import type { RangeResponse } from '../../../store/etcd-proto/generated/messages.ts';
-import type { RangeQuery } from '../../../store/kv/commands.ts';
-import { rangeQueryOf } from '../../../store/kv/range.ts';
 import type {
   RpcMethodName,
   RpcMethodParamsInput,
   RpcMethodResult,
-} from '../../../store/wire/methods.ts';
+} from '../../../protocol/calls/methods.ts';
+import type { RangeResponse } from '../../../protocol/etcd/generated/messages.ts';
+import type { RangeQuery } from '../../../store/kv/commands.ts';
+import { rangeQueryOf } from '../../../store/kv/range.ts';
 import type { EtcdCaller, EtcdCallOptions } from '../caller.ts';
 import type { Request } from '../transport/channel.ts';
 import { decodeKeyValue, encodeLease, encodeRange, encodeValue, revisionOf } from './key-codec.ts';

@@ -11,7 +11,7 @@ import type {
   KeyValue as EtcdKeyValue,
   Int64,
   ResponseHeader,
-} from '../../../store/etcd-proto/generated/messages.ts';
+} from '../../../protocol/etcd/generated/messages.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
 import { fromHex, toHex } from '../transport/transport.ts';
 

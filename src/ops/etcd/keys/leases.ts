@@ -5,8 +5,8 @@ import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { CallTable } from '../../../client/call.ts';
 import type { CallOptions } from '../../../client/kv-types.ts';
-import type { Int64 } from '../../../store/etcd-proto/generated/messages.ts';
-import type { RpcMethodResult } from '../../../store/wire/methods.ts';
+import type { RpcMethodResult } from '../../../protocol/calls/methods.ts';
+import type { Int64 } from '../../../protocol/etcd/generated/messages.ts';
 import type { EtcdCaller } from '../caller.ts';
 import { decodeLease, encodeLease, revisionOf } from './key-codec.ts';
 

@@ -5,7 +5,7 @@
  */
 import { RpcError } from '../../../base/errors.ts';
 import type { PutOrDeleteEvent, ReadOptions } from '../../../client/kv-client.ts';
-import type { RangeResponse } from '../../../store/etcd-proto/generated/messages.ts';
+import type { RangeResponse } from '../../../protocol/etcd/generated/messages.ts';
 import type { ReplayQuery } from '../../cluster/driver.ts';
 import { ETCD_DEADLINE_MS, type EtcdCaller } from '../caller.ts';
 import type { Request } from '../transport/channel.ts';

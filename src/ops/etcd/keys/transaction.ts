@@ -1,14 +1,14 @@
 /** Converts transactions to etcd's form, and their results back. */
 import { textToBytes } from '../../../base/byte-text.ts';
 import { LIMITS } from '../../../base/limits.ts';
+import type { RpcMethodParamsInput, RpcMethodResult } from '../../../protocol/calls/methods.ts';
 import type {
   Compare,
   RequestOp,
   ResponseOp,
   TxnResponse,
-} from '../../../store/etcd-proto/generated/messages.ts';
-import type { Init } from '../../../store/etcd-proto/schema.ts';
-import type { RpcMethodParamsInput, RpcMethodResult } from '../../../store/wire/methods.ts';
+} from '../../../protocol/etcd/generated/messages.ts';
+import type { Init } from '../../../protocol/etcd/schema.ts';
 import type { Request } from '../transport/channel.ts';
 import { decodeKeyValue, encodeLease, encodeRange, encodeValue, revisionOf } from './key-codec.ts';
 

@@ -6,7 +6,7 @@ import { bytesToText } from '../../../base/byte-text.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { pause } from '../../../base/wait.ts';
 import type { PutOrDeleteEvent, WatchOptions, WatchQuery } from '../../../client/kv-client.ts';
-import type { Event, Int64, WatchResponse } from '../../../store/etcd-proto/generated/messages.ts';
+import type { Event, Int64, WatchResponse } from '../../../protocol/etcd/generated/messages.ts';
 import { ETCD_DEADLINE_MS, type EtcdCaller } from '../caller.ts';
 import { classifyEtcdFailure, EtcdCallError, GRPC_CODES } from '../transport/call-error.ts';
 import type { Request, StreamObserver } from '../transport/channel.ts';

@@ -1,6 +1,6 @@
 /** The common interface of gRPC and the JSON gateway: etcd's methods on one address. */
-import type { Init } from '../../../store/etcd-proto/schema.ts';
-import type { MethodName, RequestOf, ResponseOf } from '../../../store/etcd-proto/services.ts';
+import type { Init } from '../../../protocol/etcd/schema.ts';
+import type { MethodName, RequestOf, ResponseOf } from '../../../protocol/etcd/services.ts';
 
 export type Request<M extends MethodName> = Init<RequestOf<M>>;
 

@@ -4,9 +4,9 @@ import { TLSSocket } from 'node:tls';
 import { z } from 'zod';
 import { errorMessageOf } from '../../../base/cluster-error.ts';
 import { onAbort } from '../../../client/waiting/deadline.ts';
-import { METHODS } from '../../../store/etcd-proto/generated/methods.ts';
-import { messageFromJson, messageToJson, parseExactJson } from '../../../store/etcd-proto/json.ts';
-import type { MethodName, ResponseOf } from '../../../store/etcd-proto/services.ts';
+import { METHODS } from '../../../protocol/etcd/generated/methods.ts';
+import { messageFromJson, messageToJson, parseExactJson } from '../../../protocol/etcd/json.ts';
+import type { MethodName, ResponseOf } from '../../../protocol/etcd/services.ts';
 import { EtcdCallError, GRPC_CODES } from './call-error.ts';
 import {
   type Channel,

@@ -13,11 +13,7 @@ import {
   type ServiceError,
 } from '@grpc/grpc-js';
 import { onAbort } from '../../../client/waiting/deadline.ts';
-import {
-  grpcMethod,
-  type MethodName,
-  type ResponseOf,
-} from '../../../store/etcd-proto/services.ts';
+import { grpcMethod, type MethodName, type ResponseOf } from '../../../protocol/etcd/services.ts';
 import { parseUrlHostAndPort } from '../../cluster/connection-steps.ts';
 import { EtcdCallError, GRPC_CODES, timeoutError } from './call-error.ts';
 import {

@@ -12,8 +12,8 @@ import { Agent as HttpsAgent, request as requestHttps } from 'node:https';
 import { TLSSocket } from 'node:tls';
 import { errorMessageOf, systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import { onAbort } from '../../../client/waiting/deadline.ts';
-import { causeOfCode, describeConnectError } from '../../../store/net/connect-problem.ts';
-import { lookup } from '../../../store/net/real-lookup.ts';
+import { causeOfCode, describeConnectError } from '../../../protocol/connection/connect-problem.ts';
+import { lookup } from '../../../protocol/connection/real-lookup.ts';
 import { EtcdCallError, timeoutError } from './call-error.ts';
 import { MAX_RESPONSE_BYTES, type Timing, type TlsOptions } from './channel.ts';
 

@@ -4,7 +4,7 @@
  */
 
 import { onAbort } from '../../../client/waiting/deadline.ts';
-import type { ResponseHeader } from '../../../store/etcd-proto/generated/messages.ts';
+import type { ResponseHeader } from '../../../protocol/etcd/generated/messages.ts';
 import { parseRaftPage } from '../raft-page.ts';
 import { EtcdCallError, GRPC_CODES, isRefusal, nullIfRefused } from './call-error.ts';
 import type { Channel, ChannelOptions, Timing, TlsOptions } from './channel.ts';

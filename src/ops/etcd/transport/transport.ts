@@ -7,8 +7,8 @@
  * show the expected member's id, and must then show both ids.
  */
 import { ClientDeadline, TIMED_OUT } from '../../../client/waiting/deadline.ts';
-import type { Int64, ResponseHeader } from '../../../store/etcd-proto/generated/messages.ts';
-import type { MethodName, ResponseOf } from '../../../store/etcd-proto/services.ts';
+import type { Int64, ResponseHeader } from '../../../protocol/etcd/generated/messages.ts';
+import type { MethodName, ResponseOf } from '../../../protocol/etcd/services.ts';
 import {
   EtcdCallError,
   isRefusal,

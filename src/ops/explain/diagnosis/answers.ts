@@ -6,7 +6,7 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { formatAge } from '../../../base/text/measured-time.ts';
 import { joinWithConjunction as list } from '../../../base/text/wording.ts';
-import { type AddressAnswer, isPeerHeard } from '../../../store/replica/status.ts';
+import { type AddressAnswer, isPeerHeard } from '../../../protocol/status/status.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { byHand, type Finding } from '../finding.ts';
 import { reachesOtherMember } from '../node-facts.ts';

@@ -6,8 +6,8 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
-import { hasLostFiles } from '../../../store/replica/halt.ts';
-import { hasDamagedLog } from '../../../store/replica/status.ts';
+import { hasLostFiles } from '../../../protocol/status/halt.ts';
+import { hasDamagedLog } from '../../../protocol/status/status.ts';
 import type { ClusterAudit } from '../../cluster/audit-report.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import {

@@ -4,7 +4,10 @@
  */
 import { formatRoundedTime } from '../../../base/text/measured-time.ts';
 import { formatCountWithNoun } from '../../../base/text/wording.ts';
-import { type ClientFaultAction, isClientFaultAction } from '../../../store/fault/client-faults.ts';
+import {
+  type ClientFaultAction,
+  isClientFaultAction,
+} from '../../../protocol/fault/client-faults.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import type { Finding } from '../finding.ts';
 

@@ -4,7 +4,7 @@
  */
 
 import type { ConnectFailureCause } from '../../../base/errors.ts';
-import { toKnownCause } from '../../../store/net/connect-problem.ts';
+import { toKnownCause } from '../../../protocol/connection/connect-problem.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { isDetached } from '../connectivity.ts';
 import { hasRefusal, isHandshakeRefused, type Refusal } from '../node-facts.ts';

@@ -2,9 +2,9 @@
  * Finds nodes that have stopped taking part because of their disks, and second copies of a member.
  */
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
-import { describeReplacedNode } from '../../../store/net/connect-problem.ts';
-import type { Halt } from '../../../store/replica/halt.ts';
-import type { PeerConnectionStatus } from '../../../store/replica/status.ts';
+import { describeReplacedNode } from '../../../protocol/connection/connect-problem.ts';
+import type { Halt } from '../../../protocol/status/halt.ts';
+import type { PeerConnectionStatus } from '../../../protocol/status/status.ts';
 import type { ClusterAudit } from '../../cluster/audit-report.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';

@@ -4,8 +4,8 @@
  */
 import type { NodeId } from '../../../base/brand.ts';
 import { joinWithConjunction as list } from '../../../base/text/wording.ts';
-import { hasLostFiles } from '../../../store/replica/halt.ts';
-import { hasHarmfulDamage } from '../../../store/replica/status.ts';
+import { hasLostFiles } from '../../../protocol/status/halt.ts';
+import { hasHarmfulDamage } from '../../../protocol/status/status.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
 import { backUp, canRecoverLive, isLocal, recoverFromLostDisks, refillNodes } from './remedies.ts';

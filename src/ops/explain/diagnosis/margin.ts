@@ -6,7 +6,7 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun } from '../../../base/text/wording.ts';
-import { isClientFaultAction } from '../../../store/fault/client-faults.ts';
+import { isClientFaultAction } from '../../../protocol/fault/client-faults.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import {
   type ClusterConnectivity,

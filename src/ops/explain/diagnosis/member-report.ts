@@ -10,7 +10,7 @@ import {
   isPeerSilent,
   type MemberStatus,
   type PeerConnectionStatus,
-} from '../../../store/replica/status.ts';
+} from '../../../protocol/status/status.ts';
 import type { ClusterAudit } from '../../cluster/audit-report.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { reachesHaltedPeer } from '../node-facts.ts';

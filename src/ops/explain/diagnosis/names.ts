@@ -1,6 +1,6 @@
 /** Compares what the members' host names mean on each machine. */
 import { joinWithConjunction as list } from '../../../base/text/wording.ts';
-import type { ResolvedName } from '../../../store/replica/status.ts';
+import type { ResolvedName } from '../../../protocol/status/status.ts';
 import type { ClusterAudit } from '../../cluster/audit-report.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import type { Finding, FindingKind } from '../finding.ts';

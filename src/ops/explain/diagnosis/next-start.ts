@@ -2,7 +2,7 @@
  * Adds the results of the nodes' own checks to the findings: as the evidence of one that they
  * explain, or as a new one.
  */
-import type { StartProblem } from '../../../store/replica/status.ts';
+import type { StartProblem } from '../../../protocol/status/status.ts';
 import type { ClusterAudit } from '../../cluster/audit-report.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import type { Finding, FindingKind } from '../finding.ts';

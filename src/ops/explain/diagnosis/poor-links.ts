@@ -3,7 +3,7 @@
  * the network or an end is at fault.
  */
 import { joinWithConjunction as list } from '../../../base/text/wording.ts';
-import type { MemberStatus, PeerConnectionStatus } from '../../../store/replica/status.ts';
+import type { MemberStatus, PeerConnectionStatus } from '../../../protocol/status/status.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import type { Finding } from '../finding.ts';
 import { blameNodes } from './blame.ts';

@@ -3,7 +3,7 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
-import { isPeerHeard, isPeerSilent } from '../../../store/replica/status.ts';
+import { isPeerHeard, isPeerSilent } from '../../../protocol/status/status.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { isServing, listVoters } from '../connectivity.ts';
 import { byHand, type Cut, type Finding, type RemedyStep, runCommand } from '../finding.ts';

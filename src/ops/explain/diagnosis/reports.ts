@@ -2,12 +2,12 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { majority } from '../../../base/majority.ts';
-import { describeNodeUnreadiness } from '../../../store/replica/readiness.ts';
+import { describeNodeUnreadiness } from '../../../protocol/status/readiness.ts';
 import {
   hasHarmfulDamage,
   isPeerSilent,
   type MemberStatus,
-} from '../../../store/replica/status.ts';
+} from '../../../protocol/status/status.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import {
   type ClusterConnectivity,

@@ -2,8 +2,8 @@
 import { clamp } from '../../../base/numbers.ts';
 import { formatAge } from '../../../base/text/measured-time.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
-import { SHORT_RUN_MS } from '../../../store/replica/health.ts';
-import type { EndedRun, FatalError, RestartReport } from '../../../store/replica/status.ts';
+import { SHORT_RUN_MS } from '../../../protocol/status/health.ts';
+import type { EndedRun, FatalError, RestartReport } from '../../../protocol/status/status.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { byHand, type Finding, type RemedyStep } from '../finding.ts';
 import { isDisplaced } from './answers.ts';

@@ -2,7 +2,7 @@
  * Finds the nodes that work now, but that the cluster cannot rely on while another node is stopped.
  */
 
-import { hasDamagedFiles } from '../../../store/replica/status.ts';
+import { hasDamagedFiles } from '../../../protocol/status/status.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { isDiskNearlyFull, isGroupNearlyFull } from './machines.ts';
 import { isReporting } from './reports.ts';

@@ -6,7 +6,7 @@ import type { NodeId } from '../../../base/brand.ts';
 import { majority } from '../../../base/majority.ts';
 import { formatRoundedTime } from '../../../base/text/measured-time.ts';
 import { joinWithConjunction as list } from '../../../base/text/wording.ts';
-import { MAX_SILENT_MS, type MemberStatus } from '../../../store/replica/status.ts';
+import { MAX_SILENT_MS, type MemberStatus } from '../../../protocol/status/status.ts';
 import type { ActiveFault, ClusterStatus } from '../../cluster/driver.ts';
 import { listVoters } from '../connectivity.ts';
 import type { Finding } from '../finding.ts';

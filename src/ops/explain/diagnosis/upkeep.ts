@@ -5,7 +5,7 @@
 
 import type { NodeId } from '../../../base/brand.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
-import { isClientFaultAction } from '../../../store/fault/client-faults.ts';
+import { isClientFaultAction } from '../../../protocol/fault/client-faults.ts';
 import type { ClusterAudit } from '../../cluster/audit-report.ts';
 import {
   type ExplanationContext,

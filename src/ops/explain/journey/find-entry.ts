@@ -3,7 +3,7 @@
  * put names its entry.
  */
 
-import type { LogRow, MemberStatus } from '../../../store/replica/status.ts';
+import type { LogRow, MemberStatus } from '../../../protocol/status/status.ts';
 import type { EntryId } from '../log-cells.ts';
 import type { FollowedEntry } from './find-journey.ts';
 

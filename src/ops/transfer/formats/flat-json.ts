@@ -4,7 +4,7 @@
  */
 
 import { countLineEnds } from '../../../base/text/decoding.ts';
-import { findJsonComplexityProblem } from '../../../store/wire/scan.ts';
+import { findJsonComplexityProblem } from '../../../protocol/calls/scan.ts';
 import { excerpt, type Item, UnreadableError } from './items.ts';
 import { JsonSplitter, splitMember } from './json-splitter.ts';
 import {

@@ -1,7 +1,7 @@
 /** Finds the header of a CSV or TSV table, and rows at its top that may not be data. */
 
 import { countLineEnds } from '../../../base/text/decoding.ts';
-import { compareKeys } from '../../../store/kv/key-order.ts';
+import { compareKeys } from '../../../protocol/keys/key-order.ts';
 import { excerpt, type ImportWarning } from './items.ts';
 import { MARK_COLUMN } from './spreadsheet.ts';
 

@@ -6,7 +6,7 @@ import { isUtf8 } from 'node:buffer';
 import { bytesToText, isByteText } from '../../../base/byte-text.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { quoteConsoleShellWord } from '../../../base/text/quote.ts';
-import { findKeyProblem, findValueProblem } from '../../../store/kv/key-order.ts';
+import { findKeyProblem, findValueProblem } from '../../../protocol/keys/key-order.ts';
 import type { IMPORT_FORMATS } from '../../commands/programs/data.ts';
 import type { Remark } from './remarks.ts';
 

@@ -6,7 +6,7 @@
 import { bytesToText } from '../../../base/byte-text.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { clamp } from '../../../base/numbers.ts';
-import { findJsonComplexityProblem } from '../../../store/wire/scan.ts';
+import { findJsonComplexityProblem } from '../../../protocol/calls/scan.ts';
 import { recordWithFields } from './encoded-value.ts';
 import { FAILED_EXPORT, marksFailedExport } from './failed-export.ts';
 import {

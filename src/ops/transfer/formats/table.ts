@@ -1,6 +1,6 @@
 /** Converts the rows of a CSV or TSV table to records. */
 
-import { compareKeys } from '../../../store/kv/key-order.ts';
+import { compareKeys } from '../../../protocol/keys/key-order.ts';
 import { recordWithFields } from './encoded-value.ts';
 import { FAILED_EXPORT, marksFailedExport } from './failed-export.ts';
 import {

@@ -12,9 +12,9 @@
  */
 
 import { asRevision } from '../../../base/brand.ts';
+import type { StateHasher, StateHashSum } from '../../../base/state-hash.ts';
 import { createKeyValue, type StoredKeyValue } from '../commands.ts';
 import type { SnapshotKeyRecord } from '../snapshot-records.ts';
-import type { StateHasher, StateHashSum } from '../state-hash.ts';
 import {
   type HashedKeyMetadata,
   hashKeyWithPackedValue,

@@ -1,13 +1,21 @@
 import { isByteText } from '../../../base/byte-text.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
-import { cancellationKeyOf, isCancellation } from '../../wire/cancellation.ts';
-import { parseRpcParams } from '../../wire/check.ts';
-import type { RpcMethodName, RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
-import { REVISION_QUERY } from '../../wire/revision-query.ts';
+import { cancellationKeyOf, isCancellation } from '../../../protocol/calls/cancellation.ts';
+import { parseRpcParams } from '../../../protocol/calls/check.ts';
+import type {
+  RpcMethodName,
+  RpcMethodParams,
+  RpcMethodResult,
+} from '../../../protocol/calls/methods.ts';
+import { REVISION_QUERY } from '../../../protocol/calls/revision-query.ts';
+import type {
+  NotificationChannel,
+  RpcCallContext,
+  RpcHandler,
+} from '../../../protocol/connection/rpc/rpc-handler.ts';
+import { buildRpcErrorResponse } from '../../../protocol/connection/rpc/wire-errors.ts';
 import type { NodeKvService } from '../api/service.ts';
-import type { NotificationChannel, RpcCallContext, RpcHandler } from '../rpc/rpc-handler.ts';
-import { buildRpcErrorResponse } from '../rpc/wire-errors.ts';
 import { limitEvents } from './limited-events.ts';
 import { RPC_NEEDS } from './rpc-needs.ts';
 import type { Need, TokenLimits } from './token-limits.ts';

@@ -1,6 +1,6 @@
-import type { NodeEvent } from '../../replica/status.ts';
-import type { NotificationChannel } from '../rpc/rpc-handler.ts';
-import type { KeyRights } from './key-rights.ts';
+import type { NotificationChannel } from '../../../protocol/connection/rpc/rpc-handler.ts';
+import type { KeyRights } from '../../../protocol/keys/key-rights.ts';
+import type { NodeEvent } from '../../../protocol/status/status.ts';
 
 /** Returns a channel for a node's events that leaves out the locks which a token may not read. */
 export function limitEvents(channel: NotificationChannel, rights: KeyRights): NotificationChannel {

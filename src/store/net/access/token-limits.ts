@@ -1,9 +1,7 @@
 import { createHmac } from 'node:crypto';
 import { RpcError } from '../../../base/errors.ts';
 import { quoteConsoleShellWord as quote } from '../../../base/text/quote.ts';
-import { prefixRangeEnd, smallestKeyAfter } from '../../kv/key-order.ts';
-import type { Lease } from '../../kv/lease-table.ts';
-import type { KeyRangeBounds } from '../../kv/range.ts';
+import { prefixRangeEnd, smallestKeyAfter } from '../../../protocol/keys/key-order.ts';
 import {
   describeRules,
   formatRules,
@@ -11,7 +9,9 @@ import {
   type KeyRule,
   type NamedRules,
   type Right,
-} from './key-rights.ts';
+} from '../../../protocol/keys/key-rights.ts';
+import type { Lease } from '../../kv/lease-table.ts';
+import type { KeyRangeBounds } from '../../kv/range.ts';
 import { SessionCipher } from './session-cipher.ts';
 
 /**

@@ -3,11 +3,11 @@
  * but all share a log entry.
  */
 import { RpcError } from '../../../base/errors.ts';
+import { parseRpcParams } from '../../../protocol/calls/check.ts';
+import type { RpcMethodParams, RpcMethodResult } from '../../../protocol/calls/methods.ts';
+import type { RpcSocket } from '../../../protocol/connection/rpc/rpc-socket.ts';
+import { buildRpcErrorResponse } from '../../../protocol/connection/rpc/wire-errors.ts';
 import type { KvCommand } from '../../kv/commands.ts';
-import { parseRpcParams } from '../../wire/check.ts';
-import type { RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
-import type { RpcSocket } from '../rpc/rpc-socket.ts';
-import { buildRpcErrorResponse } from '../rpc/wire-errors.ts';
 import type { LeaderCallRouter } from './leader-call.ts';
 import {
   encodeDeleteReply,

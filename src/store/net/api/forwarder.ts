@@ -6,11 +6,15 @@ import { RpcError } from '../../../base/errors.ts';
 import { estimateJsonUnits } from '../../../base/json-size.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { OverloadCounter } from '../../../base/overload-counter.ts';
-import type { RpcMethodParams } from '../../wire/methods.ts';
-import { connectRpcSocket, type DialHost, type WebSocketDialOptions } from '../connect.ts';
+import type { RpcMethodParams } from '../../../protocol/calls/methods.ts';
+import {
+  connectRpcSocket,
+  type DialHost,
+  type WebSocketDialOptions,
+} from '../../../protocol/connection/connect.ts';
+import type { NetworkLogger } from '../../../protocol/connection/rpc/rpc-handler.ts';
+import type { RpcSocket } from '../../../protocol/connection/rpc/rpc-socket.ts';
 import { FORWARDER_HEADER } from '../handshake-authenticator.ts';
-import type { NetworkLogger } from '../rpc/rpc-handler.ts';
-import type { RpcSocket } from '../rpc/rpc-socket.ts';
 import { ForwardWindow } from './forward-window.ts';
 import { LeaderChangeWatch } from './leader-change-watch.ts';
 

@@ -1,4 +1,4 @@
-import type { RpcSocket } from '../rpc/rpc-socket.ts';
+import type { RpcSocket } from '../../../protocol/connection/rpc/rpc-socket.ts';
 import type { NodeKvService } from './service.ts';
 
 /**

@@ -6,11 +6,15 @@
 import { asMillis } from '../../../base/brand.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
-import { sortKeys } from '../../kv/key-order.ts';
+import type {
+  RpcMethodName,
+  RpcMethodParams,
+  RpcMethodResult,
+} from '../../../protocol/calls/methods.ts';
+import type { RpcSocket } from '../../../protocol/connection/rpc/rpc-socket.ts';
+import { sortKeys } from '../../../protocol/keys/key-order.ts';
 import type { ReadonlyLeaseTable } from '../../kv/lease-table.ts';
 import { maxJsonKeyBytes } from '../../kv/range.ts';
-import type { RpcMethodName, RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
-import type { RpcSocket } from '../rpc/rpc-socket.ts';
 import type { PaceRead } from './read-pacer.ts';
 import {
   expectStoreReplyType,

@@ -1,4 +1,4 @@
-import { compareKeys, rankIn, smallestKeyAfter } from '../../kv/key-order.ts';
+import { compareKeys, rankIn, smallestKeyAfter } from '../../../protocol/keys/key-order.ts';
 import type { KeyRangeBounds } from '../../kv/range.ts';
 
 /** The items that have the same range. */

@@ -2,7 +2,7 @@ import type { CancelTimer, Clock } from '../../../base/clock.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { estimateJsonUnits } from '../../../base/json-size.ts';
 import { LIMITS } from '../../../base/limits.ts';
-import type { RpcSocket } from '../rpc/rpc-socket.ts';
+import type { RpcSocket } from '../../../protocol/connection/rpc/rpc-socket.ts';
 
 type Reader = Pick<RpcSocket, 'bufferedBytes' | 'isOpen'>;
 

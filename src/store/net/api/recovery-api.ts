@@ -1,7 +1,7 @@
 import { RpcError } from '../../../base/errors.ts';
-import type { RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
-import type { RecoveryMethod } from '../../wire/recovery-methods.ts';
-import type { NotificationChannel } from '../rpc/rpc-handler.ts';
+import type { RpcMethodParams, RpcMethodResult } from '../../../protocol/calls/methods.ts';
+import type { RecoveryMethod } from '../../../protocol/calls/recovery-methods.ts';
+import type { NotificationChannel } from '../../../protocol/connection/rpc/rpc-handler.ts';
 
 export type RecoveryHandlers = {
   readonly [M in RecoveryMethod]: (

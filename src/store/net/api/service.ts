@@ -2,17 +2,22 @@
 
 import type { LogIndex, Millis, NodeId, Term } from '../../../base/brand.ts';
 import type { RpcError } from '../../../base/errors.ts';
-import type { ActiveFaultRules } from '../../fault/plan.ts';
+import type { ActiveFaultRules } from '../../../protocol/fault/plan.ts';
+import type { LinearizableReadMode } from '../../../protocol/raft/messages.ts';
+import type {
+  LogRow,
+  MemberStatus,
+  NodeEvent,
+  NodeEventTopic,
+} from '../../../protocol/status/status.ts';
 import type { KvCommand, KvCommandReply } from '../../kv/commands.ts';
 import type { ReadonlyRevisionHistory } from '../../kv/history.ts';
 import type { PrefixUsage, PrefixUsageReport } from '../../kv/prefix-usage.ts';
 import type { MembershipChange } from '../../raft/members/change.ts';
-import type { LinearizableReadMode } from '../../raft/messages.ts';
 import type { LogEntryId, MembershipConfiguration } from '../../raft/stored-state.ts';
 import type { LeaseRenewalResult } from '../../replica/lease-keeper.ts';
 import type { WriteOrigin } from '../../replica/options.ts';
 import type { Replica } from '../../replica/replica.ts';
-import type { LogRow, MemberStatus, NodeEvent, NodeEventTopic } from '../../replica/status.ts';
 
 export interface AppliedCommandReply {
   readonly reply: KvCommandReply;

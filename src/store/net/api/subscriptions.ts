@@ -1,5 +1,5 @@
-import type { NodeEventTopic } from '../../replica/status.ts';
-import type { NotificationChannel } from '../rpc/rpc-handler.ts';
+import type { NotificationChannel } from '../../../protocol/connection/rpc/rpc-handler.ts';
+import type { NodeEventTopic } from '../../../protocol/status/status.ts';
 import type { NodeKvService } from './service.ts';
 
 /** Above this many unsent bytes a subscriber misses events. Their numbers show the gap. */

@@ -1,6 +1,6 @@
-import type { TraceRecord } from '../../replica/trace.ts';
-import type { RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
-import type { NotificationChannel } from '../rpc/rpc-handler.ts';
+import type { RpcMethodParams, RpcMethodResult } from '../../../protocol/calls/methods.ts';
+import type { NotificationChannel } from '../../../protocol/connection/rpc/rpc-handler.ts';
+import type { TraceRecord } from '../../../protocol/status/trace.ts';
 
 export interface TraceService {
   /**

@@ -1,5 +1,8 @@
 /** RPC handlers for transactions and compaction. */
 import { asRevision } from '../../../base/brand.ts';
+import type { RpcMethodParams, RpcMethodResult } from '../../../protocol/calls/methods.ts';
+import type { RpcSocket } from '../../../protocol/connection/rpc/rpc-socket.ts';
+import { singleKeyRange } from '../../../protocol/keys/key-order.ts';
 import {
   isReadOnlyTransaction,
   type KvCommandReply,
@@ -8,10 +11,7 @@ import {
   type TransactionOperation,
   type TransactionOperationResult,
 } from '../../kv/commands.ts';
-import { singleKeyRange } from '../../kv/key-order.ts';
 import { resolveKeyRange } from '../../kv/range.ts';
-import type { RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
-import type { RpcSocket } from '../rpc/rpc-socket.ts';
 import { decodeRequestValue, encodeResponseKeyValue } from './byte-values.ts';
 import type { PaceRead } from './read-pacer.ts';
 import {

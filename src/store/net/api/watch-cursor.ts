@@ -1,9 +1,9 @@
 import { LIMITS } from '../../../base/limits.ts';
 import { bisect } from '../../../base/numbers.ts';
+import type { RpcMethodParams } from '../../../protocol/calls/methods.ts';
 import { countKeyChangeUtf16Units, type KeyChange } from '../../kv/change.ts';
 import type { ReadonlyRevisionHistory } from '../../kv/history.ts';
 import { type KeyRangeBounds, maxJsonKeyBytes, responseBytes } from '../../kv/range.ts';
-import type { RpcMethodParams } from '../../wire/methods.ts';
 import { encodeResponseKeyValue } from './byte-values.ts';
 
 export type WatchEvent = RpcMethodParams<'kv.event'>['events'][number];

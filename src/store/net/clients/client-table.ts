@@ -3,15 +3,15 @@
  * costs one increment.
  */
 import type { CancelTimer, Clock } from '../../../base/clock.ts';
-import type { ClientFilter } from '../../fault/client-filter.ts';
-import type { ClientSummary } from '../api/service.ts';
 import {
   type ClientCounters,
   ClientLink,
   type ClientLinkOptions,
   type LinkHost,
-} from './client-link.ts';
-import { HeldCalls } from './held-calls.ts';
+} from '../../../protocol/connection/client-link.ts';
+import { HeldCalls } from '../../../protocol/connection/held-calls.ts';
+import type { ClientFilter } from '../../../protocol/fault/client-filter.ts';
+import type { ClientSummary } from '../api/service.ts';
 
 /**
  * When the table is full, a client without connections makes room. If there is none, new names

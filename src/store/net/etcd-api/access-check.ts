@@ -1,16 +1,16 @@
 import { bytesToText } from '../../../base/byte-text.ts';
 import { RpcError } from '../../../base/errors.ts';
+import type { NetworkLogger } from '../../../protocol/connection/rpc/rpc-handler.ts';
 import type {
   Int64,
   PutRequest,
   RequestOp,
   TxnRequest,
-} from '../../etcd-proto/generated/messages.ts';
-import type { MethodName, RequestOf, ResponseOf } from '../../etcd-proto/services.ts';
+} from '../../../protocol/etcd/generated/messages.ts';
+import type { MethodName, RequestOf, ResponseOf } from '../../../protocol/etcd/services.ts';
 import type { Lease } from '../../kv/lease-table.ts';
 import type { Need, TokenLimits } from '../access/token-limits.ts';
 import type { NodeKvService } from '../api/service.ts';
-import type { NetworkLogger } from '../rpc/rpc-handler.ts';
 import type { Call } from './call.ts';
 import { type EtcdError, etcdError, ownError } from './errors.ts';
 import type { LeaderRoute, Response } from './leader-route.ts';

@@ -2,9 +2,9 @@
 import type { Clock } from '../../../base/clock.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { clamp } from '../../../base/numbers.ts';
-import type { Init } from '../../etcd-proto/schema.ts';
-import type { MethodName, RequestOf, ResponseOf } from '../../etcd-proto/services.ts';
-import type { ClientLink } from '../clients/client-link.ts';
+import type { ClientLink } from '../../../protocol/connection/client-link.ts';
+import type { Init } from '../../../protocol/etcd/schema.ts';
+import type { MethodName, RequestOf, ResponseOf } from '../../../protocol/etcd/services.ts';
 import type { Caller, ConnectionSocket, EtcdConnection } from './connection.ts';
 import { cancelledError, deadlineError, ownError } from './errors.ts';
 

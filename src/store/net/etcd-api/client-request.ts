@@ -1,8 +1,8 @@
 /** Describes a request of etcd's API for the client fault `hold`. */
 import { bytesToText } from '../../../base/byte-text.ts';
-import type { Int64, TxnRequest } from '../../etcd-proto/generated/messages.ts';
-import type { MethodName } from '../../etcd-proto/services.ts';
-import type { ClientRequest } from '../../wire/hold-methods.ts';
+import type { ClientRequest } from '../../../protocol/calls/hold-methods.ts';
+import type { Int64, TxnRequest } from '../../../protocol/etcd/generated/messages.ts';
+import type { MethodName } from '../../../protocol/etcd/services.ts';
 import { allRequests } from './requests.ts';
 import { isWrite, toClientWrite } from './writes.ts';
 

@@ -2,15 +2,19 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { LIMITS } from '../../../base/limits.ts';
-import { METHODS } from '../../etcd-proto/generated/methods.ts';
+import { CLIENT_NAME_HEADER } from '../../../protocol/connection/client-name.ts';
+import { METHODS } from '../../../protocol/etcd/generated/methods.ts';
 import {
   MalformedJsonError,
   messageFromJson,
   messageToJson,
   parseExactJson,
-} from '../../etcd-proto/json.ts';
-import { type MethodName, methodOfGatewayPath, type RequestOf } from '../../etcd-proto/services.ts';
-import { CLIENT_NAME_HEADER } from '../clients/client-name.ts';
+} from '../../../protocol/etcd/json.ts';
+import {
+  type MethodName,
+  methodOfGatewayPath,
+  type RequestOf,
+} from '../../../protocol/etcd/services.ts';
 import type { HandshakeAuthenticator } from '../handshake-authenticator.ts';
 import { type HttpPage, type HttpPageHandler, sendHttpPage } from '../http-pages.ts';
 import type { EtcdApi } from './api.ts';

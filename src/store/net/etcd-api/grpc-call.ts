@@ -5,7 +5,7 @@
 
 import type { IncomingHttpHeaders, OutgoingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import { gunzipSync, inflateSync } from 'node:zlib';
-import type { ClientLink } from '../clients/client-link.ts';
+import type { ClientLink } from '../../../protocol/connection/client-link.ts';
 import { CODES, cancelledError, EtcdError, ownError } from './errors.ts';
 
 /** A flag for compression, and the length of the message. */

@@ -7,14 +7,14 @@
 import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import type { Socket } from 'node:net';
 import { LIMITS } from '../../../base/limits.ts';
+import { CLIENT_NAME_HEADER } from '../../../protocol/connection/client-name.ts';
+import { noteClientWork } from '../../../protocol/connection/long-turn.ts';
 import {
   grpcMethod,
   METHOD_NAMES,
   type MethodName,
   type RequestOf,
-} from '../../etcd-proto/services.ts';
-import { CLIENT_NAME_HEADER } from '../clients/client-name.ts';
-import { noteClientWork } from '../long-turn.ts';
+} from '../../../protocol/etcd/services.ts';
 import type { EtcdApi } from './api.ts';
 import {
   type Call,

@@ -17,7 +17,7 @@ import type { Socket } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
 import { assert } from '../../../base/assert.ts';
 import { clamp } from '../../../base/numbers.ts';
-import { noteClientWork } from '../long-turn.ts';
+import { noteClientWork } from '../../../protocol/connection/long-turn.ts';
 import type { EtcdConnection } from './connection.ts';
 import { cancelledError } from './errors.ts';
 import type { GrpcCall } from './grpc-call.ts';

@@ -1,5 +1,5 @@
 import { bytesToText } from '../../../base/byte-text.ts';
-import { singleKeyRange } from '../../kv/key-order.ts';
+import { singleKeyRange } from '../../../protocol/keys/key-order.ts';
 import type { KeyRangeBounds } from '../../kv/range.ts';
 
 /** In etcd's API, an empty end selects one key, and a zero byte means that the range has no end. */

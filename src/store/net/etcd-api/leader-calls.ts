@@ -8,18 +8,18 @@ import { asRevision } from '../../../base/brand.ts';
 import { textToBytes } from '../../../base/byte-text.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
+import type { RpcMethodParams, RpcMethodResult } from '../../../protocol/calls/methods.ts';
 import type {
   Int64,
   RequestOp,
   ResponseOp,
   TxnRequest,
-} from '../../etcd-proto/generated/messages.ts';
-import type { Init } from '../../etcd-proto/schema.ts';
-import { grpcMethod, type RequestOf, type ResponseOf } from '../../etcd-proto/services.ts';
+} from '../../../protocol/etcd/generated/messages.ts';
+import type { Init } from '../../../protocol/etcd/schema.ts';
+import { grpcMethod, type RequestOf, type ResponseOf } from '../../../protocol/etcd/services.ts';
+import { sortKeys } from '../../../protocol/keys/key-order.ts';
 import type { KvCommand, KvCommandReply } from '../../kv/commands.ts';
-import { sortKeys } from '../../kv/key-order.ts';
 import type { WriteOrigin } from '../../replica/options.ts';
-import type { RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
 import type { NodeKvService } from '../api/service.ts';
 import { EtcdError, etcdError, ownError, refusalError } from './errors.ts';
 import { clamp, commandOf } from './requests.ts';

@@ -1,10 +1,10 @@
 import { type Clock, sleep } from '../../../base/clock.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
-import type { ResponseHeader, TxnRequest } from '../../etcd-proto/generated/messages.ts';
-import type { Init } from '../../etcd-proto/schema.ts';
-import { grpcMethod, type RequestOf } from '../../etcd-proto/services.ts';
-import { parseRpcResult } from '../../wire/check.ts';
+import { parseRpcResult } from '../../../protocol/calls/check.ts';
+import type { ResponseHeader, TxnRequest } from '../../../protocol/etcd/generated/messages.ts';
+import type { Init } from '../../../protocol/etcd/schema.ts';
+import { grpcMethod, type RequestOf } from '../../../protocol/etcd/services.ts';
 import { LARGE_UNITS } from '../api/forward-window.ts';
 import { LeaderCallRouter } from '../api/leader-call.ts';
 import type { NodeKvService } from '../api/service.ts';

@@ -13,10 +13,10 @@
 import { bytesToText } from '../../../base/byte-text.ts';
 import { type Clock, sleep } from '../../../base/clock.ts';
 import { RpcError } from '../../../base/errors.ts';
-import { decodeMessage } from '../../etcd-proto/binary.ts';
-import type * as etcd from '../../etcd-proto/generated/messages.ts';
-import type { Init } from '../../etcd-proto/schema.ts';
-import type { RequestOf, ResponseOf } from '../../etcd-proto/services.ts';
+import { decodeMessage } from '../../../protocol/etcd/binary.ts';
+import type * as etcd from '../../../protocol/etcd/generated/messages.ts';
+import type { Init } from '../../../protocol/etcd/schema.ts';
+import type { RequestOf, ResponseOf } from '../../../protocol/etcd/services.ts';
 import type { KeyChange } from '../../kv/change.ts';
 import type { ReadonlyLeaseTable } from '../../kv/lease-table.ts';
 import type { KeyRangeBounds } from '../../kv/range.ts';

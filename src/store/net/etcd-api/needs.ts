@@ -9,9 +9,9 @@ import type {
   RangeRequest,
   RequestOp,
   TxnRequest,
-} from '../../etcd-proto/generated/messages.ts';
-import type { MethodName, RequestOf } from '../../etcd-proto/services.ts';
-import { prefixRange, type Right } from '../access/key-rights.ts';
+} from '../../../protocol/etcd/generated/messages.ts';
+import type { MethodName, RequestOf } from '../../../protocol/etcd/services.ts';
+import { prefixRange, type Right } from '../../../protocol/keys/key-rights.ts';
 import type { Need } from '../access/token-limits.ts';
 import { boundsOf } from './key-bounds.ts';
 

@@ -1,6 +1,6 @@
 /** Finds where the JSON objects in the body of a request end, without parsing them. */
 import { LIMITS } from '../../../base/limits.ts';
-import { MalformedJsonError } from '../../etcd-proto/json.ts';
+import { MalformedJsonError } from '../../../protocol/etcd/json.ts';
 import { etcdError } from './errors.ts';
 
 const [QUOTE, BACKSLASH, OPEN, CLOSE] = Buffer.from('"\\{}');

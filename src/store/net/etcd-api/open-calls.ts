@@ -1,10 +1,10 @@
 import { type Clock, sleep } from '../../../base/clock.ts';
 import type { OverloadCounter } from '../../../base/overload-counter.ts';
 import { poll } from '../../../base/wait.ts';
-import type { MethodName } from '../../etcd-proto/services.ts';
+import type { NetworkLogger } from '../../../protocol/connection/rpc/rpc-handler.ts';
+import type { MethodName } from '../../../protocol/etcd/services.ts';
 import type { NodeKvService } from '../api/service.ts';
 import { LEADERLESS_MS } from '../api/watch-registry.ts';
-import type { NetworkLogger } from '../rpc/rpc-handler.ts';
 import { type Call, isStream } from './call.ts';
 import { cancelledError, deadlineError, type EtcdError, etcdError, ownError } from './errors.ts';
 import { findUnavailable } from './unavailable.ts';

@@ -9,10 +9,10 @@ import type {
   RangeResponse,
   TxnRequest,
   TxnResponse,
-} from '../../etcd-proto/generated/messages.ts';
-import type { Init } from '../../etcd-proto/schema.ts';
+} from '../../../protocol/etcd/generated/messages.ts';
+import type { Init } from '../../../protocol/etcd/schema.ts';
+import { smallestKeyAfter } from '../../../protocol/keys/key-order.ts';
 import type { EtcdStep, EtcdTransaction, StoredKeyValue, StoredRange } from '../../kv/commands.ts';
-import { smallestKeyAfter } from '../../kv/key-order.ts';
 import { isSelected, sortRows } from '../../kv/row-selection.ts';
 import type { ReadableStore } from '../api/service.ts';
 import { etcdError, ownError, refusalError } from './errors.ts';

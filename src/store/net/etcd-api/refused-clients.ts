@@ -8,8 +8,8 @@
  * with 13.
  */
 import type { Socket } from 'node:net';
-import type { EtcdApiStatus } from '../../replica/status.ts';
-import type { NetworkLogger } from '../rpc/rpc-handler.ts';
+import type { NetworkLogger } from '../../../protocol/connection/rpc/rpc-handler.ts';
+import type { EtcdApiStatus } from '../../../protocol/status/status.ts';
 
 /** The preface, eight settings and a window update exceed the server's answer by 73 bytes. */
 const MAX_IDLE_SURPLUS_BYTES = 84;

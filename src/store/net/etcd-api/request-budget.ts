@@ -7,7 +7,7 @@
  * request, and `release` after the answer. Connections that wait take turns.
  */
 import { LIMITS } from '../../../base/limits.ts';
-import type { NetworkLogger } from '../rpc/rpc-handler.ts';
+import type { NetworkLogger } from '../../../protocol/connection/rpc/rpc-handler.ts';
 
 /**
  * Twice what admission control runs at once for a connection, so that the next requests arrive

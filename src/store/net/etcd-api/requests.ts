@@ -12,7 +12,8 @@ import type {
   RangeRequest,
   RequestOp,
   TxnRequest,
-} from '../../etcd-proto/generated/messages.ts';
+} from '../../../protocol/etcd/generated/messages.ts';
+import { smallestKeyAfter } from '../../../protocol/keys/key-order.ts';
 import {
   allOperations,
   type EtcdComparison,
@@ -23,7 +24,6 @@ import {
   type KvCommand,
   type RowSelection,
 } from '../../kv/commands.ts';
-import { smallestKeyAfter } from '../../kv/key-order.ts';
 import { type StoredValue, ValueBytes } from '../../kv/memory/value-bytes.ts';
 import { isInRange, type KeyRangeBounds, rangeQueryOf } from '../../kv/range.ts';
 import { etcdError, ownError } from './errors.ts';

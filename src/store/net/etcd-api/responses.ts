@@ -1,8 +1,8 @@
 /** Turns the store's results into etcd's responses. */
 import { assert } from '../../../base/assert.ts';
 import { textToBytes } from '../../../base/byte-text.ts';
-import type * as etcd from '../../etcd-proto/generated/messages.ts';
-import { type Init, toInt64 } from '../../etcd-proto/schema.ts';
+import type * as etcd from '../../../protocol/etcd/generated/messages.ts';
+import { type Init, toInt64 } from '../../../protocol/etcd/schema.ts';
 import type { StoredKeyValue, TransactionOperationResult } from '../../kv/commands.ts';
 import type { ReadonlyLeaseTable } from '../../kv/lease-table.ts';
 import { bytesOf } from '../../kv/memory/value-bytes.ts';

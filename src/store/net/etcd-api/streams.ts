@@ -1,8 +1,8 @@
 import { type Clock, sleep } from '../../../base/clock.ts';
 import { LIMITS } from '../../../base/limits.ts';
-import type { KeyValue, ResponseHeader } from '../../etcd-proto/generated/messages.ts';
-import type { Init } from '../../etcd-proto/schema.ts';
-import type { MethodName, RequestOf, ResponseOf } from '../../etcd-proto/services.ts';
+import type { KeyValue, ResponseHeader } from '../../../protocol/etcd/generated/messages.ts';
+import type { Init } from '../../../protocol/etcd/schema.ts';
+import type { MethodName, RequestOf, ResponseOf } from '../../../protocol/etcd/services.ts';
 import type { NodeKvService } from '../api/service.ts';
 import type { WatchRegistry } from '../api/watch-registry.ts';
 import type { AccessCheck } from './access-check.ts';

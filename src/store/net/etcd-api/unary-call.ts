@@ -2,7 +2,7 @@
  * The path of a call with one response, on both transports: injected faults, admission control, and
  * the method itself.
  */
-import type { MethodName, RequestOf } from '../../etcd-proto/services.ts';
+import type { MethodName, RequestOf } from '../../../protocol/etcd/services.ts';
 import type { EtcdApi } from './api.ts';
 import { type Call, checkWanted, waitsForTurn } from './call.ts';
 import { toClientRequest } from './client-request.ts';

@@ -2,7 +2,7 @@
  * Decides which calls a node sends to other nodes, because it lags, is stuck, has halted or has
  * diverged.
  */
-import type { MethodName, RequestOf } from '../../etcd-proto/services.ts';
+import type { MethodName, RequestOf } from '../../../protocol/etcd/services.ts';
 import type { NodeKvService } from '../api/service.ts';
 import { type EtcdError, notRunError, ownError } from './errors.ts';
 import { isSerializable } from './requests.ts';

@@ -6,20 +6,20 @@
 import { textToBytes } from '../../../base/byte-text.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
+import type { ClientLink } from '../../../protocol/connection/client-link.ts';
 import type {
   Event,
   Int64,
   WatchCreateRequest,
   WatchRequest,
   WatchResponse,
-} from '../../etcd-proto/generated/messages.ts';
-import type { Init } from '../../etcd-proto/schema.ts';
+} from '../../../protocol/etcd/generated/messages.ts';
+import type { Init } from '../../../protocol/etcd/schema.ts';
 import type { KeyChange } from '../../kv/change.ts';
 import type { ReadonlyLeaseTable } from '../../kv/lease-table.ts';
 import type { KeyRangeBounds } from '../../kv/range.ts';
 import type { NodeKvService } from '../api/service.ts';
 import type { FollowedRange, WatchRegistry } from '../api/watch-registry.ts';
-import type { ClientLink } from '../clients/client-link.ts';
 import { type EtcdError, ownError } from './errors.ts';
 import { boundsOf, isOpenEnd } from './key-bounds.ts';
 import { clamp, meaningOf } from './requests.ts';

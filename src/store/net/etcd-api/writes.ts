@@ -4,10 +4,10 @@ import type {
   DeleteRangeResponse,
   TxnRequest,
   TxnResponse,
-} from '../../etcd-proto/generated/messages.ts';
-import type { Init } from '../../etcd-proto/schema.ts';
-import type { MethodName } from '../../etcd-proto/services.ts';
-import type { ClientWrite, WriteMethod } from '../../fault/client-write.ts';
+} from '../../../protocol/etcd/generated/messages.ts';
+import type { Init } from '../../../protocol/etcd/schema.ts';
+import type { MethodName } from '../../../protocol/etcd/services.ts';
+import type { ClientWrite, WriteMethod } from '../../../protocol/fault/client-write.ts';
 import { allRequests } from './requests.ts';
 
 const WRITES: Readonly<Partial<Record<MethodName, WriteMethod>>> = {

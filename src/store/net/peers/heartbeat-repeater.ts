@@ -1,6 +1,6 @@
 /**
  * Keeps a node that is busy with clients in touch with its peers. During a long turn of the event
- * loop (../long-turn.ts), a leader repeats its last append request without the entries, and a
+ * loop (long-turn.ts), a leader repeats its last append request without the entries, and a
  * follower its last append reply. Otherwise the followers would elect another leader, or the leader
  * would step down. Raft tolerates late duplicates, so they affect only the timeouts: they
  * acknowledge no new entry, confirm no new read and extend no leader lease. A node that hangs
@@ -10,9 +10,14 @@
  * heartbeats are queued after it.
  */
 import type { NodeId } from '../../../base/brand.ts';
-import type { AppendReply, AppendRequest, RaftMessage, RaftStatus } from '../../raft/messages.ts';
+import { onClientWork } from '../../../protocol/connection/long-turn.ts';
+import type {
+  AppendReply,
+  AppendRequest,
+  RaftMessage,
+  RaftStatus,
+} from '../../../protocol/raft/messages.ts';
 import type { RaftTransport, ReplicaClock } from '../../replica/ports.ts';
-import { onClientWork } from '../long-turn.ts';
 
 export interface HeartbeatRepeaterOptions {
   readonly clock: Pick<ReplicaClock, 'now'>;

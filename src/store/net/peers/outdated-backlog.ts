@@ -1,5 +1,5 @@
 import type { CancelTimer, Clock } from '../../../base/clock.ts';
-import type { RaftMessage } from '../../raft/messages.ts';
+import type { RaftMessage } from '../../../protocol/raft/messages.ts';
 
 /** A link of 1 Mbit/s carries this much in a quarter of a second. */
 const LARGE_UNITS = 32 * 1_024;

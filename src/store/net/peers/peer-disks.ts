@@ -3,9 +3,9 @@
  * refuses second and older copies (docs/decisions/0017-one-disk.md).
  */
 import type { NodeId } from '../../../base/brand.ts';
-import type { RaftMessage } from '../../raft/messages.ts';
-import type { ProcessAddress, RefusedCopy } from '../../replica/status.ts';
-import { MAX_SILENT_MS } from '../../replica/status.ts';
+import type { RaftMessage } from '../../../protocol/raft/messages.ts';
+import type { ProcessAddress, RefusedCopy } from '../../../protocol/status/status.ts';
+import { MAX_SILENT_MS } from '../../../protocol/status/status.ts';
 import {
   type Applicant,
   adoptDisk,

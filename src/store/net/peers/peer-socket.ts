@@ -4,14 +4,20 @@
 
 import type { NodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
-import type { AppendReply, RaftMessage } from '../../raft/messages.ts';
-import { decodeRaftFrame, encodeRaftFrame } from '../../wire/raft-frames.ts';
-import type { DialHost } from '../connect.ts';
-import type { onClientWork } from '../long-turn.ts';
-import { FrameWriter, flushQueuedWebSocketFrames } from '../rpc/frame-writer.ts';
-import { type ConnectionLivenessOptions, LivenessMonitor } from '../rpc/liveness-monitor.ts';
-import type { NetworkLogger } from '../rpc/rpc-handler.ts';
-import type { FrameSocket } from '../socket.ts';
+import type { DialHost } from '../../../protocol/connection/connect.ts';
+import type { onClientWork } from '../../../protocol/connection/long-turn.ts';
+import {
+  FrameWriter,
+  flushQueuedWebSocketFrames,
+} from '../../../protocol/connection/rpc/frame-writer.ts';
+import {
+  type ConnectionLivenessOptions,
+  LivenessMonitor,
+} from '../../../protocol/connection/rpc/liveness-monitor.ts';
+import type { NetworkLogger } from '../../../protocol/connection/rpc/rpc-handler.ts';
+import type { FrameSocket } from '../../../protocol/connection/socket.ts';
+import type { AppendReply, RaftMessage } from '../../../protocol/raft/messages.ts';
+import { decodeRaftFrame, encodeRaftFrame } from '../../../protocol/raft/raft-frames.ts';
 import { type DiskReport, decodeDiskReport } from './disk-messages.ts';
 import { OutdatedBacklog } from './outdated-backlog.ts';
 

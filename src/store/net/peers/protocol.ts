@@ -4,7 +4,10 @@
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import { LAST_RELEASE } from '../../../base/last-release.ts';
-import { PENDING_PONGS_HEADER, PROTOCOL_HEADER } from '../rpc/connection-features.ts';
+import {
+  PENDING_PONGS_HEADER,
+  PROTOCOL_HEADER,
+} from '../../../protocol/connection/rpc/connection-features.ts';
 
 const PROTOCOL = 1;
 export const PROTOCOL_HEADERS = { [PROTOCOL_HEADER]: `${PROTOCOL}` } as const;

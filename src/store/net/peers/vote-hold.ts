@@ -8,7 +8,7 @@
  * at the latest.
  */
 import type { NodeId } from '../../../base/brand.ts';
-import type { RaftMessage } from '../../raft/messages.ts';
+import type { RaftMessage } from '../../../protocol/raft/messages.ts';
 
 /** A peer that neither answers nor refuses the connection delays the first vote for this long. */
 export const MAX_VOTE_HOLD_MS = 1_000;

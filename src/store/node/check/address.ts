@@ -1,8 +1,8 @@
 /** Checks that a node can listen at its address, and resolves the host names of the members. */
 import { createServer, isIP } from 'node:net';
 import { errorMessageOf, systemErrorCodeOf } from '../../../base/cluster-error.ts';
-import { resolveHost } from '../../net/real-lookup.ts';
-import type { ResolvedName, StartProblem } from '../../replica/status.ts';
+import { resolveHost } from '../../../protocol/connection/real-lookup.ts';
+import type { ResolvedName, StartProblem } from '../../../protocol/status/status.ts';
 import type { NodeConfig } from '../config/config.ts';
 import { CheckTimeoutError, withinTimeout } from './timeout.ts';
 

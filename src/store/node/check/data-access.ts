@@ -4,7 +4,7 @@ import { access, readdir, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import { quoteForPosixShell } from '../../../base/text/quote.ts';
-import type { StartProblem } from '../../replica/status.ts';
+import type { StartProblem } from '../../../protocol/status/status.ts';
 import { SMALL_FILES } from '../../storage/directory.ts';
 import { FORMAT_FILE } from '../../storage/format-mark.ts';
 import { filterSnapshotFileNames } from '../../storage/snapshots/snapshot-file-store.ts';

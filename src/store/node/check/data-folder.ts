@@ -8,8 +8,8 @@ import { dirname, join } from 'node:path';
 import { asNodeId } from '../../../base/brand.ts';
 import { errorMessageOf } from '../../../base/cluster-error.ts';
 import { formatByteSize } from '../../../base/text/byte-size.ts';
-import { MIN_INODES } from '../../replica/health.ts';
-import type { StartProblem } from '../../replica/status.ts';
+import { MIN_INODES } from '../../../protocol/status/health.ts';
+import type { StartProblem } from '../../../protocol/status/status.ts';
 import {
   checkFormatMark,
   FORMAT_FILE,

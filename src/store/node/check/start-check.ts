@@ -4,7 +4,7 @@
  * a start is always attempted, and fails with its own error.
  */
 import { errorMessageOf } from '../../../base/cluster-error.ts';
-import type { StartProblem } from '../../replica/status.ts';
+import type { StartProblem } from '../../../protocol/status/status.ts';
 import { assertDirectoryUnlocked, DirectoryLockHeldError } from '../../storage/lock.ts';
 import { type LoadedNodeConfig, loadNodeConfig } from '../config/load-config.ts';
 import { checkAddress, listPorts } from './address.ts';

@@ -4,10 +4,10 @@
  */
 
 import { splitCommandLine } from '../../../base/text/command-line-words.ts';
-import { findKeyProblem } from '../../kv/key-order.ts';
-import type { KeyRule } from '../../net/access/key-rights.ts';
+import { CLIENT_NAME } from '../../../protocol/connection/client-name.ts';
+import { findKeyProblem } from '../../../protocol/keys/key-order.ts';
+import type { KeyRule } from '../../../protocol/keys/key-rights.ts';
 import { TokenLimits } from '../../net/access/token-limits.ts';
-import { CLIENT_NAME } from '../../net/clients/client-name.ts';
 import type { AccessToken } from '../../net/handshake-authenticator.ts';
 
 /**

@@ -7,7 +7,7 @@
  */
 import type { Clock } from '../../../base/clock.ts';
 import { toError } from '../../../base/cluster-error.ts';
-import type { StartProblem } from '../../replica/status.ts';
+import type { StartProblem } from '../../../protocol/status/status.ts';
 import { checkCertificates } from '../check/certificates.ts';
 import type { NodeLogger } from '../log/node-log.ts';
 import { type LoadedNodeConfig, loadNodeConfig } from './load-config.ts';

@@ -5,7 +5,7 @@
  */
 
 import { systemErrorCodeOf } from '../../../base/cluster-error.ts';
-import type { Halt } from '../../replica/halt.ts';
+import type { Halt } from '../../../protocol/status/halt.ts';
 import type { NeededFile } from '../../storage/open-log-store.ts';
 import type { FileReader } from './file-reader.ts';
 

@@ -2,9 +2,9 @@
 
 import { asMillis, type NodeId } from '../../../base/brand.ts';
 import type { RandomSource } from '../../../base/random.ts';
-import { ClientFilter } from '../../fault/client-filter.ts';
-import { LinkFilter } from '../../fault/link-filter.ts';
-import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../../fault/plan.ts';
+import { ClientFilter } from '../../../protocol/fault/client-filter.ts';
+import { LinkFilter } from '../../../protocol/fault/link-filter.ts';
+import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../../../protocol/fault/plan.ts';
 import type { CancelFunction, ReplicaClock } from '../../replica/ports.ts';
 import type { Disk } from '../../storage/disk.ts';
 import { FaultyClock } from './faulty-clock.ts';

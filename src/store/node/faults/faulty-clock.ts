@@ -2,7 +2,7 @@
  * A node's clock with injected errors: it runs at a wrong rate, and its wall clock has an offset.
  */
 import { asMillis, asWallClockTime, type Millis, type WallClockTime } from '../../../base/brand.ts';
-import type { ClockFaultEffect } from '../../fault/plan.ts';
+import type { ClockFaultEffect } from '../../../protocol/fault/plan.ts';
 import type { CancelFunction, ReplicaClock } from '../../replica/ports.ts';
 
 interface Timer {

@@ -3,7 +3,7 @@
  * full. Reads are not affected.
  */
 import type { RandomSource } from '../../../base/random.ts';
-import type { DiskFaultEffect } from '../../fault/plan.ts';
+import type { DiskFaultEffect } from '../../../protocol/fault/plan.ts';
 import type { ErrorFirstCallback } from '../../replica/ports.ts';
 import { stripTrailingZeroBytes } from '../../storage/bytes.ts';
 import {

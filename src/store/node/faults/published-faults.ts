@@ -8,13 +8,13 @@ import { isDeepStrictEqual } from 'node:util';
 import { asMillis } from '../../../base/brand.ts';
 import { systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import { RpcError } from '../../../base/errors.ts';
+import { RPC_METHODS } from '../../../protocol/calls/methods.ts';
 import {
   type ActiveFaultRules,
   CLIENT_PLAN_FILE,
   LOST_REPLIES_FOLDER,
   NO_ACTIVE_FAULT_RULES,
-} from '../../fault/plan.ts';
-import { RPC_METHODS } from '../../wire/methods.ts';
+} from '../../../protocol/fault/plan.ts';
 import type { NodeLogger } from '../log/node-log.ts';
 import { systemClock } from '../process/real-clock.ts';
 import type { NodePublisher } from '../report/publisher.ts';

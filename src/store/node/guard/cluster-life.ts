@@ -10,11 +10,14 @@
  */
 import type { NodeId } from '../../../base/brand.ts';
 import { RpcError } from '../../../base/errors.ts';
-import { NO_LIFE } from '../../net/clients/client-name.ts';
+import { NO_LIFE } from '../../../protocol/connection/client-name.ts';
+import type {
+  NotificationChannel,
+  RpcHandler,
+} from '../../../protocol/connection/rpc/rpc-handler.ts';
+import type { RaftStatus } from '../../../protocol/raft/messages.ts';
+import { containsVoterMajority, listMemberIds } from '../../../protocol/raft/quorum.ts';
 import type { DiskReport } from '../../net/peers/disk-messages.ts';
-import type { NotificationChannel, RpcHandler } from '../../net/rpc/rpc-handler.ts';
-import type { RaftStatus } from '../../raft/messages.ts';
-import { containsVoterMajority, listMemberIds } from '../../raft/quorum.ts';
 
 /**
  * An operator must be able to inspect a node of another life, and to save its data with

@@ -6,7 +6,7 @@
  */
 import type { NodeId } from '../../../base/brand.ts';
 import type { CancelTimer, Clock } from '../../../base/clock.ts';
-import type { Halt } from '../../replica/halt.ts';
+import type { Halt } from '../../../protocol/status/halt.ts';
 
 /** A link tries up to three addresses in turn, at most 1.5 s apart. */
 const VERDICT_MS = 5_000;

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { dirname, join } from 'node:path';
 import { readProcFile } from '../../../base/platform.ts';
-import type { GroupMemory } from '../../replica/status.ts';
+import type { GroupMemory } from '../../../protocol/status/status.ts';
 
 /** Where the kernel describes the cgroups. Tests pass their own. */
 export interface CgroupSource {

@@ -1,6 +1,6 @@
 /** Measures the free space and inodes of a file system. */
 import { statfs } from 'node:fs/promises';
-import type { DiskSpace } from '../../replica/status.ts';
+import type { DiskSpace } from '../../../protocol/status/status.ts';
 import { blockBytesOf } from '../../storage/node-disk.ts';
 
 export async function measureSpace(dir: string): Promise<DiskSpace | undefined> {

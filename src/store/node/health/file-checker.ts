@@ -2,7 +2,7 @@ import { type FileHandle, open, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import { pause } from '../../../base/wait.ts';
-import type { DamagedFile, FileCheckReport } from '../../replica/status.ts';
+import type { DamagedFile, FileCheckReport } from '../../../protocol/status/status.ts';
 import type { NeededFile } from '../../storage/open-log-store.ts';
 import { historyFileName } from '../../storage/snapshots/history-file.ts';
 import {

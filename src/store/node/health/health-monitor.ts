@@ -1,7 +1,7 @@
 import { defined } from '../../../base/defined.ts';
 import { readProcFile } from '../../../base/platform.ts';
-import type { ProcessHealth } from '../../replica/health.ts';
-import type { DiskSpace, GroupMemory, TcpCounters } from '../../replica/status.ts';
+import type { ProcessHealth } from '../../../protocol/status/health.ts';
+import type { DiskSpace, GroupMemory, TcpCounters } from '../../../protocol/status/status.ts';
 import type { NeededFile } from '../../storage/open-log-store.ts';
 import type { NodeLogger } from '../log/node-log.ts';
 import { readGroupMemory } from './cgroup.ts';

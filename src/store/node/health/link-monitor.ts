@@ -1,9 +1,9 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { defined } from '../../../base/defined.ts';
 import type { ConnectFailureCause } from '../../../base/errors.ts';
-import { AddressProbes } from '../../net/address-probes.ts';
-import { LATE_PING_MS, type LinkHealth, SHORT_RUN_MS } from '../../replica/health.ts';
-import type { LoggedError, PeerConnectionStatus } from '../../replica/status.ts';
+import { AddressProbes } from '../../../protocol/connection/address-probes.ts';
+import { LATE_PING_MS, type LinkHealth, SHORT_RUN_MS } from '../../../protocol/status/health.ts';
+import type { LoggedError, PeerConnectionStatus } from '../../../protocol/status/status.ts';
 
 export const LINK_WINDOW_MS = 30_000;
 const RESTART_WINDOW_MS = 600_000;

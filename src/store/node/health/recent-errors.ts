@@ -1,4 +1,4 @@
-import type { LoggedError } from '../../replica/status.ts';
+import type { LoggedError } from '../../../protocol/status/status.ts';
 import type { NodeLogger } from '../log/node-log.ts';
 
 const MAX_LINES = 3;

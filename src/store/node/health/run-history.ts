@@ -2,10 +2,10 @@ import { closeSync, constants, openSync, readFileSync, writeSync } from 'node:fs
 import { join } from 'node:path';
 import { z } from 'zod';
 import { lazyValue } from '../../../base/once.ts';
-import type { EndedRun, FatalError, RestartReport } from '../../replica/status.ts';
-import { endedRunSchema, fatalErrorSchema } from '../../wire/health-schema.ts';
+import { RUNS_FILE } from '../../../protocol/process/file-names.ts';
+import { endedRunSchema, fatalErrorSchema } from '../../../protocol/status/health-schema.ts';
+import type { EndedRun, FatalError, RestartReport } from '../../../protocol/status/status.ts';
 import { countOutOfMemoryKills } from './cgroup.ts';
-import { RUNS_FILE } from './runs-file.ts';
 
 /**
  * The file always has this size, so that it can be overwritten on a disk without free blocks or

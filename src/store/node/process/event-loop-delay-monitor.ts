@@ -1,7 +1,7 @@
 import { createHistogram } from 'node:perf_hooks';
 import { RecentMaximum } from '../../../base/recent-maximum.ts';
-import { LATE_PING_MS } from '../../replica/health.ts';
-import type { MemberStatus } from '../../replica/status.ts';
+import { LATE_PING_MS } from '../../../protocol/status/health.ts';
+import type { MemberStatus } from '../../../protocol/status/status.ts';
 
 const WINDOW_MS = 10_000;
 const RESOLUTION_MS = 20;

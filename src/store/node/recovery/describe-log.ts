@@ -1,8 +1,8 @@
 /** What a running node tells a recovery about its log. */
 import { asLogIndex, asTerm, logIndexAfter } from '../../../base/brand.ts';
+import type { RecoveryState } from '../../../protocol/calls/recovery-methods.ts';
 import { extend } from '../../net/peers/lineage.ts';
 import type { Replica } from '../../replica/replica.ts';
-import type { RecoveryState } from '../../wire/recovery-methods.ts';
 
 type Elsewhere = 'clusterName' | 'configuredId' | 'lineage' | 'quotaBytes';
 

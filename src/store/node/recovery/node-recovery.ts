@@ -10,12 +10,18 @@ import type { LogIndex } from '../../../base/brand.ts';
 import { sleep } from '../../../base/clock.ts';
 import { errorMessageOf, systemErrorCodeOf, toError } from '../../../base/cluster-error.ts';
 import { RpcError } from '../../../base/errors.ts';
+import type { RpcMethodParams } from '../../../protocol/calls/methods.ts';
+import {
+  clusterIdOf,
+  type RecoveryState,
+  type Successor,
+} from '../../../protocol/calls/recovery-methods.ts';
+import type { NotificationChannel } from '../../../protocol/connection/rpc/rpc-handler.ts';
 import type { KvMachine } from '../../kv/machine.ts';
 import type { RecoveryHandlers } from '../../net/api/recovery-api.ts';
 import { SUCCESSOR_HEADER } from '../../net/handshake-authenticator.ts';
 import { decodeHeader, encodeDiskHeader } from '../../net/peers/disk-messages.ts';
 import { cutAfter, type Lineage } from '../../net/peers/lineage.ts';
-import type { NotificationChannel } from '../../net/rpc/rpc-handler.ts';
 import { validateConfiguration } from '../../raft/log/membership-history.ts';
 import type { GrowthGuard } from '../../replica/growth-guard.ts';
 import { RESTORE_TERM } from '../../replica/origin.ts';
@@ -23,8 +29,6 @@ import type { Replica } from '../../replica/replica.ts';
 import type { Disk } from '../../storage/disk.ts';
 import { BackupLoader } from '../../storage/snapshots/backup-format.ts';
 import { toStorageError } from '../../storage/storage-error.ts';
-import type { RpcMethodParams } from '../../wire/methods.ts';
-import { clusterIdOf, type RecoveryState, type Successor } from '../../wire/recovery-methods.ts';
 import type { LoadedNodeConfig } from '../config/load-config.ts';
 import { nameOldData } from '../data/set-aside.ts';
 import type { NodeHost } from '../host.ts';

@@ -8,15 +8,15 @@ import { z } from 'zod';
 import { errorMessageOf } from '../../../base/cluster-error.ts';
 import type { Inferred } from '../../../base/field-schemas.ts';
 import { lazyValue } from '../../../base/once.ts';
-import { writeFileAtomically } from '../../storage/directory.ts';
-import type { Disk } from '../../storage/disk.ts';
-import { encodeFormatMark, FORMAT_FILE, STORED_FORMAT } from '../../storage/format-mark.ts';
 import {
   clusterIdOf,
   clusterIdSchema,
   departureSchema,
   successorSchema,
-} from '../../wire/recovery-methods.ts';
+} from '../../../protocol/calls/recovery-methods.ts';
+import { writeFileAtomically } from '../../storage/directory.ts';
+import type { Disk } from '../../storage/disk.ts';
+import { encodeFormatMark, FORMAT_FILE, STORED_FORMAT } from '../../storage/format-mark.ts';
 import { findJsonDamage } from '../config/file-damage.ts';
 import { type LoadedNodeConfig, NodeConfigError } from '../config/load-config.ts';
 import { decodeChecked, encodeChecked } from '../data/disk-files.ts';

@@ -1,7 +1,7 @@
-import type { RpcHandler } from '../../net/rpc/rpc-handler.ts';
-import { rpcErrorFromResponse } from '../../net/rpc/wire-errors.ts';
-import type { MemberStatus } from '../../replica/status.ts';
-import type { RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
+import type { RpcMethodParams, RpcMethodResult } from '../../../protocol/calls/methods.ts';
+import type { RpcHandler } from '../../../protocol/connection/rpc/rpc-handler.ts';
+import { rpcErrorFromResponse } from '../../../protocol/connection/rpc/wire-errors.ts';
+import type { MemberStatus } from '../../../protocol/status/status.ts';
 import type { NodeMetrics } from './metrics.ts';
 
 /**

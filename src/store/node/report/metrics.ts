@@ -5,9 +5,9 @@
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
 import { RpcError } from '../../../base/errors.ts';
 import { OVERLOAD_CAUSES, OVERLOADS, type OverloadCause } from '../../../base/overloads.ts';
-import type { RaftEvent } from '../../raft/messages.ts';
-import { describeNodeUnreadiness } from '../../replica/readiness.ts';
-import { isPeerSilent, type MemberStatus } from '../../replica/status.ts';
+import type { RaftEvent } from '../../../protocol/raft/messages.ts';
+import { describeNodeUnreadiness } from '../../../protocol/status/readiness.ts';
+import { isPeerSilent, type MemberStatus } from '../../../protocol/status/status.ts';
 
 /** Histogram buckets for the duration of disk syncs, in seconds: 1 ms to 8 s, as in etcd. */
 const SYNC_BUCKETS = Array.from({ length: 14 }, (_, power) => 0.001 * 2 ** power);

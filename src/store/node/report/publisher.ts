@@ -1,13 +1,13 @@
 import type { NodeId, Term } from '../../../base/brand.ts';
 import type { CancelTimer, Clock } from '../../../base/clock.ts';
-import type { RaftEvent } from '../../raft/messages.ts';
-import { ExpiryBatcher, type LeaseExpiry } from '../../replica/expiry-batcher.ts';
+import type { RaftEvent } from '../../../protocol/raft/messages.ts';
 import {
   type MemberStatus,
   type NodeEvent,
   type NodeEventTopic,
   problemSignature,
-} from '../../replica/status.ts';
+} from '../../../protocol/status/status.ts';
+import { ExpiryBatcher, type LeaseExpiry } from '../../replica/expiry-batcher.ts';
 
 const STATUS_EVERY_MS = 100;
 /** The minimum interval between statuses if only log indexes have changed, as under load. */

@@ -4,9 +4,9 @@
  */
 
 import type { NodeId } from '../../../base/brand.ts';
-import type { RaftEvent } from '../../raft/messages.ts';
+import type { RaftEvent } from '../../../protocol/raft/messages.ts';
+import type { MemberStatus } from '../../../protocol/status/status.ts';
 import { describeStateDivergence, type StateDivergence } from '../../replica/state-comparison.ts';
-import type { MemberStatus } from '../../replica/status.ts';
 import { isDiskFullError } from '../../storage/disk-full-retry.ts';
 import { StorageError } from '../../storage/storage-error.ts';
 import { writeDivergenceFile } from '../data/divergence-file.ts';

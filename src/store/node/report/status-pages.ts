@@ -2,14 +2,14 @@
  * The pages that a node answers in plain HTTP: `/livez`, `/readyz`, `/health`, `/version` and
  * `/metrics`.
  */
+import { describeNodeUnreadiness } from '../../../protocol/status/readiness.ts';
+import type { MemberStatus } from '../../../protocol/status/status.ts';
 import {
   createJsonHttpPage,
   createTextHttpPage,
   type HttpPage,
   type HttpPageHandler,
 } from '../../net/http-pages.ts';
-import { describeNodeUnreadiness } from '../../replica/readiness.ts';
-import type { MemberStatus } from '../../replica/status.ts';
 import type { NodeMetrics } from './metrics.ts';
 
 export interface StatusPageOptions {

@@ -4,11 +4,11 @@
  */
 import type { NodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
+import type { NotificationChannel } from '../../../protocol/connection/rpc/rpc-handler.ts';
+import type { TraceRecord } from '../../../protocol/status/trace.ts';
+import { TraceSample } from '../../../protocol/status/trace-sample.ts';
 import type { TraceService } from '../../net/api/trace-api.ts';
-import type { NotificationChannel } from '../../net/rpc/rpc-handler.ts';
 import type { CancelFunction } from '../../replica/ports.ts';
-import type { TraceRecord } from '../../replica/trace.ts';
-import { TraceSample } from '../../replica/trace-sample.ts';
 import { Tracer, type TraceSink } from './tracer.ts';
 
 /**

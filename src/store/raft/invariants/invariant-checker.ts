@@ -10,10 +10,13 @@ import {
   type NodeId,
   type Term,
 } from '../../../base/brand.ts';
+import {
+  type ClusterInvariantId,
+  ClusterInvariantViolation,
+} from '../../../protocol/raft/invariant-list.ts';
+import type { RaftMessage, RaftStatus } from '../../../protocol/raft/messages.ts';
 import { TermLog } from '../log/term-log.ts';
-import type { RaftMessage, RaftStatus } from '../messages.ts';
 import type { LogEntry, LogEntryId } from '../stored-state.ts';
-import { type ClusterInvariantId, ClusterInvariantViolation } from './invariant-list.ts';
 import type { LogEntryForInvariantCheck, ObservedMember } from './observed-member.ts';
 import { VoteRecord } from './vote-record.ts';
 

@@ -1,6 +1,6 @@
 /** What the invariant checker sees of a member: its status and the known part of its log. */
 import type { LogIndex } from '../../../base/brand.ts';
-import type { RaftStatus } from '../messages.ts';
+import type { RaftStatus } from '../../../protocol/raft/messages.ts';
 import type { LogEntry, LogEntryId } from '../stored-state.ts';
 
 /**

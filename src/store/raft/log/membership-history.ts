@@ -5,8 +5,8 @@
 import { assert } from '../../../base/assert.ts';
 import { asLogIndex, asNodeId, type LogIndex, type NodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
+import { isVoter, listMemberIds } from '../../../protocol/raft/quorum.ts';
 import type { VoterList } from '../member-list.ts';
-import { isVoter, listMemberIds } from '../quorum.ts';
 import type { LogEntry, MembershipConfiguration, SnapshotMetadata } from '../stored-state.ts';
 import { type LogEntrySequence, PackedRow } from './packed-row.ts';
 

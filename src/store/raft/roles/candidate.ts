@@ -11,9 +11,9 @@
 import { assert } from '../../../base/assert.ts';
 import { type Millis, type NodeId, nextTerm } from '../../../base/brand.ts';
 import { type CoreReason, stateReason } from '../../../base/text/election-reason.ts';
+import type { VoteReply, VoteRequest } from '../../../protocol/raft/messages.ts';
+import { tallyVotes } from '../../../protocol/raft/quorum.ts';
 import { mayStandForElection } from '../eligibility.ts';
-import type { VoteReply, VoteRequest } from '../messages.ts';
-import { tallyVotes } from '../quorum.ts';
 import type { RaftState } from '../state.ts';
 import { RaftRoleHandler } from './role-handler.ts';
 

@@ -3,7 +3,7 @@
  * turn (dissertation §6.4).
  */
 import { asMillis, type Millis, type NodeId, type Term } from '../../../base/brand.ts';
-import type { ReadIndexReply, ReadIndexTicket } from '../messages.ts';
+import type { ReadIndexReply, ReadIndexTicket } from '../../../protocol/raft/messages.ts';
 import type { RaftState } from '../state.ts';
 
 interface PendingRequest {

@@ -16,14 +16,14 @@ import {
   type NodeId,
 } from '../../../base/brand.ts';
 import type { CoreReason } from '../../../base/text/election-reason.ts';
-import { isFitToLead, mayStandForElection } from '../eligibility.ts';
 import type {
   AppendRequest,
   InstallSnapshot,
   ReadIndexReply,
   ReadIndexTicket,
   TimeoutNow,
-} from '../messages.ts';
+} from '../../../protocol/raft/messages.ts';
+import { isFitToLead, mayStandForElection } from '../eligibility.ts';
 import { NO_DEADLINE_MS, type RaftState } from '../state.ts';
 import type { LogEntryId } from '../stored-state.ts';
 import { FollowerReads } from './follower-reads.ts';

@@ -9,8 +9,8 @@
  * before any voter began to count.
  */
 import { asMillis, type Millis, type NodeId } from '../../../base/brand.ts';
-import type { LeaderLeaseAck } from '../messages.ts';
-import { highestQuorumValue } from '../quorum.ts';
+import type { LeaderLeaseAck } from '../../../protocol/raft/messages.ts';
+import { highestQuorumValue } from '../../../protocol/raft/quorum.ts';
 import type { HardState, MembershipConfiguration } from '../stored-state.ts';
 
 interface SentRound {

@@ -18,7 +18,10 @@ import {
   type NodeId,
 } from '../../../base/brand.ts';
 import { LinkWindow } from '../../../base/link-window.ts';
-import type { PeerReplicationMode, PeerReplicationStatus } from '../messages.ts';
+import type {
+  PeerReplicationMode,
+  PeerReplicationStatus,
+} from '../../../protocol/raft/messages.ts';
 import type { LogEntryId, SnapshotContentId } from '../stored-state.ts';
 
 /**

@@ -12,7 +12,7 @@ import type {
   ReadIndexRequest,
   TimeoutNow,
   VoteReply,
-} from '../messages.ts';
+} from '../../../protocol/raft/messages.ts';
 import type { LogEntryId } from '../stored-state.ts';
 
 /**

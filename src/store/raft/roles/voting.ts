@@ -3,7 +3,7 @@
  * dissertation §9.6).
  */
 import { asTerm } from '../../../base/brand.ts';
-import type { VoteRefusalReason, VoteRequest } from '../messages.ts';
+import type { VoteRefusalReason, VoteRequest } from '../../../protocol/raft/messages.ts';
 import type { RaftState } from '../state.ts';
 
 /**

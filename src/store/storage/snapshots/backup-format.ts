@@ -13,6 +13,7 @@ import {
   type WallClockTime,
 } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
+import { StateHashSum } from '../../../base/state-hash.ts';
 import type { StoredKeyValue } from '../../kv/commands.ts';
 import type { KvMachine } from '../../kv/machine.ts';
 import { packKeyValue } from '../../kv/memory/packed-key-value.ts';
@@ -23,7 +24,6 @@ import {
   type SnapshotContentSummary,
   SnapshotSummarizer,
 } from '../../kv/snapshot-summarizer.ts';
-import { StateHashSum } from '../../kv/state-hash.ts';
 import {
   hashKeyValue,
   hashLease,

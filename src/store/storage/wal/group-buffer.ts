@@ -1,4 +1,4 @@
-import type { RaftPersistBatch } from '../../raft/messages.ts';
+import type { RaftPersistBatch } from '../../../protocol/raft/messages.ts';
 import {
   encodeLogRecord,
   FIRST_IN_BATCH,

@@ -10,7 +10,7 @@
  */
 import { assert } from '../../../base/assert.ts';
 import { asLogIndex, type LogIndex } from '../../../base/brand.ts';
-import type { RaftPersistBatch } from '../../raft/messages.ts';
+import type { RaftPersistBatch } from '../../../protocol/raft/messages.ts';
 import type { HardState, LogEntry, LogEntryId } from '../../raft/stored-state.ts';
 import type { ErrorFirstCallback, LogAppendCallback, RaftLogStore } from '../../replica/ports.ts';
 import type { Disk } from '../disk.ts';

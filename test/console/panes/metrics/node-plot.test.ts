@@ -11,7 +11,7 @@ import { addMetricsSample, NO_METRICS } from '../../../../src/console/state/metr
 import type { State } from '../../../../src/console/state/state.ts';
 import { drawPlotPanels } from '../../../../src/console/widgets/plots.ts';
 import type { ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
-import type { MemberStatus } from '../../../../src/store/replica/status.ts';
+import type { MemberStatus } from '../../../../src/protocol/status/status.ts';
 import { consoleState, press, screenText } from '../../../support/console-state.ts';
 import {
   FAKE_NOW,

@@ -13,7 +13,7 @@ import {
   writeLedger,
 } from '../../../../src/ops/cluster/faults/ledger.ts';
 import { ClusterRecording } from '../../../../src/ops/cluster/recording/recording.ts';
-import { NO_ACTIVE_FAULT_RULES } from '../../../../src/store/fault/plan.ts';
+import { NO_ACTIVE_FAULT_RULES } from '../../../../src/protocol/fault/plan.ts';
 import { fakeClusterStatus, fakeEvent, fakeFault, fakeIds } from '../../../support/fake-picture.ts';
 
 it('keeps the latest ended faults for other processes, and adds nothing to the ledger that older releases read', async () => {

@@ -21,11 +21,14 @@ import {
   readPrivateFile,
   replacePrivateFile,
 } from '../../../../src/ops/cluster/files/private-files.ts';
-import { buildFaultRules, formatFaultCommand } from '../../../../src/store/fault/cluster-faults.ts';
-import { parseFault } from '../../../../src/store/fault/parse-fault.ts';
-import type { LinkFault } from '../../../../src/store/fault/plan.ts';
-import { NO_ACTIVE_FAULT_RULES } from '../../../../src/store/fault/plan.ts';
-import { RPC_METHODS } from '../../../../src/store/wire/methods.ts';
+import { RPC_METHODS } from '../../../../src/protocol/calls/methods.ts';
+import {
+  buildFaultRules,
+  formatFaultCommand,
+} from '../../../../src/protocol/fault/cluster-faults.ts';
+import { parseFault } from '../../../../src/protocol/fault/parse-fault.ts';
+import type { LinkFault } from '../../../../src/protocol/fault/plan.ts';
+import { NO_ACTIVE_FAULT_RULES } from '../../../../src/protocol/fault/plan.ts';
 
 const [n1, n2, n3] = ['n1', 'n2', 'n3'].map(asNodeId) as [never, never, never];
 const ALL = [n1, n2, n3];

@@ -9,7 +9,7 @@ import {
   progressFingerprint,
   warnOfFewFiles,
 } from '../../../../src/ops/cluster/launch/wait-for-leader.ts';
-import type { MemberStatus } from '../../../../src/store/replica/status.ts';
+import type { MemberStatus } from '../../../../src/protocol/status/status.ts';
 import { fakeStatus } from '../../../support/fake-status.ts';
 
 const n1 = asNodeId('n1');

@@ -9,8 +9,8 @@ import { expect, it, onTestFinished } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
 import { findFreePorts } from '../../../../src/ops/cluster/files/ports.ts';
 import { PeerProxy } from '../../../../src/ops/cluster/proxy/peer-proxy.ts';
-import type { LinkFault } from '../../../../src/store/fault/plan.ts';
-import { createLinkFault } from '../../../../src/store/fault/presets.ts';
+import type { LinkFault } from '../../../../src/protocol/fault/plan.ts';
+import { createLinkFault } from '../../../../src/protocol/fault/presets.ts';
 
 const N1 = asNodeId('n1');
 const N2 = asNodeId('n2');

@@ -10,10 +10,10 @@ import { describeChoice } from '../../../../src/ops/backup/wording.ts';
 import { planLive } from '../../../../src/ops/cluster/recovery/live-plan.ts';
 import { hasIntactQuorum, type RecoveryPlan } from '../../../../src/ops/cluster/recovery/plan.ts';
 import { planFromFolders } from '../../../../src/ops/cluster/recovery/survivors.ts';
+import { parseRpcResult } from '../../../../src/protocol/calls/check.ts';
+import type { RecoveryState } from '../../../../src/protocol/calls/recovery-methods.ts';
 import { DISK_FILE, encodeChecked } from '../../../../src/store/node/data/disk-files.ts';
 import { DIVERGENCE_FILE } from '../../../../src/store/node/data/divergence-file.ts';
-import { parseRpcResult } from '../../../../src/store/wire/check.ts';
-import type { RecoveryState } from '../../../../src/store/wire/recovery-methods.ts';
 import {
   call,
   configure,

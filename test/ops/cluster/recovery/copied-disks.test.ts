@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { chooseCopies } from '../../../../src/ops/cluster/recovery/copied-disks.ts';
 import { planLive } from '../../../../src/ops/cluster/recovery/live-plan.ts';
+import { parseRpcResult } from '../../../../src/protocol/calls/check.ts';
+import type { RecoveryState } from '../../../../src/protocol/calls/recovery-methods.ts';
 import { logRecordByteLength } from '../../../../src/store/storage/wal/record.ts';
 import { LOG_SEGMENT_HEADER_BYTES } from '../../../../src/store/storage/wal/segment.ts';
-import { parseRpcResult } from '../../../../src/store/wire/check.ts';
-import type { RecoveryState } from '../../../../src/store/wire/recovery-methods.ts';
 import { CLUSTER_ID, entriesOf, writeNode } from './written-node.ts';
 
 const TERMS = [1, 1, 1, 1, 1];

@@ -6,7 +6,7 @@ import {
   type LivePlan,
   planLive,
 } from '../../../../src/ops/cluster/recovery/live-plan.ts';
-import { parseRpcResult } from '../../../../src/store/wire/check.ts';
+import { parseRpcResult } from '../../../../src/protocol/calls/check.ts';
 
 const EMPTY = { disk: 'empty' };
 const WHOLE = {

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
 import { realClock } from '../../../../src/base/clock.ts';
 import { waitForMembers } from '../../../../src/ops/cluster/recovery/wait-for-members.ts';
-import type { RecoveryState } from '../../../../src/store/wire/recovery-methods.ts';
+import type { RecoveryState } from '../../../../src/protocol/calls/recovery-methods.ts';
 import { fakePeer } from '../../../support/fake-picture.ts';
 
 const TOTAL_BYTES = 96 * 2 ** 20;

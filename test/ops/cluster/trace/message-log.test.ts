@@ -8,7 +8,7 @@ import {
   type TraceRow,
 } from '../../../../src/ops/cluster/trace/message-log.ts';
 import { explainOutcome, outcomeOf } from '../../../../src/ops/explain/why-message.ts';
-import type { TracedMessage, TraceRecord } from '../../../../src/store/replica/trace.ts';
+import type { TracedMessage, TraceRecord } from '../../../../src/protocol/status/trace.ts';
 import { fakeClusterStatus } from '../../../support/fake-picture.ts';
 
 const message = (kind: string, fields: TracedMessage['fields'] = {}): TracedMessage => ({

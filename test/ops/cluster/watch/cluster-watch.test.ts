@@ -8,7 +8,7 @@ import type { ClusterClient } from '../../../../src/client/cluster-client.ts';
 import type { ClusterEvent } from '../../../../src/ops/cluster/driver.ts';
 import { ClusterWatch } from '../../../../src/ops/cluster/watch/cluster-watch.ts';
 import { ClusterStatusStore } from '../../../../src/ops/cluster/watch/status-store.ts';
-import type { MemberStatus, NodeEvent } from '../../../../src/store/replica/status.ts';
+import type { MemberStatus, NodeEvent } from '../../../../src/protocol/status/status.ts';
 import { fakeStatus } from '../../../support/fake-status.ts';
 
 const n1 = asNodeId('n1');

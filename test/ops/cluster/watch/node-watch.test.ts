@@ -4,7 +4,7 @@ import { asNodeId, asWallClockTime } from '../../../../src/base/brand.ts';
 import { RpcError } from '../../../../src/base/errors.ts';
 import type { ClusterClient } from '../../../../src/client/cluster-client.ts';
 import { NodeWatch, type NodeWatchOptions } from '../../../../src/ops/cluster/watch/node-watch.ts';
-import type { NodeEvent, NodeEventTopic } from '../../../../src/store/replica/status.ts';
+import type { NodeEvent, NodeEventTopic } from '../../../../src/protocol/status/status.ts';
 
 const node = asNodeId('n1');
 const FAULT: NodeEvent = { topic: 'fault', seq: 9, node, time: asWallClockTime(20), text: 'cut' };

@@ -4,7 +4,7 @@ import type { ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
 import type { CommandContext } from '../../../../src/ops/commands/command.ts';
 import { prepareCommand } from '../../../../src/ops/commands/gate.ts';
 import { COMMAND_REGISTRY } from '../../../../src/ops/commands/registry.ts';
-import type { MemberStatus } from '../../../../src/store/replica/status.ts';
+import type { MemberStatus } from '../../../../src/protocol/status/status.ts';
 import { fakeClusterStatus } from '../../../support/fake-picture.ts';
 import { contextOf, fakeCluster } from '../fake-cluster.ts';
 

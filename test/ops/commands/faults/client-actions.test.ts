@@ -5,11 +5,11 @@ import { parseStoredFault } from '../../../../src/ops/cluster/faults/active-faul
 import { predictActionConsequence } from '../../../../src/ops/explain/consequence.ts';
 import { isClientFaultEvent } from '../../../../src/ops/explain/node-facts.ts';
 import { runShellLine } from '../../../../src/ops/shell/run-line.ts';
-import { isClientFaultAction } from '../../../../src/store/fault/client-faults.ts';
+import { isClientFaultAction } from '../../../../src/protocol/fault/client-faults.ts';
 import {
   formatFaultCommand,
   listLinksCutByFault,
-} from '../../../../src/store/fault/cluster-faults.ts';
+} from '../../../../src/protocol/fault/cluster-faults.ts';
 import { fakeEvent } from '../../../support/fake-picture.ts';
 import { fakeCluster } from '../fake-cluster.ts';
 

@@ -6,7 +6,7 @@ import { VirtualEnvironment } from '../../../../src/lab/scenario/virtual-environ
 import { predictActionConsequence } from '../../../../src/ops/explain/consequence.ts';
 import { isOnLink } from '../../../../src/ops/explain/recent-faults.ts';
 import { runShellLine } from '../../../../src/ops/shell/run-line.ts';
-import { buildFaultRules } from '../../../../src/store/fault/cluster-faults.ts';
+import { buildFaultRules } from '../../../../src/protocol/fault/cluster-faults.ts';
 import { fakeClusterStatus, fakeFault } from '../../../support/fake-picture.ts';
 
 async function openCluster() {

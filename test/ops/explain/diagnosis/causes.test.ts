@@ -11,13 +11,13 @@ import {
   listRecentErrors,
   reportOnMembers,
 } from '../../../../src/ops/explain/diagnosis/member-report.ts';
-import { RecentErrors } from '../../../../src/store/node/health/recent-errors.ts';
 import type {
   AddressAnswer,
   MemberStatus,
   NodeCheck,
   PeerConnectionStatus,
-} from '../../../../src/store/replica/status.ts';
+} from '../../../../src/protocol/status/status.ts';
+import { RecentErrors } from '../../../../src/store/node/health/recent-errors.ts';
 import { FAKE_NOW, fakeClusterStatus, fakeIds, withNode } from '../../../support/fake-picture.ts';
 import { examine } from '../../../support/findings.ts';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { LimitUsage } from '../../../../src/store/replica/status.ts';
+import type { LimitUsage } from '../../../../src/protocol/status/status.ts';
 import { fakeClusterStatus, withNode } from '../../../support/fake-picture.ts';
 import { examine } from '../../../support/findings.ts';
 

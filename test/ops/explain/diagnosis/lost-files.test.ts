@@ -7,7 +7,7 @@ import { asNodeId } from '../../../../src/base/brand.ts';
 import type { ClusterAction } from '../../../../src/ops/cluster/actions.ts';
 import type { ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
 import { predictActionConsequence } from '../../../../src/ops/explain/consequence.ts';
-import type { MemberStatus } from '../../../../src/store/replica/status.ts';
+import type { MemberStatus } from '../../../../src/protocol/status/status.ts';
 import { fakeClusterStatus, fakeLog, withNode } from '../../../support/fake-picture.ts';
 import { examine } from '../../../support/findings.ts';
 

@@ -11,7 +11,7 @@ import type {
   EndedRun,
   MemberStatus,
   PeerConnectionStatus,
-} from '../../../../src/store/replica/status.ts';
+} from '../../../../src/protocol/status/status.ts';
 import { fakeClusterStatus, withNode } from '../../../support/fake-picture.ts';
 import { examine } from '../../../support/findings.ts';
 

@@ -7,7 +7,7 @@ import {
   clusterStatusJson,
   formatClusterStatus,
 } from '../../../../src/ops/commands/status-report.ts';
-import type { MemberStatus } from '../../../../src/store/replica/status.ts';
+import type { MemberStatus } from '../../../../src/protocol/status/status.ts';
 import { FAKE_NOW, fakeClusterStatus, fakeFault, withNode } from '../../../support/fake-picture.ts';
 import { examine } from '../../../support/findings.ts';
 

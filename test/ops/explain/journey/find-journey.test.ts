@@ -6,9 +6,9 @@ import { createSeededRandom } from '../../../../src/base/random.ts';
 import type { SimNode } from '../../../../src/lab/sim/machine/node.ts';
 import { isJourney, type Journey } from '../../../../src/ops/explain/journey/journey.ts';
 import { describeJourney } from '../../../../src/ops/explain/journey/sentences.ts';
-import type { RaftStatus } from '../../../../src/store/raft/messages.ts';
-import { isVoter } from '../../../../src/store/raft/quorum.ts';
-import type { TraceRecord } from '../../../../src/store/replica/trace.ts';
+import type { RaftStatus } from '../../../../src/protocol/raft/messages.ts';
+import { isVoter } from '../../../../src/protocol/raft/quorum.ts';
+import type { TraceRecord } from '../../../../src/protocol/status/trace.ts';
 import { searchSize } from '../../../support/search-size.ts';
 import { expectJourney, TracedCluster } from '../../../support/traced-cluster.ts';
 

@@ -1,10 +1,10 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asRevision } from '../../../../src/base/brand.ts';
+import { StateHashSum } from '../../../../src/base/state-hash.ts';
 import type { KeyValue } from '../../../../src/store/kv/commands.ts';
 import { createMemoryPageFromBuffer } from '../../../../src/store/kv/memory/block-allocator.ts';
 import { PackedValues } from '../../../../src/store/kv/memory/packed-values.ts';
-import { StateHashSum } from '../../../../src/store/kv/state-hash.ts';
 import { hashKeyValue } from '../../../../src/store/kv/state-parts.ts';
 import { anyKey, anyText } from '../text-arbitraries.ts';
 

@@ -4,8 +4,8 @@ import { createSeededRandom } from '../../../../src/base/random.ts';
 import { hasRetry } from '../../../../src/client/call-errors.ts';
 import { ClientMachine } from '../../../../src/lab/sim/clients/client-machine.ts';
 import { createLimitedToken } from '../../../../src/lab/sim/machine/host.ts';
-import type { NodeEvent } from '../../../../src/store/replica/status.ts';
-import { WINDOW } from '../../../../src/store/wire/session-numbers.ts';
+import { WINDOW } from '../../../../src/protocol/calls/session-numbers.ts';
+import type { NodeEvent } from '../../../../src/protocol/status/status.ts';
 import { inCluster } from '../../../support/in-cluster.ts';
 
 const LIMITED = {

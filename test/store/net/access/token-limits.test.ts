@@ -10,14 +10,14 @@ import { readRangePages } from '../../../../src/client/range-pages.ts';
 import { connectByUrls } from '../../../../src/ops/cluster/open-driver.ts';
 import { copyRevision } from '../../../../src/ops/cluster/saving/revision-reader.ts';
 import { runShellLine } from '../../../../src/ops/shell/run-line.ts';
-import { METHOD_NAMES, type MethodName } from '../../../../src/store/etcd-proto/services.ts';
-import { RPC_NEEDS } from '../../../../src/store/net/access/rpc-needs.ts';
-import { ETCD_NEEDS } from '../../../../src/store/net/etcd-api/needs.ts';
 import {
   RPC_METHODS,
   type RpcMethodName,
   type RpcMethodResult,
-} from '../../../../src/store/wire/methods.ts';
+} from '../../../../src/protocol/calls/methods.ts';
+import { METHOD_NAMES, type MethodName } from '../../../../src/protocol/etcd/services.ts';
+import { RPC_NEEDS } from '../../../../src/store/net/access/rpc-needs.ts';
+import { ETCD_NEEDS } from '../../../../src/store/net/etcd-api/needs.ts';
 import { bytes, EtcdNodes, tokenOf } from '../etcd-api/nodes.ts';
 
 const lineOf = (name: string, rules: string): string =>

@@ -2,8 +2,8 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
 import { RpcError } from '../../../../src/base/errors.ts';
 import { LIMITS } from '../../../../src/base/limits.ts';
-import { NO_ACTIVE_FAULT_RULES } from '../../../../src/store/fault/plan.ts';
-import type { NodeEvent } from '../../../../src/store/replica/status.ts';
+import { NO_ACTIVE_FAULT_RULES } from '../../../../src/protocol/fault/plan.ts';
+import type { NodeEvent } from '../../../../src/protocol/status/status.ts';
 import { FakeNode, type FakeNodeOptions } from '../../../support/fake-node.ts';
 import { frame, RawClient } from '../../../support/raw-client.ts';
 

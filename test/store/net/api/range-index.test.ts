@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { compareKeys, singleKeyRange } from '../../../../src/store/kv/key-order.ts';
+import { compareKeys, singleKeyRange } from '../../../../src/protocol/keys/key-order.ts';
 import { isInRange, type KeyRangeBounds } from '../../../../src/store/kv/range.ts';
 import { RangeIndex } from '../../../../src/store/net/api/range-index.ts';
 

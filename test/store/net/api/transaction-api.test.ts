@@ -2,7 +2,7 @@ import { Buffer } from 'node:buffer';
 import { afterEach, describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
 import { LIMITS } from '../../../../src/base/limits.ts';
-import type { RpcSocket } from '../../../../src/store/net/rpc/rpc-socket.ts';
+import type { RpcSocket } from '../../../../src/protocol/connection/rpc/rpc-socket.ts';
 import { FakeNode } from '../../../support/fake-node.ts';
 
 const nodes: FakeNode[] = [];

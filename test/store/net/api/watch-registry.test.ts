@@ -4,6 +4,7 @@ import { asLogIndex, asNodeId, asWallClockTime } from '../../../../src/base/bran
 import { realClock } from '../../../../src/base/clock.ts';
 import { RpcError } from '../../../../src/base/errors.ts';
 import { LIMITS } from '../../../../src/base/limits.ts';
+import type { RpcMethodParams } from '../../../../src/protocol/calls/methods.ts';
 import { getChangedKey, type KeyChange } from '../../../../src/store/kv/change.ts';
 import { encodeKvCommand } from '../../../../src/store/kv/command-text.ts';
 import type { KvCommand } from '../../../../src/store/kv/commands.ts';
@@ -11,7 +12,6 @@ import type { ReadonlyRevisionHistory } from '../../../../src/store/kv/history.t
 import { KvHistory } from '../../../../src/store/kv/history.ts';
 import { KvMachine } from '../../../../src/store/kv/machine.ts';
 import { WatchRegistry } from '../../../../src/store/net/api/watch-registry.ts';
-import type { RpcMethodParams } from '../../../../src/store/wire/methods.ts';
 import { byBytes, fewKeys } from '../../kv/text-arbitraries.ts';
 
 type Notice = RpcMethodParams<'kv.event'>;

@@ -7,12 +7,15 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { WebSocket } from 'ws';
 import { LIMITS } from '../../../../src/base/limits.ts';
-import { type ClientFaultEffect, LOST_REPLIES_FOLDER } from '../../../../src/store/fault/plan.ts';
 import {
   CLIENT_NAME_HEADER,
   OPERATOR_HEADER,
-} from '../../../../src/store/net/clients/client-name.ts';
-import { connectRpcSocket, REAL_DIAL_HOST } from '../../../../src/store/net/connect.ts';
+} from '../../../../src/protocol/connection/client-name.ts';
+import { connectRpcSocket, REAL_DIAL_HOST } from '../../../../src/protocol/connection/connect.ts';
+import {
+  type ClientFaultEffect,
+  LOST_REPLIES_FOLDER,
+} from '../../../../src/protocol/fault/plan.ts';
 import { Replica } from '../../../../src/store/replica/replica.ts';
 import { bytes, EtcdNodes, tokenOf } from '../etcd-api/nodes.ts';
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { RpcError } from '../../../../src/base/errors.ts';
-import { grpcMethod, type MethodName } from '../../../../src/store/etcd-proto/services.ts';
+import { grpcMethod, type MethodName } from '../../../../src/protocol/etcd/services.ts';
 import { TokenLimits } from '../../../../src/store/net/access/token-limits.ts';
 import { AccessCheck } from '../../../../src/store/net/etcd-api/access-check.ts';
 import type { Call } from '../../../../src/store/net/etcd-api/call.ts';

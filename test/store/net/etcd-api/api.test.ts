@@ -9,9 +9,9 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { describe, expect, it, vi } from 'vitest';
 import { LIMITS } from '../../../../src/base/limits.ts';
-import { messageFromJson, messageToJson } from '../../../../src/store/etcd-proto/json.ts';
+import { messageFromJson, messageToJson } from '../../../../src/protocol/etcd/json.ts';
+import type { MemberStatus } from '../../../../src/protocol/status/status.ts';
 import { ReplicaService } from '../../../../src/store/node/replica-service.ts';
-import type { MemberStatus } from '../../../../src/store/replica/status.ts';
 import { bytes, EtcdNodes, tokenOf } from './nodes.ts';
 
 const ALL = { key: Buffer.of(0), range_end: Buffer.of(0) };

@@ -4,14 +4,14 @@ import { asMillis } from '../../../../src/base/brand.ts';
 import { realClock } from '../../../../src/base/clock.ts';
 import { createSeededRandom } from '../../../../src/base/random.ts';
 import { pause } from '../../../../src/base/wait.ts';
-import { ClientFilter } from '../../../../src/store/fault/client-filter.ts';
-import { ClientTable } from '../../../../src/store/net/clients/client-table.ts';
-import { ConnectionTable } from '../../../../src/store/net/connection-table.ts';
-import { EtcdConnection } from '../../../../src/store/net/etcd-api/connection.ts';
+import { ClientFilter } from '../../../../src/protocol/fault/client-filter.ts';
 import {
   CallAdmission,
   DEFAULT_ADMISSION_LIMITS,
-} from '../../../../src/store/net/rpc/call-admission.ts';
+} from '../../../../src/store/net/call-admission.ts';
+import { ClientTable } from '../../../../src/store/net/clients/client-table.ts';
+import { ConnectionTable } from '../../../../src/store/net/connection-table.ts';
+import { EtcdConnection } from '../../../../src/store/net/etcd-api/connection.ts';
 
 const clients = new ClientTable(new ClientFilter(createSeededRandom(1)), () => false, realClock);
 

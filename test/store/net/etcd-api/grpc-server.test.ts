@@ -4,8 +4,8 @@ import { createConnection } from 'node:net';
 import { Duplex } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { grpcMethod } from '../../../../src/store/etcd-proto/services.ts';
-import { NO_ACTIVE_FAULT_RULES } from '../../../../src/store/fault/plan.ts';
+import { grpcMethod } from '../../../../src/protocol/etcd/services.ts';
+import { NO_ACTIVE_FAULT_RULES } from '../../../../src/protocol/fault/plan.ts';
 import { bytes, EtcdNodes, tokenOf } from './nodes.ts';
 
 const KEY = { key: bytes('k') };

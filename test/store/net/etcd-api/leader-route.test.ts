@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
 import { realClock } from '../../../../src/base/clock.ts';
-import { grpcMethod } from '../../../../src/store/etcd-proto/services.ts';
+import { grpcMethod } from '../../../../src/protocol/etcd/services.ts';
 import type { Call } from '../../../../src/store/net/etcd-api/call.ts';
 import { LeaderRoute } from '../../../../src/store/net/etcd-api/leader-route.ts';
 import { FakeService } from '../../../support/fake-service.ts';

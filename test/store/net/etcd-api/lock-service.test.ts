@@ -4,8 +4,8 @@ import {
   fetchClusterLeases,
   readHeldLocksAndElections,
 } from '../../../../src/ops/commands/keys/read-leases.ts';
-import type { Int64 } from '../../../../src/store/etcd-proto/generated/messages.ts';
-import { toInt64 } from '../../../../src/store/etcd-proto/schema.ts';
+import type { Int64 } from '../../../../src/protocol/etcd/generated/messages.ts';
+import { toInt64 } from '../../../../src/protocol/etcd/schema.ts';
 import type { EtcdGrpc } from '../../../support/etcd-grpc.ts';
 import { bytes, EtcdNodes, tokenOf } from './nodes.ts';
 

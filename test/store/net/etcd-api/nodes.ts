@@ -2,7 +2,7 @@
 import type { ChannelCredentials } from '@grpc/grpc-js';
 import { expect, vi } from 'vitest';
 import { findFreePorts } from '../../../../src/ops/cluster/files/ports.ts';
-import { connectRpcSocket, REAL_DIAL_HOST } from '../../../../src/store/net/connect.ts';
+import { connectRpcSocket, REAL_DIAL_HOST } from '../../../../src/protocol/connection/connect.ts';
 import { ConfiguredNodes, tokenOf } from '../../../support/configured-nodes.ts';
 import { EtcdGrpc } from '../../../support/etcd-grpc.ts';
 

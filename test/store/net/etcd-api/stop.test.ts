@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { request } from 'node:http';
 import { connect, constants } from 'node:http2';
 import { describe, expect, it } from 'vitest';
-import { grpcMethod } from '../../../../src/store/etcd-proto/services.ts';
-import { NO_ACTIVE_FAULT_RULES } from '../../../../src/store/fault/plan.ts';
+import { grpcMethod } from '../../../../src/protocol/etcd/services.ts';
+import { NO_ACTIVE_FAULT_RULES } from '../../../../src/protocol/fault/plan.ts';
 import { bytes, EtcdNodes, tokenOf } from './nodes.ts';
 
 const KEY = { key: bytes('k') };

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { grpcMethod } from '../../../../src/store/etcd-proto/services.ts';
+import { grpcMethod } from '../../../../src/protocol/etcd/services.ts';
 import { WatchStream } from '../../../../src/store/net/etcd-api/watch-stream.ts';
 
 const { requestDeserialize, requestSerialize } = grpcMethod('Watch');

@@ -6,15 +6,15 @@ import {
   asTerm,
   asWallClockTime,
 } from '../../../../src/base/brand.ts';
-import {
-  HeartbeatRepeater,
-  type HeartbeatRepeaterOptions,
-} from '../../../../src/store/net/peers/heartbeat-repeater.ts';
 import type {
   AppendReply,
   AppendRequest,
   RaftMessage,
-} from '../../../../src/store/raft/messages.ts';
+} from '../../../../src/protocol/raft/messages.ts';
+import {
+  HeartbeatRepeater,
+  type HeartbeatRepeaterOptions,
+} from '../../../../src/store/net/peers/heartbeat-repeater.ts';
 
 type Status = ReturnType<HeartbeatRepeaterOptions['status']>;
 

@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, type NodeId } from '../../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../../src/base/random.ts';
-import { REAL_DIAL_HOST } from '../../../../src/store/net/connect.ts';
-import { onClientWork } from '../../../../src/store/net/long-turn.ts';
+import { REAL_DIAL_HOST } from '../../../../src/protocol/connection/connect.ts';
+import { onClientWork } from '../../../../src/protocol/connection/long-turn.ts';
 import {
   decodeMemberListHttpHeader,
   encodeMemberListHttpHeader,

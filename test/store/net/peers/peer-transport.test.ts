@@ -2,12 +2,12 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, type NodeId } from '../../../../src/base/brand.ts';
 import { realClock } from '../../../../src/base/clock.ts';
 import { createSeededRandom, type RandomSource } from '../../../../src/base/random.ts';
-import { dialWebSocket, REAL_DIAL_HOST } from '../../../../src/store/net/connect.ts';
+import { dialWebSocket, REAL_DIAL_HOST } from '../../../../src/protocol/connection/connect.ts';
+import { onClientWork } from '../../../../src/protocol/connection/long-turn.ts';
+import { RpcSocket } from '../../../../src/protocol/connection/rpc/rpc-socket.ts';
+import type { RaftMessage } from '../../../../src/protocol/raft/messages.ts';
 import { PEER_HANDSHAKE_HEADERS } from '../../../../src/store/net/handshake-authenticator.ts';
-import { onClientWork } from '../../../../src/store/net/long-turn.ts';
 import { type DiskGate, PeerTransport } from '../../../../src/store/net/peers/peer-transport.ts';
-import { RpcSocket } from '../../../../src/store/net/rpc/rpc-socket.ts';
-import type { RaftMessage } from '../../../../src/store/raft/messages.ts';
 import { closedDoor } from '../../../support/closed-door.ts';
 import { CLUSTER, FakeNode, TOKENS } from '../../../support/fake-node.ts';
 

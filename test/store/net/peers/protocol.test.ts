@@ -5,8 +5,8 @@ import { expect, it, onTestFinished } from 'vitest';
 import { type AddressInfo, WebSocket, WebSocketServer } from 'ws';
 import { asNodeId, asTerm } from '../../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../../src/base/random.ts';
-import { REAL_DIAL_HOST } from '../../../../src/store/net/connect.ts';
-import { onClientWork } from '../../../../src/store/net/long-turn.ts';
+import { REAL_DIAL_HOST } from '../../../../src/protocol/connection/connect.ts';
+import { onClientWork } from '../../../../src/protocol/connection/long-turn.ts';
 import { PeerTransport } from '../../../../src/store/net/peers/peer-transport.ts';
 import { CLUSTER, FakeNode, TOKENS } from '../../../support/fake-node.ts';
 

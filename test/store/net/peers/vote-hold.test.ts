@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
+import type { RaftMessage } from '../../../../src/protocol/raft/messages.ts';
 import { VoteHold } from '../../../../src/store/net/peers/vote-hold.ts';
-import type { RaftMessage } from '../../../../src/store/raft/messages.ts';
 
 it('holds the messages of an election, and no others, until every first call has ended', () => {
   const delivered: string[] = [];

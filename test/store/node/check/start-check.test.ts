@@ -25,7 +25,7 @@ import {
 } from '../../../../src/ops/cluster/files/certificates.ts';
 import { createMachineFolders } from '../../../../src/ops/cluster/files/machine-folders.ts';
 import { findFreePorts } from '../../../../src/ops/cluster/files/ports.ts';
-import { connectRpcSocket, REAL_DIAL_HOST } from '../../../../src/store/net/connect.ts';
+import { connectRpcSocket, REAL_DIAL_HOST } from '../../../../src/protocol/connection/connect.ts';
 import { reportFailedStart } from '../../../../src/store/node/check/failed-start.ts';
 import { checkNextStart } from '../../../../src/store/node/check/start-check.ts';
 import {

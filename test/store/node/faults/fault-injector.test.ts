@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../../src/base/random.ts';
-import { NO_ACTIVE_FAULT_RULES } from '../../../../src/store/fault/plan.ts';
+import { NO_ACTIVE_FAULT_RULES } from '../../../../src/protocol/fault/plan.ts';
 import { NodeFaultInjector } from '../../../../src/store/node/faults/fault-injector.ts';
 import { CrashableMemoryDisk } from '../../../../src/store/storage/memory/memory-disk.ts';
-import { FakeClock } from '../../fault/fake-clock.ts';
+import { FakeClock } from '../../../protocol/fault/fake-clock.ts';
 
 const n1 = asNodeId('n1');
 const n2 = asNodeId('n2');

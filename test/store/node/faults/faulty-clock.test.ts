@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { asMillis } from '../../../../src/base/brand.ts';
 import { FaultyClock } from '../../../../src/store/node/faults/faulty-clock.ts';
-import { FakeClock } from '../../fault/fake-clock.ts';
+import { FakeClock } from '../../../protocol/fault/fake-clock.ts';
 
 function clocks(): { real: FakeClock; faulty: FaultyClock } {
   const real = new FakeClock();

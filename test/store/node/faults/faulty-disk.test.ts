@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { asMillis } from '../../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../../src/base/random.ts';
-import type { DiskFaultEffect } from '../../../../src/store/fault/plan.ts';
+import type { DiskFaultEffect } from '../../../../src/protocol/fault/plan.ts';
 import { FaultyDisk } from '../../../../src/store/node/faults/faulty-disk.ts';
 import type { DiskFile } from '../../../../src/store/storage/disk.ts';
 import { CrashableMemoryDisk } from '../../../../src/store/storage/memory/memory-disk.ts';
-import { FakeClock } from '../../fault/fake-clock.ts';
+import { FakeClock } from '../../../protocol/fault/fake-clock.ts';
 
 const HEALTHY: DiskFaultEffect = { slowMs: [0, 0], hang: false, full: false, fail: null };
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
+import type { RaftStatus } from '../../../../src/protocol/raft/messages.ts';
 import { ClusterLife } from '../../../../src/store/node/guard/cluster-life.ts';
-import type { RaftStatus } from '../../../../src/store/raft/messages.ts';
 
 const FOLLOWER = {
   id: 'n2',

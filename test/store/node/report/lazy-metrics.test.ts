@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest';
 import { RpcError } from '../../../../src/base/errors.ts';
-import type { RpcCallContext } from '../../../../src/store/net/rpc/rpc-handler.ts';
-import { buildRpcErrorResponse } from '../../../../src/store/net/rpc/wire-errors.ts';
+import type { RpcCallContext } from '../../../../src/protocol/connection/rpc/rpc-handler.ts';
+import { buildRpcErrorResponse } from '../../../../src/protocol/connection/rpc/wire-errors.ts';
 import { LazyMetrics } from '../../../../src/store/node/report/lazy-metrics.ts';
 
 it('counts each write of a batch under its own method', async () => {

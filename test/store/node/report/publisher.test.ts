@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { asLogIndex, asNodeId, asTerm } from '../../../../src/base/brand.ts';
+import type { MemberStatus, NodeEvent } from '../../../../src/protocol/status/status.ts';
 import { NodePublisher } from '../../../../src/store/node/report/publisher.ts';
-import type { MemberStatus, NodeEvent } from '../../../../src/store/replica/status.ts';
 import { CountingClock } from '../../../support/counting-clock.ts';
 import { fakeStatus } from '../../../support/fake-status.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId } from '../../../../src/base/brand.ts';
+import { describeNodeUnreadiness } from '../../../../src/protocol/status/readiness.ts';
 import { createNodeHttpStatusPages } from '../../../../src/store/node/report/status-pages.ts';
-import { describeNodeUnreadiness } from '../../../../src/store/replica/readiness.ts';
 import { fakeStatus } from '../../../support/fake-status.ts';
 
 const leader = asNodeId('n2');

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../../src/base/brand.ts';
+import { parseNotificationParams, parseRpcResult } from '../../../../src/protocol/calls/check.ts';
+import type { RaftMessage } from '../../../../src/protocol/raft/messages.ts';
+import type { TraceRecord } from '../../../../src/protocol/status/trace.ts';
 import { TracePublisher } from '../../../../src/store/node/trace/trace-publisher.ts';
-import type { RaftMessage } from '../../../../src/store/raft/messages.ts';
-import type { TraceRecord } from '../../../../src/store/replica/trace.ts';
-import { parseNotificationParams, parseRpcResult } from '../../../../src/store/wire/check.ts';
 
 const route = { from: asNodeId('n1'), to: asNodeId('n2') };
 const last = { index: asLogIndex(0), term: asTerm(0) };

@@ -6,13 +6,13 @@ import {
   asTerm,
   asWallClockTime,
 } from '../../../../src/base/brand.ts';
-import { InvariantChecker } from '../../../../src/store/raft/invariants/invariant-checker.ts';
 import {
   CLUSTER_INVARIANTS,
   ClusterInvariantViolation,
-} from '../../../../src/store/raft/invariants/invariant-list.ts';
+} from '../../../../src/protocol/raft/invariant-list.ts';
+import type { RaftStatus } from '../../../../src/protocol/raft/messages.ts';
+import { InvariantChecker } from '../../../../src/store/raft/invariants/invariant-checker.ts';
 import type { ObservedMember } from '../../../../src/store/raft/invariants/observed-member.ts';
-import type { RaftStatus } from '../../../../src/store/raft/messages.ts';
 import type { LogEntry } from '../../../../src/store/raft/stored-state.ts';
 
 /** A member as it might be seen, with a log of these terms. */

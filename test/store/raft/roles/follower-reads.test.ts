@@ -5,8 +5,8 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asMillis, asNodeId, asTerm } from '../../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../../src/base/random.ts';
+import type { RaftMessage, ReadIndexRequest } from '../../../../src/protocol/raft/messages.ts';
 import { RaftCore } from '../../../../src/store/raft/core.ts';
-import type { RaftMessage, ReadIndexRequest } from '../../../../src/store/raft/messages.ts';
 
 const [n1, n2, n3] = ['n1', 'n2', 'n3'].map(asNodeId) as [
   ReturnType<typeof asNodeId>,

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId, type NodeId } from '../../../../src/base/brand.ts';
 import { LIMITS } from '../../../../src/base/limits.ts';
-import type { AppendRequest } from '../../../../src/store/raft/messages.ts';
+import type { AppendRequest } from '../../../../src/protocol/raft/messages.ts';
 import { CoreCluster } from '../../../support/core-cluster.ts';
 
 const N1 = asNodeId('n1');

@@ -4,7 +4,7 @@
  */
 
 import type { NodeId } from '../../../../base/brand.ts';
-import type { LinkFault } from '../../../../store/fault/plan.ts';
+import type { LinkFault } from '../../../../protocol/fault/plan.ts';
 import type { SimCluster } from '../../machine/cluster.ts';
 import type { SimNode } from '../../machine/node.ts';
 import type { FolderOperator } from '../folder-operator.ts';

@@ -4,7 +4,7 @@ import { RpcError } from '../../../../base/errors.ts';
 import type { CallOptions, KvClient } from '../../../../client/kv-client.ts';
 import { readRangePages } from '../../../../client/range-pages.ts';
 import type { KeyRange, TransactionResult } from '../../../../client/transaction.ts';
-import { singleKeyRange } from '../../../../store/kv/key-order.ts';
+import { singleKeyRange } from '../../../../protocol/keys/key-order.ts';
 import { type Batch, countKeys, createPlanBudget, isResultOf, keyOfStep } from './plan.ts';
 import { readKeys } from './read-keys.ts';
 import { isCompacted } from './selection.ts';

@@ -11,7 +11,7 @@
 import { quoteConsoleShellWord } from '../../../../base/text/quote.ts';
 import { formatWithCommas } from '../../../../base/text/wording.ts';
 import type { CallOptions, KvClient } from '../../../../client/kv-client.ts';
-import { singleKeyRange } from '../../../../store/kv/key-order.ts';
+import { singleKeyRange } from '../../../../protocol/keys/key-order.ts';
 import type { CommandContext } from '../../command.ts';
 import { commandResultFromError, failureOf } from '../../failure.ts';
 import {

@@ -5,7 +5,7 @@
 
 import { formatWithCommas } from '../../../../base/text/wording.ts';
 import type { CallOptions, KvClient } from '../../../../client/kv-client.ts';
-import { singleKeyRange } from '../../../../store/kv/key-order.ts';
+import { singleKeyRange } from '../../../../protocol/keys/key-order.ts';
 import type { AdviceTarget } from '../../advised-command.ts';
 import type { CommandContext } from '../../command.ts';
 import { formatRevert, typablePrefixOf, UNTYPABLE } from './advice.ts';

@@ -6,8 +6,12 @@
 import { RpcError } from '../../../../base/errors.ts';
 import { LIMITS } from '../../../../base/limits.ts';
 import type { KvClient, ReadOptions } from '../../../../client/kv-client.ts';
+import {
+  compareKeys,
+  singleKeyRange,
+  smallestKeyAfter,
+} from '../../../../protocol/keys/key-order.ts';
 import type { KeyValue, RangeResult } from '../../../../store/kv/commands.ts';
-import { compareKeys, singleKeyRange, smallestKeyAfter } from '../../../../store/kv/key-order.ts';
 
 /** A request for one key costs about as much as this many rows of a range. */
 const ROWS_PER_REQUEST = 4;

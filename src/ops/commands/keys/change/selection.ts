@@ -4,8 +4,12 @@ import { RpcError } from '../../../../base/errors.ts';
 import type { KvClient, ReadOptions } from '../../../../client/kv-client.ts';
 import { readRangePages } from '../../../../client/range-pages.ts';
 import type { KeyRange } from '../../../../client/transaction.ts';
+import {
+  compareKeys,
+  singleKeyRange,
+  smallestKeyAfter,
+} from '../../../../protocol/keys/key-order.ts';
 import type { KeyValue } from '../../../../store/kv/commands.ts';
-import { compareKeys, singleKeyRange, smallestKeyAfter } from '../../../../store/kv/key-order.ts';
 import { parseListSearch } from '../key-search.ts';
 
 /** One key, or with `isPrefix` all keys that begin with `name`. */

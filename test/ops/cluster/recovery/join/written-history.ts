@@ -13,10 +13,10 @@ import {
   type NodeId,
 } from '../../../../../src/base/brand.ts';
 import type { RandomSource } from '../../../../../src/base/random.ts';
+import { tallyVotes } from '../../../../../src/protocol/raft/quorum.ts';
 import { encodeKvCommand } from '../../../../../src/store/kv/command-text.ts';
 import { KvMachine } from '../../../../../src/store/kv/machine.ts';
 import { createSnapshotChunkSource } from '../../../../../src/store/kv/snapshot.ts';
-import { tallyVotes } from '../../../../../src/store/raft/quorum.ts';
 import type {
   LogEntry,
   LogEntryId,

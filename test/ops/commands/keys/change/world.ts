@@ -18,7 +18,7 @@ import { parseShellLineToCommand } from '../../../../../src/ops/shell/run-line.t
 import type {
   RpcMethodParamsInput,
   RpcMethodResult,
-} from '../../../../../src/store/wire/methods.ts';
+} from '../../../../../src/protocol/calls/methods.ts';
 import { driverWithHistory } from '../../../../support/driver-with-history.ts';
 import type { VirtualClients } from '../../../../support/virtual-clients.ts';
 
