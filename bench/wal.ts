@@ -9,7 +9,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../src/base/brand.ts';
-import type { LogEntry } from '../src/store/raft/stored-state.ts';
+import type { LogEntry } from '../src/protocol/raft/log-entry.ts';
 import { nodeFsDisk } from '../src/store/storage/node-disk.ts';
 import { type OpenedRaftLogStore, openRaftLogStore } from '../src/store/storage/open-log-store.ts';
 import { argumentsOf } from './arguments.ts';

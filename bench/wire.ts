@@ -17,9 +17,11 @@ import {
   parseRpcFrame,
 } from '../src/protocol/calls/guard.ts';
 import { RpcSocket } from '../src/protocol/connection/rpc/rpc-socket.ts';
+import type { KeyValue } from '../src/protocol/keys/key-value.ts';
+import type { LogEntry } from '../src/protocol/raft/log-entry.ts';
 import type { AppendRequest } from '../src/protocol/raft/messages.ts';
 import { decodeRaftMessage, encodeRaftMessage } from '../src/protocol/raft/raft-codec.ts';
-import type { KeyValue, KvCommand } from '../src/store/kv/commands.ts';
+import type { KvCommand } from '../src/store/kv/commands.ts';
 import { createPublicRpcHandlers } from '../src/store/net/api/client-api.ts';
 import type {
   AppliedCommandReply,
@@ -28,7 +30,6 @@ import type {
 } from '../src/store/net/api/service.ts';
 import { startWebSocketServer } from '../src/store/net/server.ts';
 import { systemClock } from '../src/store/node/process/real-clock.ts';
-import type { LogEntry } from '../src/store/raft/stored-state.ts';
 import { argumentsOf } from './arguments.ts';
 import { record } from './samples.ts';
 

@@ -2,13 +2,13 @@
  * Result types of the client's administration methods. Written out by hand: types inferred from
  * schemas would add the schema library to the published client types.
  */
-import type { NodeCheck } from '../protocol/status/status.ts';
 import type {
   ClusterMember,
   CredentialFingerprint,
   MemberAddress,
   MembershipChangeReply,
-} from '../store/net/api/service.ts';
+} from '../protocol/calls/answers.ts';
+import type { NodeCheck } from '../protocol/status/status.ts';
 
 export interface ListedMember extends MemberAddress {
   /** The member's role: voter or learner. */

@@ -2,7 +2,7 @@
 import { RpcError } from '../base/errors.ts';
 import { LIMITS } from '../base/limits.ts';
 import { smallestKeyAfter } from '../protocol/keys/key-order.ts';
-import type { KeyValue, RangeQuery, RangeResult } from '../store/kv/commands.ts';
+import type { KeyValue, RangeQuery, RangeResult } from '../protocol/keys/key-value.ts';
 import type { KvClient, ReadOptions } from './kv-client.ts';
 import { readRangePages } from './range-pages.ts';
 

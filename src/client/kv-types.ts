@@ -1,8 +1,7 @@
 /** Options and results of `KvClient`. */
 import type { LogIndex, NodeId, Revision, Term } from '../base/brand.ts';
-import type { KeyValue } from '../store/kv/commands.ts';
-import type { KeyVersion } from '../store/kv/history.ts';
-import type { HistoryResult } from '../store/kv/key-history.ts';
+import type { HistoryResult, KeyVersion } from '../protocol/keys/history.ts';
+import type { KeyValue } from '../protocol/keys/key-value.ts';
 import type { KeyCondition } from './transaction.ts';
 
 export type ReadConsistency = 'linearizable' | 'lease' | 'stale';

@@ -7,7 +7,7 @@ import {
   prefixRangeEnd,
   smallestKeyAfter,
 } from '../protocol/keys/key-order.ts';
-import type { KeyValue, RangeQuery, RangeResult } from '../store/kv/commands.ts';
+import type { KeyValue, RangeQuery, RangeResult } from '../protocol/keys/key-value.ts';
 import type { KvClient, ReadOptions } from './kv-client.ts';
 
 /**

@@ -1,5 +1,5 @@
 /** Types of the transactions that programs pass to the client. */
-import type { KeyValue, RangeQuery } from '../store/kv/commands.ts';
+import type { KeyValue, RangeQuery } from '../protocol/keys/key-value.ts';
 import type { KvValueInput } from './values.ts';
 
 /**

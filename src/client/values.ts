@@ -3,7 +3,7 @@
  * that are not UTF-8 as base64.
  */
 import { bytesToText, isNonUtf8ByteText, isUtf8, textToBytes } from '../base/byte-text.ts';
-import type { KeyValue } from '../store/kv/commands.ts';
+import type { KeyValue } from '../protocol/keys/key-value.ts';
 import { invalidInput } from './arguments/strict-input.ts';
 
 /** A value to store under a key: text, or any bytes. */

@@ -136,8 +136,7 @@ describe('start-up', () => {
     ]);
 
     // Commands use these small modules, which open no socket and start no process.
-    const allowed =
-      /\/(?:connect-problem|client-limit|key-rights|client-name|etcd-data-lost|active-fault)\.ts$/;
+    const allowed = /\/(?:connect-problem|client-name|etcd-data-lost|active-fault)\.ts$/;
     const ofCluster = ['launch', 'processes', 'faults', 'watch'].map(
       (name) => `ops/cluster/${name}`,
     );

@@ -5,7 +5,7 @@ import { RpcError } from '../../src/base/errors.ts';
 import { ClusterClient } from '../../src/client/cluster-client.ts';
 import { EventFormatter } from '../../src/ops/cluster/watch/event-formatter.ts';
 import { parseNotificationParams, parseRpcResult } from '../../src/protocol/calls/check.ts';
-import type { RaftEvent } from '../../src/protocol/raft/messages.ts';
+import type { RaftEvent } from '../../src/protocol/raft/status.ts';
 import { fakeCluster } from '../ops/cluster/fake-nodes.ts';
 import { fakeStatus } from '../support/fake-status.ts';
 

@@ -9,7 +9,7 @@ import { computeConnectivity } from '../../src/ops/explain/connectivity.ts';
 import { observeConnectivity } from '../../src/ops/explain/diagnosis/reports.ts';
 import { countSpareNodes } from '../../src/ops/explain/diagnosis/summary.ts';
 import { alignStatuses } from '../../src/ops/explain/one-moment.ts';
-import type { KeyValue } from '../../src/store/kv/commands.ts';
+import type { KeyValue } from '../../src/protocol/keys/key-value.ts';
 import { ConsoleSession } from '../support/console-session.ts';
 import { findFalseClaims, findFalseEvents, findFalseKeyClaims } from '../support/frame-rules.ts';
 import { SimulatedConsole } from '../support/simulated-console.ts';

@@ -32,7 +32,7 @@ const FILES = [
   TESTING_ENTRY,
   'src/client/**/*.ts',
   'src/base/{byte-text,cluster-error,errors,write-retry}.ts',
-  'src/store/kv/{change,commands,key-history}.ts',
+  'src/protocol/keys/{history,key-value}.ts',
   'src/lab/explore/api.ts',
 ];
 

@@ -8,7 +8,7 @@ import { createSeededRandom } from '../../src/base/random.ts';
 import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
 import { BATCHED_METHODS } from '../../src/protocol/calls/batch-methods.ts';
 import { RPC_METHODS, type RpcMethodName } from '../../src/protocol/calls/methods.ts';
-import type { KeyValue } from '../../src/store/kv/commands.ts';
+import type { KeyValue } from '../../src/protocol/keys/key-value.ts';
 import { EdgeValues } from '../support/edge-values.ts';
 import { RawCluster } from '../support/raw-cluster.ts';
 import { searchSample } from '../support/search-size.ts';

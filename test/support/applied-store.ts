@@ -1,12 +1,8 @@
 import { asLogIndex } from '../../src/base/brand.ts';
 import { LIMITS } from '../../src/base/limits.ts';
+import type { RangeQuery } from '../../src/protocol/keys/key-value.ts';
 import { encodeKvCommand } from '../../src/store/kv/command-text.ts';
-import type {
-  KvCommand,
-  KvCommandReply,
-  RangeQuery,
-  TransactionCommand,
-} from '../../src/store/kv/commands.ts';
+import type { KvCommand, KvCommandReply, TransactionCommand } from '../../src/store/kv/commands.ts';
 import { HistoryRestorer } from '../../src/store/kv/history-records.ts';
 import { KvMachine } from '../../src/store/kv/machine.ts';
 import { createSnapshotChunkSource, SnapshotRestorer } from '../../src/store/kv/snapshot.ts';

@@ -10,12 +10,12 @@ import {
   type Term,
   type WallClockTime,
 } from '../../src/base/brand.ts';
+import type { LogEntry } from '../../src/protocol/raft/log-entry.ts';
 import {
   RAFT_DISK_DATA_STATES,
   type RaftMessage,
   VOTE_REFUSAL_REASONS,
 } from '../../src/protocol/raft/messages.ts';
-import type { LogEntry } from '../../src/store/raft/stored-state.ts';
 import { anyCodePoint } from './code-points.ts';
 
 export const FROM: NodeId = asNodeId('n1');

@@ -1,5 +1,5 @@
 import { asNodeId, type NodeId } from '../../src/base/brand.ts';
-import type { MembershipConfiguration } from '../../src/store/raft/stored-state.ts';
+import type { MembershipConfiguration } from '../../src/protocol/raft/log-entry.ts';
 
 /** One node for each letter. */
 export const ids = (letters: string): NodeId[] => [...letters].map(asNodeId);

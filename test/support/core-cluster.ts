@@ -18,26 +18,26 @@ import {
 } from '../../src/base/brand.ts';
 import { createSeededRandom, type RandomSource } from '../../src/base/random.ts';
 import type {
+  LogEntry,
+  LogEntryId,
+  MembershipConfiguration,
+} from '../../src/protocol/raft/log-entry.ts';
+import type { RaftMessage } from '../../src/protocol/raft/messages.ts';
+import type { RaftEvent } from '../../src/protocol/raft/status.ts';
+import { RaftCore, type RaftCoreLimits } from '../../src/store/raft/core.ts';
+import type {
   LinearizableReadMode,
   RaftCoreInput,
-  RaftEvent,
-  RaftMessage,
   RaftPersistBatch,
   RaftReady,
   ReadIndexTicket,
-} from '../../src/protocol/raft/messages.ts';
-import { RaftCore, type RaftCoreLimits } from '../../src/store/raft/core.ts';
+} from '../../src/store/raft/effects.ts';
 import { InvariantChecker } from '../../src/store/raft/invariants/invariant-checker.ts';
 import type {
   MembershipChange,
   MembershipChangeStartResult,
 } from '../../src/store/raft/members/change.ts';
-import type {
-  HardState,
-  LogEntry,
-  LogEntryId,
-  MembershipConfiguration,
-} from '../../src/store/raft/stored-state.ts';
+import type { HardState } from '../../src/store/raft/stored-state.ts';
 import { copyAsJson } from './copy-as-json.ts';
 
 export class Disk {

@@ -21,7 +21,7 @@ import type {
   ObservedNode,
 } from '../../src/ops/cluster/driver.ts';
 import { parseStoredFault } from '../../src/ops/cluster/faults/active-fault.ts';
-import type { PeerReplicationStatus } from '../../src/protocol/raft/messages.ts';
+import type { PeerReplicationStatus } from '../../src/protocol/raft/status.ts';
 import type { LogRow, MemberStatus } from '../../src/protocol/status/status.ts';
 
 export const FAKE_NOW = Date.UTC(2026, 0, 2, 12, 4, 31, 220);

@@ -7,6 +7,7 @@ import {
   type WallClockTime,
 } from '../../src/base/brand.ts';
 import { RpcError } from '../../src/base/errors.ts';
+import type { ClusterMember, MembershipChangeReply } from '../../src/protocol/calls/answers.ts';
 import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../../src/protocol/fault/plan.ts';
 import type {
   LogRow,
@@ -19,10 +20,8 @@ import type { ReadonlyRevisionHistory } from '../../src/store/kv/history.ts';
 import { type AppliedCommandResult, KvMachine } from '../../src/store/kv/machine.ts';
 import type {
   AppliedCommandReply,
-  ClusterMember,
   GrantedLeaseStatus,
   LeasePage,
-  MembershipChangeReply,
   NodeAdminService,
   NodeKvService,
 } from '../../src/store/net/api/service.ts';

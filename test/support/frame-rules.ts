@@ -23,7 +23,7 @@ import {
   findLeaderNode,
   followsLeader,
 } from '../../src/ops/explain/log-cells.ts';
-import type { KeyValue } from '../../src/store/kv/commands.ts';
+import type { KeyValue } from '../../src/protocol/keys/key-value.ts';
 import { screenText } from './console-state.ts';
 
 export const findFalseClaims = (state: State): readonly string[] => [

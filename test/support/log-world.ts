@@ -10,8 +10,9 @@ import {
   type NodeId,
 } from '../../src/base/brand.ts';
 import type { RandomSource } from '../../src/base/random.ts';
-import type { RaftPersistBatch } from '../../src/protocol/raft/messages.ts';
-import type { HardState, LogEntry } from '../../src/store/raft/stored-state.ts';
+import type { LogEntry } from '../../src/protocol/raft/log-entry.ts';
+import type { RaftPersistBatch } from '../../src/store/raft/effects.ts';
+import type { HardState } from '../../src/store/raft/stored-state.ts';
 import type { RaftLogStore, RecoveredNodeState } from '../../src/store/replica/ports.ts';
 import type { CrashableMemoryDisk } from '../../src/store/storage/memory/memory-disk.ts';
 import {

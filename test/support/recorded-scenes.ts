@@ -16,9 +16,9 @@ import type { ClusterEvent, ClusterStatus } from '../../src/ops/cluster/driver.t
 import { parseStoredFault } from '../../src/ops/cluster/faults/active-fault.ts';
 import type { SafetyChecks } from '../../src/ops/cluster/safety-checks.ts';
 import { EMPTY_MESSAGE_TRACE, type TraceRow } from '../../src/ops/cluster/trace/message-log.ts';
+import type { KeyVersion } from '../../src/protocol/keys/history.ts';
+import type { KeyValue } from '../../src/protocol/keys/key-value.ts';
 import type { LogRow } from '../../src/protocol/status/status.ts';
-import type { KeyValue } from '../../src/store/kv/commands.ts';
-import type { KeyVersion } from '../../src/store/kv/history.ts';
 import { ConsoleSession } from './console-session.ts';
 import { FakeDriver } from './fake-driver.ts';
 import { FAKE_NOW } from './fake-picture.ts';

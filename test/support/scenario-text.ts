@@ -1,8 +1,9 @@
 /** How a scenario words entries, messages, events and members. */
 import type { LogIndex } from '../../src/base/brand.ts';
 import { asLogIndex, logIndexAfter } from '../../src/base/brand.ts';
-import type { RaftEvent, RaftMessage } from '../../src/protocol/raft/messages.ts';
-import type { LogEntry, LogEntryId } from '../../src/store/raft/stored-state.ts';
+import type { LogEntry, LogEntryId } from '../../src/protocol/raft/log-entry.ts';
+import type { RaftMessage } from '../../src/protocol/raft/messages.ts';
+import type { RaftEvent } from '../../src/protocol/raft/status.ts';
 import type { CoreCluster } from './core-cluster.ts';
 
 /** `a@2` is command a of term 2, `-@2` a leader's first entry. */

@@ -9,8 +9,9 @@ import {
   asWallClockTime,
   type NodeId,
 } from '../../src/base/brand.ts';
-import type { LinearizableReadMode, RaftMessage } from '../../src/protocol/raft/messages.ts';
-import type { LogEntryId } from '../../src/store/raft/stored-state.ts';
+import type { LogEntryId } from '../../src/protocol/raft/log-entry.ts';
+import type { RaftMessage } from '../../src/protocol/raft/messages.ts';
+import type { LinearizableReadMode } from '../../src/store/raft/effects.ts';
 import { CoreCluster, ELECTION_MS } from './core-cluster.ts';
 import {
   committedText,

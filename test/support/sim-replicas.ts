@@ -5,11 +5,9 @@ import type { SimCluster, SimClusterOptions } from '../../src/lab/sim/machine/cl
 import { type SimNode, simDeadlineFromNow } from '../../src/lab/sim/machine/node.ts';
 import type { LinkFault } from '../../src/protocol/fault/plan.ts';
 import { createNodeIsolationFaults } from '../../src/protocol/fault/presets.ts';
-import type {
-  LinearizableReadMode,
-  RaftEvent,
-  RaftMessage,
-} from '../../src/protocol/raft/messages.ts';
+import type { RaftMessage } from '../../src/protocol/raft/messages.ts';
+import type { RaftEvent } from '../../src/protocol/raft/status.ts';
+import type { LinearizableReadMode } from '../../src/store/raft/effects.ts';
 import type { ProposalAdmissionTraits } from '../../src/store/replica/options.ts';
 import type {
   LinearizableReadOutcome,

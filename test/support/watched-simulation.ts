@@ -15,7 +15,7 @@ import type { ClusterEvent, ClusterStatus } from '../../src/ops/cluster/driver.t
 import { ClusterRecording } from '../../src/ops/cluster/recording/recording.ts';
 import { MessageLog } from '../../src/ops/cluster/trace/message-log.ts';
 import { EventFormatter } from '../../src/ops/cluster/watch/event-formatter.ts';
-import type { RaftEvent } from '../../src/protocol/raft/messages.ts';
+import type { RaftEvent } from '../../src/protocol/raft/status.ts';
 import { fakeFault } from './fake-picture.ts';
 
 export interface WatchOptions {

@@ -1,7 +1,7 @@
 import { sleep } from '../../base/clock.ts';
 import { ClusterError, errorMessageOf } from '../../base/cluster-error.ts';
 import { compareKeys } from '../../protocol/keys/key-order.ts';
-import type { KeyValue } from '../../store/kv/commands.ts';
+import type { KeyValue } from '../../protocol/keys/key-value.ts';
 import { CLIENT_CLOSED, hasReason } from '../call-errors.ts';
 import { runCallback } from '../callbacks.ts';
 import type { KvClient } from '../kv-client.ts';

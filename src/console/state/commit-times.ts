@@ -1,6 +1,6 @@
 /** Compares the commit time under a fault with that before it. */
 import { formatRoundedTime } from '../../base/text/measured-time.ts';
-import { COMMIT_TIME_WINDOW_MS } from '../../store/replica/commit-timer.ts';
+import { COMMIT_TIME_WINDOW_MS } from '../../protocol/status/timing.ts';
 import type { CommitSample } from './predictions.ts';
 
 /** On a busy machine, the commit time varies by less than this. */

@@ -4,7 +4,7 @@
 
 import type { KvClient } from '../../client/kv-client.ts';
 import { findLeaderNode, lacksMetrics } from '../../ops/explain/log-cells.ts';
-import type { KeyValue } from '../../store/kv/commands.ts';
+import type { KeyValue } from '../../protocol/keys/key-value.ts';
 import { groupNodes } from './node-groups.ts';
 import {
   listKeysChangedAfter,

@@ -10,7 +10,7 @@ import type {
 } from '../../client/kv-client.ts';
 import type { ClusterDriver, NodeProcessState } from '../../ops/cluster/driver.ts';
 import { readWriterNames, type WriterNames } from '../../ops/commands/keys/writer-names.ts';
-import type { KeyValue } from '../../store/kv/commands.ts';
+import type { KeyValue } from '../../protocol/keys/key-value.ts';
 import { canReadKeys, type Revisions, shownRevisions } from './key-moment.ts';
 import { isStoreNewer, type Loading, load, NOT_LOADED, readOrStale, reloadMs } from './load.ts';
 import { slot } from './slot.ts';

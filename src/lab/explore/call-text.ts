@@ -10,7 +10,7 @@ import type {
   TransactionRequest,
   TransactionStep,
 } from '../../client/transaction.ts';
-import type { KeyValue, RangeResult } from '../../store/kv/commands.ts';
+import type { KeyValue, RangeResult } from '../../protocol/keys/key-value.ts';
 
 /** What the text shows of the results of the client's calls. One field tells each from the rest. */
 type CallResult = { readonly revision?: number } & (

@@ -4,7 +4,7 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import type { ClusterEvent, ClusterStatus } from '../../ops/cluster/driver.ts';
-import type { RaftEvent } from '../../protocol/raft/messages.ts';
+import type { RaftEvent } from '../../protocol/raft/status.ts';
 import type { TappedFrame } from '../../store/net/frame-tap.ts';
 
 /** `from` and `to` are in milliseconds, on the same clock as the events. */

@@ -41,9 +41,10 @@ import {
   isLastingFaultAction,
   type LastingFaultAction,
 } from '../../protocol/fault/cluster-faults.ts';
-import type { RaftEvent, RaftStatus } from '../../protocol/raft/messages.ts';
+import type { RaftEvent, RaftStatus } from '../../protocol/raft/status.ts';
+import type { LeaseExpiry } from '../../protocol/status/lease-expiry.ts';
 import type { LogRow, MemberStatus } from '../../protocol/status/status.ts';
-import { ExpiryBatcher, type LeaseExpiry } from '../../store/replica/expiry-batcher.ts';
+import { ExpiryBatcher } from '../../store/replica/expiry-batcher.ts';
 import { formatRaftLogRow } from '../../store/replica/log-row.ts';
 import type { Replica } from '../../store/replica/replica.ts';
 import type { SimCluster } from '../sim/machine/cluster.ts';

@@ -1,5 +1,7 @@
 import { assert } from '../../base/assert.ts';
-import type { RaftMessage, RaftStatus } from '../../protocol/raft/messages.ts';
+import type { RaftMessage } from '../../protocol/raft/messages.ts';
+import type { RaftStatus } from '../../protocol/raft/status.ts';
+import type { StateDivergence } from '../../protocol/status/divergence.ts';
 import type { Halt } from '../../protocol/status/halt.ts';
 import {
   type DiskPosition,
@@ -10,7 +12,6 @@ import { DISK_FILE, readVerdict } from '../../store/node/data/disk-files.ts';
 import { isNodeStateEmpty } from '../../store/node/data/recovered-state.ts';
 import type { ProbedParts } from '../../store/node/host.ts';
 import type { RecoveredNodeState } from '../../store/replica/ports.ts';
-import type { StateDivergence } from '../../store/replica/state-comparison.ts';
 import type { PendingSimDiskOperation } from '../../store/storage/memory/memory-disk.ts';
 import { isExcusable } from './excusable-invariants.ts';
 import type { SimInvariantMonitor } from './invariant-monitor.ts';

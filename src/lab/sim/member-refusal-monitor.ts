@@ -5,9 +5,9 @@
  */
 import { assert } from '../../base/assert.ts';
 import { RpcError } from '../../base/errors.ts';
-import type { RaftStatus } from '../../protocol/raft/messages.ts';
+import type { LogEntryId, MembershipConfiguration } from '../../protocol/raft/log-entry.ts';
+import type { RaftStatus } from '../../protocol/raft/status.ts';
 import type { MembershipChange } from '../../store/raft/members/change.ts';
-import type { LogEntryId, MembershipConfiguration } from '../../store/raft/stored-state.ts';
 import type { MembershipChangeOutcome } from '../../store/replica/membership.ts';
 
 interface Request {

@@ -6,12 +6,13 @@
  */
 import { assert } from '../../base/assert.ts';
 import { asLogIndex, type NodeId } from '../../base/brand.ts';
-import type { RaftMessage, RaftStatus } from '../../protocol/raft/messages.ts';
 import type {
   LogEntry,
   LogEntryId,
   MembershipConfiguration,
-} from '../../store/raft/stored-state.ts';
+} from '../../protocol/raft/log-entry.ts';
+import type { RaftMessage } from '../../protocol/raft/messages.ts';
+import type { RaftStatus } from '../../protocol/raft/status.ts';
 import type { Replica } from '../../store/replica/replica.ts';
 import { MemberRefusalMonitor } from './member-refusal-monitor.ts';
 

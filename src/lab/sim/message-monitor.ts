@@ -1,5 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import { asLogIndex, type LogIndex, type NodeId } from '../../base/brand.ts';
+import type { LogEntryId } from '../../protocol/raft/log-entry.ts';
 import type {
   AppendReply,
   AppendRequest,
@@ -7,12 +8,11 @@ import type {
   MemberHello,
   RaftHelloRoundId,
   RaftMessage,
-  RaftStatus,
   ReadIndexReply,
   VoteRequest,
 } from '../../protocol/raft/messages.ts';
+import type { RaftStatus } from '../../protocol/raft/status.ts';
 import type { DiskReport } from '../../store/net/peers/disk-messages.ts';
-import type { LogEntryId } from '../../store/raft/stored-state.ts';
 import type { Replica } from '../../store/replica/replica.ts';
 import type { SimNode } from './machine/node.ts';
 import type { SimFolder } from './machine/sim-folder.ts';

@@ -14,7 +14,8 @@
 import { assert } from '../../base/assert.ts';
 import { RpcError } from '../../base/errors.ts';
 import { isCancellation } from '../../protocol/calls/cancellation.ts';
-import type { KvCommand, KvCommandReply, SessionRequestId } from '../../store/kv/commands.ts';
+import type { SessionRequestId } from '../../protocol/calls/session-numbers.ts';
+import type { KvCommand, KvCommandReply } from '../../store/kv/commands.ts';
 
 const PLACES = ['connection', 'replica'] as const;
 

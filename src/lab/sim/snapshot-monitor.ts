@@ -1,5 +1,5 @@
 import { assert } from '../../base/assert.ts';
-import type { RaftStatus } from '../../protocol/raft/messages.ts';
+import type { RaftStatus } from '../../protocol/raft/status.ts';
 import { PEER_DISKS_FILE } from '../../store/node/data/disk-files.ts';
 import type { Replica } from '../../store/replica/replica.ts';
 import { DATA_DIR } from './machine/disk.ts';

@@ -5,7 +5,7 @@ import { basename } from 'node:path';
 import { formatByteSize } from '../../base/text/byte-size.ts';
 import { alignTextColumns } from '../../base/text/columns.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
-import type { LogEntry, MembershipConfiguration } from '../../store/raft/stored-state.ts';
+import type { LogEntry, MembershipConfiguration } from '../../protocol/raft/log-entry.ts';
 import { formatRaftLogRow } from '../../store/replica/log-row.ts';
 import type {
   DataDirectoryInspection,

@@ -11,6 +11,7 @@ import { type ConnectFailureCause, NO_ANSWER } from '../../base/errors.ts';
 import { nodeIdSchema } from '../../base/field-schemas.ts';
 import { parseDuration } from '../../base/text/duration.ts';
 import { causeOfCode, chooseMainCause } from '../../protocol/connection/connect-problem.ts';
+import type { ExitCause } from '../../protocol/process/exit-causes.ts';
 import type {
   LoggedCommand,
   LoggedError,
@@ -18,7 +19,7 @@ import type {
   MemberStatus,
   PeerConnectionStatus,
 } from '../../protocol/status/status.ts';
-import { type ExitCause, withoutLossAdvice } from '../../store/storage/storage-error.ts';
+import { withoutLossAdvice } from '../../store/storage/storage-error.ts';
 import { addRaftEventFacts } from './add-reason-facts.ts';
 import type { ClusterEvent, NodeRoute, ObservedNode } from './driver.ts';
 

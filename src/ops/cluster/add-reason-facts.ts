@@ -8,7 +8,7 @@ import {
   type PlainKind,
   type StatedReason,
 } from '../../base/text/election-reason.ts';
-import type { RaftEvent } from '../../protocol/raft/messages.ts';
+import type { RaftEvent } from '../../protocol/raft/status.ts';
 
 export const addRaftEventFacts = (event: RaftEvent): RaftEvent =>
   'reason' in event ? addReasonFacts(event) : event;

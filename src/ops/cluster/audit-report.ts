@@ -5,8 +5,8 @@
 
 import type { NodeId } from '../../base/brand.ts';
 import type { ErrorKind } from '../../base/errors.ts';
+import type { CredentialFingerprint } from '../../protocol/calls/answers.ts';
 import type { ClusterSettings, NodeCheck, ResolvedName } from '../../protocol/status/status.ts';
-import type { CredentialFingerprint } from '../../store/net/api/service.ts';
 
 export interface ClusterAudit {
   readonly credentials: ReadonlyMap<NodeId, readonly CredentialFingerprint[]>;

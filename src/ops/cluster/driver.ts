@@ -8,12 +8,12 @@
 import type { LogIndex, NodeId, Term } from '../../base/brand.ts';
 import type { ConnectFailureCause } from '../../base/errors.ts';
 import type { KvClient, PutOrDeleteEvent, ReadOptions } from '../../client/kv-client.ts';
+import type { ClientSummary } from '../../protocol/calls/answers.ts';
 import type { ClusterFaultKind, LastingFaultAction } from '../../protocol/fault/cluster-faults.ts';
 import type { NamedRules } from '../../protocol/keys/key-rights.ts';
-import type { RaftEvent } from '../../protocol/raft/messages.ts';
+import type { ExitCause } from '../../protocol/process/exit-causes.ts';
+import type { RaftEvent } from '../../protocol/raft/status.ts';
 import type { AddressAnswer, LogRow, MemberStatus } from '../../protocol/status/status.ts';
-import type { ClientSummary } from '../../store/net/api/service.ts';
-import type { ExitCause } from '../../store/storage/storage-error.ts';
 import type { ActionGroup, ActionOptions, ClusterAction, ClusterActionResult } from './actions.ts';
 import type { ClusterAudit, LogReadOptions } from './audit-report.ts';
 import type { Deployment } from './deployment/platform.ts';

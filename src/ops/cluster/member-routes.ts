@@ -8,13 +8,13 @@ import type {
   NodeDialOptions,
 } from '../../client/connection/connection.ts';
 import { isSafeTokenDestination } from '../../client/routing/leader-finder.ts';
+import type { MemberAddress } from '../../protocol/calls/answers.ts';
 import { unreachableNode } from '../../protocol/connection/connect.ts';
 import {
   causeOfConnectError,
   describeDialFailure,
 } from '../../protocol/connection/connect-problem.ts';
 import { RELAY_FAILED, relayUrlOf } from '../../protocol/connection/relay-protocol.ts';
-import type { MemberAddress } from '../../store/net/api/service.ts';
 import type { NodeRoute } from './driver.ts';
 
 /**

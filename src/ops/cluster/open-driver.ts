@@ -19,6 +19,7 @@ import { describeClusterMix } from '../../client/connection/cluster-pin.ts';
 import type { NodeDialer } from '../../client/connection/connection.ts';
 import { asOperator, dialNode, withAdminFallback } from '../../client/connection/dial.ts';
 import { withOneLife } from '../../client/connection/life.ts';
+import type { MemberAddress } from '../../protocol/calls/answers.ts';
 import { parseRpcResult } from '../../protocol/calls/check.ts';
 import {
   causeOfConnectError,
@@ -27,7 +28,6 @@ import {
 } from '../../protocol/connection/connect-problem.ts';
 import type { NamedRules } from '../../protocol/keys/key-rights.ts';
 import type { MemberStatus } from '../../protocol/status/status.ts';
-import type { MemberAddress } from '../../store/net/api/service.ts';
 import type { ReplacedNode } from './audit-report.ts';
 import { callOnce } from './call-once.ts';
 import { recognizePods } from './deployment/pod-names.ts';

@@ -8,9 +8,9 @@ import { dispatch } from '../../client/call.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import type { RpcMethodParamsInput, RpcMethodResult } from '../../protocol/calls/methods.ts';
 import { compareKeys } from '../../protocol/keys/key-order.ts';
+import { rangeQueryOf, resolveKeyRange } from '../../protocol/keys/key-range.ts';
 import type { NamedRules } from '../../protocol/keys/key-rights.ts';
-import { prefixFinder } from '../../store/kv/prefix-usage.ts';
-import { rangeQueryOf, resolveKeyRange } from '../../store/kv/range.ts';
+import { prefixFinder } from '../../protocol/keys/usage.ts';
 import type { KeyStorageUsageByPrefix } from './driver.ts';
 import { readablePrefixes } from './readable-prefixes.ts';
 

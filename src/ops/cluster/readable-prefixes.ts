@@ -1,7 +1,7 @@
 import { quoteWordIfNeeded } from '../../base/text/quote.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';
+import { isInRange } from '../../protocol/keys/key-range.ts';
 import { KeyRights, type NamedRules, prefixRange } from '../../protocol/keys/key-rights.ts';
-import { isInRange } from '../../store/kv/range.ts';
 
 /**
  * The readable prefixes within `prefix`. If all or nothing of it is readable, that is `prefix`

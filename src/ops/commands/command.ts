@@ -9,7 +9,7 @@
 
 import type { NodeId } from '../../base/brand.ts';
 import type { TypedFlags } from '../../base/text/advised-line.ts';
-import type { KeyValue } from '../../store/kv/commands.ts';
+import type { KeyValue } from '../../protocol/keys/key-value.ts';
 import type { ClusterAction } from '../cluster/actions.ts';
 import type { ClusterDriver, DriverCapability } from '../cluster/driver.ts';
 import type { ActionConsequence } from '../explain/consequence.ts';

@@ -5,7 +5,7 @@
 
 import type { NodeId } from '../../base/brand.ts';
 import { type StatedReason, stateReason } from '../../base/text/election-reason.ts';
-import type { RaftEvent } from '../../protocol/raft/messages.ts';
+import type { RaftEvent } from '../../protocol/raft/status.ts';
 import type { MemberStatus } from '../../protocol/status/status.ts';
 import type { ClusterEvent, ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 import { EventFormatter } from '../cluster/watch/event-formatter.ts';

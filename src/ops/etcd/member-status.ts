@@ -7,7 +7,7 @@ import type {
   PeerReplicationMode,
   PeerReplicationStatus,
   RaftRole,
-} from '../../protocol/raft/messages.ts';
+} from '../../protocol/raft/status.ts';
 import type { MemberStatus, PeerConnectionStatus } from '../../protocol/status/status.ts';
 import type { DatabaseSize } from '../cluster/driver.ts';
 import type { EtcdMember } from './members.ts';

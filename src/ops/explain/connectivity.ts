@@ -13,8 +13,8 @@ import {
   listNodesAffectedByFault,
 } from '../../protocol/fault/cluster-faults.ts';
 import { operationsBlockedBy } from '../../protocol/fault/node-fault-effect.ts';
+import { isFork } from '../../protocol/status/divergence.ts';
 import { hasWithdrawn, whyNotServing } from '../../protocol/status/status.ts';
-import { isFork } from '../../store/replica/state-comparison.ts';
 import type { ClusterAction } from '../cluster/actions.ts';
 import type { ActiveFault, ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 import { listVoters } from '../cluster/voters.ts';

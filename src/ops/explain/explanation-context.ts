@@ -3,7 +3,7 @@ import type { NodeId } from '../../base/brand.ts';
 import type { ErrorKind } from '../../base/errors.ts';
 import { formatAge } from '../../base/text/measured-time.ts';
 import { formatPastTime, joinWithConjunction } from '../../base/text/wording.ts';
-import type { RaftEvent } from '../../protocol/raft/messages.ts';
+import type { RaftEvent } from '../../protocol/raft/status.ts';
 import type { ActiveFault, ClusterEvent, ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 
 export interface ExplanationContext {

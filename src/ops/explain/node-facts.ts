@@ -1,5 +1,6 @@
 /** Reads the typed facts of links, shortages, events and log rows. */
 
+import type { RefusalKind } from '../../protocol/connection/handshake.ts';
 import { isClientFaultAction } from '../../protocol/fault/client-faults.ts';
 import type {
   LoggedCommand,
@@ -7,7 +8,6 @@ import type {
   MemberStatus,
   PeerConnectionStatus,
 } from '../../protocol/status/status.ts';
-import type { RefusalKind } from '../../store/net/handshake-authenticator.ts';
 import type { ClusterEvent, ProcessReturn, ProcessStop } from '../cluster/driver.ts';
 
 /** Whether the peer has rejected the last handshake. */

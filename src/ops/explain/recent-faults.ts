@@ -11,7 +11,7 @@ import { isClientFaultAction } from '../../protocol/fault/client-faults.ts';
 import { listLinksCutByFault } from '../../protocol/fault/cluster-faults.ts';
 import { connectsNodes } from '../../protocol/fault/link-faults.ts';
 import { MAX_SILENT_MS } from '../../protocol/status/status.ts';
-import { COMMIT_TIME_WINDOW_MS } from '../../store/replica/commit-timer.ts';
+import { COMMIT_TIME_WINDOW_MS } from '../../protocol/status/timing.ts';
 import type { ActiveFault, ClusterStatus, EndedFault, ObservedNode } from '../cluster/driver.ts';
 import { listVoters } from './connectivity.ts';
 import { isLocal } from './diagnosis/remedies.ts';

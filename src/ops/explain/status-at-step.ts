@@ -5,7 +5,7 @@
  */
 import { asLogIndex, asRevision, asTerm, type NodeId, type Term } from '../../base/brand.ts';
 import { clamp } from '../../base/numbers.ts';
-import type { RaftEvent } from '../../protocol/raft/messages.ts';
+import type { RaftEvent } from '../../protocol/raft/status.ts';
 import { isPeerSilent, type MemberStatus } from '../../protocol/status/status.ts';
 import type { ClusterEvent, ClusterStatus, EndedFault, ObservedNode } from '../cluster/driver.ts';
 import { leaderOf, termOf } from '../cluster/watch/status-store.ts';

@@ -1,6 +1,6 @@
 /** Says which faults are active and what they cost, as far as no problem says it. */
 import { formatRoundedTime } from '../../base/text/measured-time.ts';
-import { COMMIT_TIME_WINDOW_MS } from '../../store/replica/commit-timer.ts';
+import { COMMIT_TIME_WINDOW_MS } from '../../protocol/status/timing.ts';
 import type { ClusterStatus } from '../cluster/driver.ts';
 import { isAdvice } from './diagnosis/summary.ts';
 import { type Finding, isOutage } from './finding.ts';

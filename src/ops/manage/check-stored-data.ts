@@ -5,12 +5,13 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessageOf } from '../../base/cluster-error.ts';
+import { HARD_STATE_FILE_NAMES } from '../../protocol/process/file-names.ts';
 import type { StartProblem } from '../../protocol/status/status.ts';
 import type { LoadedNodeConfig } from '../../store/node/config/load-config.ts';
 import { DISK_FILE } from '../../store/node/data/disk-files.ts';
 import { realFiles } from '../../store/node/data/file-reader.ts';
 import { readRecoveryRecord } from '../../store/node/recovery/record.ts';
-import { HARD_STATE_FILE_BYTES, HARD_STATE_FILE_NAMES } from '../../store/storage/hard-state.ts';
+import { HARD_STATE_FILE_BYTES } from '../../store/storage/hard-state.ts';
 import type { DataDirectoryInspection, StorageDamage } from '../../store/storage/inspection.ts';
 import {
   LOG_RECORD_HEADER_BYTES,

@@ -11,7 +11,7 @@ import { describeStoredBinaryValue } from '../../base/text/stored-value.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import type { CallOptions, KvClient } from '../../client/kv-client.ts';
 import { encodeWireValue } from '../../client/values.ts';
-import type { KeyValue } from '../../store/kv/commands.ts';
+import type { KeyValue } from '../../protocol/keys/key-value.ts';
 import type { ClusterDriver } from '../cluster/driver.ts';
 import { KEY_OVERHEAD_BYTES, MAX_PLAN_BYTES } from '../commands/keys/change/plan.ts';
 import { visitKeys } from '../commands/keys/change/read-keys.ts';

@@ -6,7 +6,7 @@ import { describeStoredBinaryValue } from '../../base/text/stored-value.ts';
 import { formatTsvRow } from '../../base/text/tsv.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { encodeWireValue } from '../../client/values.ts';
-import type { KeyValue } from '../../store/kv/commands.ts';
+import type { KeyValue } from '../../protocol/keys/key-value.ts';
 import type { EXPORT_FORMATS } from '../commands/programs/data.ts';
 import { isPlainHeader } from './formats/header.ts';
 import {

@@ -15,7 +15,7 @@ import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.t
 import { UsageError } from '../../base/usage-error.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { readRangePages } from '../../client/range-pages.ts';
-import type { KeyValue } from '../../store/kv/commands.ts';
+import type { KeyValue } from '../../protocol/keys/key-value.ts';
 import { describeReadablePart } from '../cluster/readable-prefixes.ts';
 import {
   copyRevision,

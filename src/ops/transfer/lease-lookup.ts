@@ -2,7 +2,7 @@ import { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import type { CallOptions } from '../../client/kv-types.ts';
-import type { KeyValue } from '../../store/kv/commands.ts';
+import type { KeyValue } from '../../protocol/keys/key-value.ts';
 import type { ExportedKey } from './export-formats.ts';
 
 /** Asks for the time to live of each lease of an export, once. */

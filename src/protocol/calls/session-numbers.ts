@@ -3,7 +3,6 @@
  * it too.
  */
 import { LIMITS } from '../../base/limits.ts';
-import type { SessionRequestId } from '../../store/kv/commands.ts';
 
 /**
  * Maximum span of the sequence numbers of a client's unfinished writes. It is half of the responses
@@ -84,4 +83,25 @@ export class SessionNumbers {
 
     return { request: { session: id, sequence, acknowledged }, settle };
   }
+}
+
+/**
+ * Identifies one write of one client, so that a retry gets the first reply and is not applied again
+ * (dissertation §6.3).
+ */
+export interface SessionRequestId {
+  /** Id of the client session: the log index at which it was opened. */
+  readonly session: number;
+  /** Number of the write within its client session, from 1. */
+  readonly sequence: number;
+  /**
+   * The client has received the replies to its writes up to this sequence number, so the store may
+   * drop them.
+   */
+  readonly acknowledged: number;
+  /**
+   * The leader appends the write only after the writes with these sequence numbers. The log does
+   * not store them.
+   */
+  readonly after?: readonly number[];
 }

@@ -1,6 +1,6 @@
 import { quoteConsoleShellWord, quoteWordIfNeeded } from '../../base/text/quote.ts';
-import { isInRange, type KeyRangeBounds } from '../../store/kv/range.ts';
 import { compareKeys, prefixRangeEnd } from './key-order.ts';
+import { isInRange, type KeyRangeBounds } from './key-range.ts';
 
 export type Right = 'read' | 'write';
 

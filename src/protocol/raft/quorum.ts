@@ -3,7 +3,7 @@
  * functions, also in a joint configuration (Raft §6).
  */
 import { asLogIndex, type LogIndex, type NodeId } from '../../base/brand.ts';
-import type { MembershipConfiguration } from '../../store/raft/stored-state.ts';
+import type { MembershipConfiguration } from './log-entry.ts';
 
 export type ElectionTallyResult = 'won' | 'lost' | 'pending';
 

@@ -7,12 +7,11 @@ import { assertUnreachable } from '../../base/assert.ts';
 import { asLogIndex, asMillis, asTerm, asWallClockTime, type NodeId } from '../../base/brand.ts';
 import { bytesToText } from '../../base/byte-text.ts';
 import { RpcError } from '../../base/errors.ts';
-import { validateConfiguration } from '../../store/raft/log/membership-history.ts';
-import type { LogEntry } from '../../store/raft/stored-state.ts';
-import type { SentSnapshot } from '../../store/replica/ports.ts';
 import { parseRpcParams } from '../calls/check.ts';
 import type { RpcMethodParams } from '../calls/methods.ts';
 import { RAFT_METHOD_SPECS } from '../calls/raft-methods.ts';
+import type { LogEntry, SentSnapshot } from './log-entry.ts';
+import { validateConfiguration } from './membership.ts';
 import type { AppendRequest, InstallSnapshot, MemberHello, RaftMessage } from './messages.ts';
 
 export type RaftMethodName = keyof typeof RAFT_METHOD_SPECS;

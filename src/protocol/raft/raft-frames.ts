@@ -5,8 +5,8 @@
 import type { NodeId } from '../../base/brand.ts';
 import { exceedsJsonBytes } from '../../base/json-size.ts';
 import { LIMITS } from '../../base/limits.ts';
-import type { LogEntry } from '../../store/raft/stored-state.ts';
 import { type JsonRpcRequest, PEER_FRAME_LIMITS, parseRpcFrame } from '../calls/guard.ts';
+import type { LogEntry } from './log-entry.ts';
 import type { AppendRequest, RaftMessage } from './messages.ts';
 import {
   decodeRaftMessage,

@@ -3,10 +3,7 @@
  * status all use this.
  */
 import type { ErrorKind } from '../../base/errors.ts';
-import {
-  describeStateDivergence,
-  type StateDivergence,
-} from '../../store/replica/state-comparison.ts';
+import { describeStateDivergence, type StateDivergence } from './divergence.ts';
 import { describeHalt, type Halt } from './halt.ts';
 
 export interface MemberCondition {

@@ -1,7 +1,6 @@
-import { describeCatchUp } from '../../store/replica/lag-timer.ts';
-import { describeStuck } from '../../store/replica/stuck-timer.ts';
 import { findWithdrawal } from './not-serving.ts';
 import type { MemberStatus } from './status.ts';
+import { describeCatchUp, describeStuck } from './timing.ts';
 
 /** Maximum number of committed but unapplied entries with which a node still counts as ready. */
 const MAX_APPLY_BACKLOG = 5_000;

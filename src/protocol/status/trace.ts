@@ -5,9 +5,8 @@
 
 import type { NodeId } from '../../base/brand.ts';
 import type { StatedReason } from '../../base/text/election-reason.ts';
-import type { RaftTransport } from '../../store/replica/ports.ts';
-import type { RaftEvent, RaftMessage, RaftStatus } from '../raft/messages.ts';
-import type { MessageVerdict } from '../raft/verdict.ts';
+import type { RaftMessage } from '../raft/messages.ts';
+import type { RaftStatus } from '../raft/status.ts';
 
 export const MESSAGE_KINDS = [
   'pre-vote',
@@ -82,34 +81,6 @@ export interface RoleRecord extends Stamp, StatedReason {
 }
 
 export type TraceRecord = SentRecord | DroppedRecord | ReceivedRecord | RoleRecord;
-
-/** The replica's port for the trace. It must not change what the replica does. */
-export interface MessageObserver {
-  sent(message: RaftMessage): void;
-  /**
-   * Called before the core handles a message. Returns what takes the verdict, or null if the
-   * message is not traced.
-   */
-  receiving(
-    message: RaftMessage,
-    status: () => RaftStatus,
-  ): ((verdict: MessageVerdict) => void) | null;
-  happened(event: RaftEvent): void;
-}
-
-export function tracedTransport(
-  transport: RaftTransport,
-  tracer: MessageObserver | undefined,
-): RaftTransport {
-  if (tracer === undefined) return transport;
-  return {
-    send: (message) => {
-      tracer.sent(message);
-      transport.send(message);
-    },
-    flush: () => transport.flush?.(),
-  };
-}
 
 export function messageKindOf(message: RaftMessage): MessageKind {
   switch (message.type) {

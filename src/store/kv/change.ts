@@ -1,16 +1,7 @@
-import type { LogIndex, Revision, WallClockTime } from '../../base/brand.ts';
-import type { KeyValue, StoredKeyValue } from './commands.ts';
+import type { Revision } from '../../base/brand.ts';
+import type { KeyChangeOrigin } from '../../protocol/keys/history.ts';
+import type { StoredKeyValue } from './commands.ts';
 import { sharedUnitsOf } from './memory/value-bytes.ts';
-
-/**
- * Origin of a change to a key: index of the log entry that made it, the leader's wall-clock time,
- * and the client's session (null without one).
- */
-export interface KeyChangeOrigin {
-  readonly index: LogIndex;
-  readonly time: WallClockTime;
-  readonly session: number | null;
-}
 
 interface ChangeStamp {
   readonly revision: Revision;
@@ -62,21 +53,3 @@ function unitsOfVersion(kv: StoredKeyValue | null): number {
 export function earlierRevisionOf(change: KeyChange): Revision | null {
   return change.previous?.modRevision ?? (change.type === 'put' ? change.deletedAt : null);
 }
-
-/**
- * A version of a key, or its deletion. `origin` is null if the history has dropped the change that
- * wrote this version.
- */
-export type KeyVersion<Value = string> =
-  | {
-      readonly type: 'put';
-      readonly revision: Revision;
-      readonly kv: KeyValue<Value>;
-      readonly origin: KeyChangeOrigin | null;
-    }
-  | {
-      readonly type: 'delete';
-      readonly revision: Revision;
-      readonly key: string;
-      readonly origin: KeyChangeOrigin;
-    };

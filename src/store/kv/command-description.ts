@@ -1,12 +1,7 @@
 import { smallestKeyAfter } from '../../protocol/keys/key-order.ts';
+import type { RangeQuery } from '../../protocol/keys/key-value.ts';
 import { decodeKvCommand } from './command-text.ts';
-import type {
-  EtcdComparison,
-  EtcdStep,
-  EtcdTransaction,
-  KvCommand,
-  RangeQuery,
-} from './commands.ts';
+import type { EtcdComparison, EtcdStep, EtcdTransaction, KvCommand } from './commands.ts';
 import { bytesOf, isBinary, type StoredValue } from './memory/value-bytes.ts';
 
 /**

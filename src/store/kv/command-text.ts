@@ -19,9 +19,10 @@
  * into one entry, and binary-key-text.ts wraps one whose keys are not UTF-8.
  */
 import { asRevision } from '../../base/brand.ts';
+import type { SessionRequestId } from '../../protocol/calls/session-numbers.ts';
 import { hasBinaryKeys, unwrapBinaryKeys, wrapBinaryKeys } from './binary-key-text.ts';
 import { CommandFields, createFlatKeyString } from './command-fields.ts';
-import type { KvCommand, SessionRequestId } from './commands.ts';
+import type { KvCommand } from './commands.ts';
 import {
   decodeEtcdTransactionBody,
   decodeTransactionBody,

@@ -1,26 +1,7 @@
 import type { Revision } from '../../base/brand.ts';
+import type { SessionRequestId } from '../../protocol/calls/session-numbers.ts';
+import type { KeyValue, RangeQuery, RangeResult } from '../../protocol/keys/key-value.ts';
 import type { StoredValue } from './memory/value-bytes.ts';
-
-/**
- * Identifies one write of one client, so that a retry gets the first reply and is not applied again
- * (dissertation §6.3).
- */
-export interface SessionRequestId {
-  /** Id of the client session: the log index at which it was opened. */
-  readonly session: number;
-  /** Number of the write within its client session, from 1. */
-  readonly sequence: number;
-  /**
-   * The client has received the replies to its writes up to this sequence number, so the store may
-   * drop them.
-   */
-  readonly acknowledged: number;
-  /**
-   * The leader appends the write only after the writes with these sequence numbers. The log does
-   * not store them.
-   */
-  readonly after?: readonly number[];
-}
 
 /** A condition of a transaction. Values are compared as bytes. */
 export type TransactionKeyComparison = {
@@ -273,20 +254,6 @@ export interface TransactionReply {
   readonly nested?: readonly boolean[];
 }
 
-/**
- * A key with its value, as in etcd: revisions count the changes of the whole store, `version`
- * counts those of the key.
- */
-export interface KeyValue<Value = string> {
-  readonly key: string;
-  readonly value: Value;
-  readonly createRevision: Revision;
-  readonly modRevision: Revision;
-  readonly version: number;
-  /** Id of the lease whose end deletes the key; absent for a key without a lease. */
-  readonly lease?: number | undefined;
-}
-
 export type StoredKeyValue = KeyValue<StoredValue>;
 
 /** `lease` is 0 for none. */
@@ -301,43 +268,6 @@ export function createKeyValue(
   return lease === 0
     ? { key, value, createRevision, modRevision, version }
     : { key, value, createRevision, modRevision, version, lease };
-}
-
-/**
- * Range read: selects the keys in [start, end) that have the prefix, if one is given, ordered by
- * UTF-8 bytes. A `limit` of 0 means no limit.
- */
-export interface RangeQuery {
-  /** The first key of the range. */
-  readonly start: string;
-  /** The range read ends before this key; null for a range without an upper bound. */
-  readonly end: string | null;
-  /** Selects only the keys with this prefix. */
-  readonly prefix: string | null;
-  /** The largest number of keys to return. */
-  readonly limit: number;
-  /** Returns the keys in descending order. */
-  readonly reverse: boolean;
-  /** Leaves the values out. */
-  readonly keysOnly: boolean;
-  /** Returns only the number of keys. */
-  readonly countOnly: boolean;
-}
-
-/**
- * Result of a range read. `count` is the number of keys in the whole range. `more` is true if `kvs`
- * does not have all of them.
- */
-export interface RangeResult<Value = string> {
-  readonly kvs: readonly KeyValue<Value>[];
-  readonly count: number;
-  readonly more: boolean;
-  readonly revision: Revision;
-  /**
-   * The ids that the leases of these keys have in etcd's API, in decimal, where they differ from
-   * their numbers.
-   */
-  readonly leaseAliases?: Readonly<Record<string, string>> | undefined;
 }
 
 export type StoredRange = RangeResult<StoredValue>;

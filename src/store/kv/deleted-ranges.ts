@@ -9,8 +9,8 @@
  */
 import { bytesToText, textToBytes } from '../../base/byte-text.ts';
 import { compareKeys, minBound, prefixRangeEnd } from '../../protocol/keys/key-order.ts';
+import type { KeyRangeBounds } from '../../protocol/keys/key-range.ts';
 import { firstDifference } from './key-code.ts';
-import type { KeyRangeBounds } from './range.ts';
 
 export interface DeletedRange extends KeyRangeBounds {
   /** The revision of the last deletion. */

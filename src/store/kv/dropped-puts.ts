@@ -4,9 +4,10 @@
  */
 import { LIMITS } from '../../base/limits.ts';
 import { rankIn, smallestKeyAfter } from '../../protocol/keys/key-order.ts';
+import type { KeyRangeBounds } from '../../protocol/keys/key-range.ts';
 import type { StoredKeyValue } from './commands.ts';
 import type { ReadonlyRevisionHistory } from './history.ts';
-import { type KeyRangeBounds, ranksOf } from './range.ts';
+import { ranksOf } from './range.ts';
 import type { VersionedKeyStore } from './versions.ts';
 
 /**

@@ -17,8 +17,9 @@
  */
 import { asRevision, type Revision } from '../../base/brand.ts';
 import { bytesToText, isUtf8, textToBytes } from '../../base/byte-text.ts';
+import type { RevisionHistoryLimits } from '../../protocol/keys/history.ts';
 import { DeletedRanges } from './deleted-ranges.ts';
-import { KvHistory, type ReadonlyRevisionHistory, type RevisionHistoryLimits } from './history.ts';
+import { KvHistory, type ReadonlyRevisionHistory } from './history.ts';
 import type { EndedLease } from './lease-table.ts';
 import type { KvMachine } from './machine.ts';
 import { keyOfRecord, type PackedChange } from './memory/packed-changes.ts';

@@ -11,8 +11,10 @@
  */
 import { assert } from '../../base/assert.ts';
 import { asRevision, type Revision } from '../../base/brand.ts';
-import { historyUnitsFor, LIMITS } from '../../base/limits.ts';
+import { LIMITS } from '../../base/limits.ts';
+import type { RevisionHistoryLimits } from '../../protocol/keys/history.ts';
 import { singleKeyRange } from '../../protocol/keys/key-order.ts';
+import type { KeyRangeBounds } from '../../protocol/keys/key-range.ts';
 import { countKeyChangeUtf16Units, countSharedUnits, type KeyChange } from './change.ts';
 import type { StoredKeyValue } from './commands.ts';
 import { DeletedRanges } from './deleted-ranges.ts';
@@ -20,29 +22,9 @@ import { KeyLifetimes } from './key-lifetimes.ts';
 import type { PackedChange } from './memory/packed-changes.ts';
 import { RevisionRing } from './memory/revision-ring.ts';
 import { PastVersions } from './past-versions.ts';
-import type { KeyRangeBounds } from './range.ts';
 import { RevisionIndex } from './revision-index.ts';
 
-export type { KeyChange, KeyChangeOrigin, KeyVersion } from './change.ts';
-
-export interface RevisionHistoryLimits {
-  /**
-   * Beyond this many changes, the oldest revisions are dropped. Only the newest revision alone may
-   * have more.
-   */
-  readonly changes: number;
-  /** The same for the UTF-16 units of the keys, the written values and the replaced values. */
-  readonly units: number;
-  /**
-   * The newest changes stay objects. At twice this number, the older ones are packed. Default:
-   * LIMITS.looseChanges.
-   */
-  readonly loose?: number;
-}
-
-export function historyLimitsFor(changes: number): RevisionHistoryLimits {
-  return { changes, units: historyUnitsFor(changes) };
-}
+export type { KeyChange } from './change.ts';
 
 const HISTORY_LIMITS: RevisionHistoryLimits = {
   changes: LIMITS.historyChanges,

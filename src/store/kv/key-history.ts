@@ -1,8 +1,9 @@
 /** Lists the versions of one key, in pages. */
 import type { Revision } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
+import type { HistoryResult, KeyVersion } from '../../protocol/keys/history.ts';
 import type { StoredKeyValue } from './commands.ts';
-import type { KeyVersion, ReadonlyRevisionHistory } from './history.ts';
+import type { ReadonlyRevisionHistory } from './history.ts';
 import type { StoredValue } from './memory/value-bytes.ts';
 import { DEFAULT_RANGE_LIMITS, maxJsonKeyBytes, type RangeLimits, responseBytes } from './range.ts';
 
@@ -12,19 +13,6 @@ export interface KeyHistoryQuery {
   readonly limit: number;
   /** Returns only versions of the key older than this revision; null: starts with the newest. */
   readonly before: Revision | null;
-}
-
-export interface HistoryResult<Value = string> {
-  /** Versions of the key that the history still has, newest first. */
-  readonly versions: readonly KeyVersion<Value>[];
-  /**
-   * Whether the history has older versions of the key. For the next page, pass the revision of the
-   * last version as `before`.
-   */
-  readonly more: boolean;
-  /** The oldest revision at which the store can be read. */
-  readonly compactedBelow: Revision;
-  readonly revision: Revision;
 }
 
 /**

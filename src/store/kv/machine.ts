@@ -19,6 +19,8 @@ import {
   type WallClockTime,
 } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
+import type { SessionRequestId } from '../../protocol/calls/session-numbers.ts';
+import type { KeyChangeOrigin, RevisionHistoryLimits } from '../../protocol/keys/history.ts';
 import { splitBatch } from './batch-text.ts';
 import { decodeKvCommand } from './command-text.ts';
 import type {
@@ -26,10 +28,9 @@ import type {
   KvCommand,
   KvCommandRefusalReason,
   KvCommandReply,
-  SessionRequestId,
   TransactionCommand,
 } from './commands.ts';
-import type { KeyChange, KeyChangeOrigin, KvHistory, RevisionHistoryLimits } from './history.ts';
+import type { KeyChange, KvHistory } from './history.ts';
 import type { EndedLease } from './lease-table.ts';
 import { createEmptyParts, type KvMachineParts } from './machine-parts.ts';
 import { unitsOf } from './memory/value-bytes.ts';

@@ -6,9 +6,11 @@
 import type { Revision } from '../../base/brand.ts';
 import { bisect } from '../../base/numbers.ts';
 import { compareKeys, rankIn, smallestKeyAfter } from '../../protocol/keys/key-order.ts';
-import type { RangeQuery, StoredKeyValue, StoredRange } from './commands.ts';
+import { resolveKeyRange } from '../../protocol/keys/key-range.ts';
+import type { RangeQuery } from '../../protocol/keys/key-value.ts';
+import type { StoredKeyValue, StoredRange } from './commands.ts';
 import type { ReadonlyRevisionHistory } from './history.ts';
-import { maxRangeRows, type RangeLimits, resolveKeyRange, toRangeResult } from './range.ts';
+import { maxRangeRows, type RangeLimits, toRangeResult } from './range.ts';
 import type { VersionedKeyStore } from './versions.ts';
 
 /**

@@ -3,11 +3,12 @@
  * so a search follows that chain.
  */
 import type { Revision } from '../../base/brand.ts';
-import { earlierRevisionOf, type KeyChange, type KeyVersion } from './change.ts';
+import type { KeyVersion } from '../../protocol/keys/history.ts';
+import { isInRange, type KeyRangeBounds } from '../../protocol/keys/key-range.ts';
+import { earlierRevisionOf, type KeyChange } from './change.ts';
 import type { StoredKeyValue } from './commands.ts';
 import type { RevisionRing } from './memory/revision-ring.ts';
 import type { StoredValue } from './memory/value-bytes.ts';
-import { isInRange, type KeyRangeBounds } from './range.ts';
 import type { RevisionIndex } from './revision-index.ts';
 
 /** Changes that a `ForwardScan` passes for each step back, which costs about as much. */

@@ -2,8 +2,9 @@
 import type { Revision } from '../../base/brand.ts';
 import { MAX_JSON_BYTES_PER_UNIT } from '../../base/json-size.ts';
 import { LIMITS } from '../../base/limits.ts';
-import { compareKeys, prefixRangeEnd } from '../../protocol/keys/key-order.ts';
-import type { RangeQuery, StoredKeyValue, StoredRange } from './commands.ts';
+import { type KeyRangeBounds, resolveKeyRange } from '../../protocol/keys/key-range.ts';
+import type { RangeQuery } from '../../protocol/keys/key-value.ts';
+import type { StoredKeyValue, StoredRange } from './commands.ts';
 import { bytesOf, isBinary, type StoredValue } from './memory/value-bytes.ts';
 import type { ReadonlySkipList } from './skip-list.ts';
 import type { VersionedKeyStore } from './versions.ts';
@@ -21,28 +22,6 @@ export const DEFAULT_RANGE_LIMITS: RangeLimits = {
   rows: LIMITS.rangeRows,
   bytes: LIMITS.rangeBytes,
 };
-
-/** The range of keys [start, end). A null `end` means no upper bound. */
-export interface KeyRangeBounds {
-  readonly start: string;
-  readonly end: string | null;
-}
-
-/**
- * Returns the bounds of the keys that are in [start, end) and have the range read's prefix, if it
- * has one.
- */
-export function resolveKeyRange(
-  query: Pick<RangeQuery, 'start' | 'end' | 'prefix'>,
-): KeyRangeBounds {
-  const { start, end, prefix } = query;
-  if (prefix === null || prefix === '') return { start, end };
-  const behind = prefixRangeEnd(prefix);
-  return {
-    start: compareKeys(start, prefix) > 0 ? start : prefix,
-    end: end !== null && (behind === null || compareKeys(end, behind) < 0) ? end : behind,
-  };
-}
 
 /**
  * Reads a range of keys in the newest state. Returns no more rows than the query's limit and
@@ -75,10 +54,6 @@ export function ranksOf(
 ): RankSpan {
   const from = list.rank(start);
   return [from, end === null ? list.size : Math.max(from, list.rank(end))];
-}
-
-export function isInRange(key: string, { start, end }: KeyRangeBounds): boolean {
-  return compareKeys(key, start) >= 0 && (end === null || compareKeys(key, end) < 0);
 }
 
 /** The number of rows to read from a range of `count` keys. */
@@ -157,20 +132,4 @@ export function maxJsonValueBytes(value: StoredValue): number {
   return typeof value === 'string' || value.isText
     ? maxJsonStringBytes(value.toString())
     : value.size.maxJsonBytes;
-}
-
-/** Fills in the defaults of a query. */
-export function rangeQueryOf(
-  params: { readonly [Name in keyof RangeQuery]?: RangeQuery[Name] | undefined },
-): RangeQuery {
-  const {
-    start = '',
-    end = null,
-    prefix = null,
-    limit = 0,
-    reverse = false,
-    keysOnly = false,
-    countOnly = false,
-  } = params;
-  return { start, end, prefix, limit, reverse, keysOnly, countOnly };
 }

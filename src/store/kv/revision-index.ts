@@ -3,8 +3,8 @@
  * is first searched.
  */
 import { rankIn, sortKeys } from '../../protocol/keys/key-order.ts';
+import { isInRange, type KeyRangeBounds } from '../../protocol/keys/key-range.ts';
 import type { RevisionRing } from './memory/revision-ring.ts';
-import { isInRange, type KeyRangeBounds } from './range.ts';
 
 /** A revision with more changes keeps the index of its keys once it was needed. */
 const MAX_UNINDEXED = 8;

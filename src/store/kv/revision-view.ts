@@ -7,14 +7,10 @@ import type { Revision } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
 import { createSeededRandom } from '../../base/random.ts';
 import { compareKeys, smallestKeyAfter } from '../../protocol/keys/key-order.ts';
+import type { KeyRangeBounds } from '../../protocol/keys/key-range.ts';
 import type { StoredKeyValue } from './commands.ts';
 import type { ReadonlyRevisionHistory } from './history.ts';
-import {
-  DEFAULT_RANGE_LIMITS,
-  type KeyRangeBounds,
-  type RangeLimits,
-  responseBytes,
-} from './range.ts';
+import { DEFAULT_RANGE_LIMITS, type RangeLimits, responseBytes } from './range.ts';
 import { SkipList } from './skip-list.ts';
 import { PausedKeyScan, type RevisionPin, type VersionedKeyStore } from './versions.ts';
 

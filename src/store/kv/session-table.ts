@@ -9,7 +9,8 @@
 
 import { LIMITS } from '../../base/limits.ts';
 import { StateHashSum } from '../../base/state-hash.ts';
-import type { KvCommandReply, SessionRequestId } from './commands.ts';
+import type { SessionRequestId } from '../../protocol/calls/session-numbers.ts';
+import type { KvCommandReply } from './commands.ts';
 import { unitsOf } from './memory/value-bytes.ts';
 import { hashClientSession, hashSessionReply } from './state-parts.ts';
 

@@ -1,5 +1,6 @@
 import { StateHashSum } from '../../base/state-hash.ts';
 import { compareKeys } from '../../protocol/keys/key-order.ts';
+import { KEY_OVERHEAD_BYTES } from '../../protocol/keys/usage.ts';
 import { decodeSnapshotChunk } from './snapshot-records.ts';
 import {
   hashBinaryKeysMarker,
@@ -13,7 +14,6 @@ import {
   hashTransactionMarker,
   hashWithRevision,
 } from './state-parts.ts';
-import { KEY_OVERHEAD_BYTES } from './versions.ts';
 
 export interface SnapshotContentSummary {
   readonly revision: number;

@@ -11,17 +11,18 @@
 import { assert } from '../../base/assert.ts';
 import { asRevision, type Revision } from '../../base/brand.ts';
 import type { StateHashSum } from '../../base/state-hash.ts';
+import type { KeyChangeOrigin } from '../../protocol/keys/history.ts';
+import type { KeyRangeBounds } from '../../protocol/keys/key-range.ts';
 import { countKeyChangeUtf16Units } from './change.ts';
 import type {
   EtcdTransactionCommand,
   KvCommandRefusalReason,
   TransactionCommand,
 } from './commands.ts';
-import { type KeyChange, type KeyChangeOrigin, KvHistory } from './history.ts';
+import { type KeyChange, KvHistory } from './history.ts';
 import type { EndedLease, LeaseTable } from './lease-table.ts';
 import type { KvMachineParts } from './machine-parts.ts';
 import type { StoredValue } from './memory/value-bytes.ts';
-import type { KeyRangeBounds } from './range.ts';
 import type { SessionTable } from './session-table.ts';
 import { StateMarks } from './state-marks.ts';
 import { hashKeyBytes, hashWithRevision } from './state-parts.ts';

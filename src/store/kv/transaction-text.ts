@@ -18,6 +18,8 @@
  *                  S <sort by: k n c m v> <least created> <most created> <least modified> <most modified> <range>
  *                  T <transaction>
  */
+import type { SessionRequestId } from '../../protocol/calls/session-numbers.ts';
+import type { RangeQuery } from '../../protocol/keys/key-value.ts';
 import {
   type CommandFields,
   createFlatKeyString,
@@ -28,9 +30,7 @@ import type {
   EtcdStep,
   EtcdTransaction,
   EtcdTransactionCommand,
-  RangeQuery,
   RowSelection,
-  SessionRequestId,
   TransactionCommand,
   TransactionKeyComparison,
   TransactionOperation,

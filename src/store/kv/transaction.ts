@@ -7,6 +7,8 @@ import type { Revision } from '../../base/brand.ts';
 import { byteTextLength } from '../../base/byte-text.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { compareKeys, singleKeyRange } from '../../protocol/keys/key-order.ts';
+import { isInRange, type KeyRangeBounds, resolveKeyRange } from '../../protocol/keys/key-range.ts';
+import type { RangeQuery } from '../../protocol/keys/key-value.ts';
 import type {
   EtcdComparison,
   EtcdOperation,
@@ -14,7 +16,6 @@ import type {
   EtcdTransaction,
   EtcdTransactionCommand,
   KvCommandRefusalReason,
-  RangeQuery,
   RowSelection,
   StoredKeyValue,
   TransactionCommand,
@@ -23,14 +24,11 @@ import type {
 import type { ReadonlyLeaseTable } from './lease-table.ts';
 import { bytesOf, type StoredValue } from './memory/value-bytes.ts';
 import {
-  isInRange,
-  type KeyRangeBounds,
   maxJsonKeyBytes,
   maxJsonValueBytes,
   maxRangeRows,
   type RankSpan,
   ranksOf,
-  resolveKeyRange,
 } from './range.ts';
 import { isSelected, sortRows } from './row-selection.ts';
 import { createKeyValueAfterPut, type VersionedKeyStore } from './versions.ts';

@@ -16,7 +16,9 @@ import {
   smallestKeyAfter,
   sortKeys,
 } from '../../protocol/keys/key-order.ts';
-import { createKeyValue, type RangeQuery, type StoredKeyValue } from './commands.ts';
+import type { RangeQuery } from '../../protocol/keys/key-value.ts';
+import { KEY_OVERHEAD_BYTES } from '../../protocol/keys/usage.ts';
+import { createKeyValue, type StoredKeyValue } from './commands.ts';
 import type { OffHeapMemoryPage } from './memory/block-allocator.ts';
 import { type PackedKeyValue, packKeyValue } from './memory/packed-key-value.ts';
 import { PackedValues } from './memory/packed-values.ts';
@@ -72,8 +74,6 @@ export class PausedKeyScan {
   }
 }
 
-/** Estimated memory that the store needs for each key, besides the key's text and value. */
-export const KEY_OVERHEAD_BYTES = 128;
 /** During a sweep, each write checks this many keys for old versions that no reader needs. */
 const SWEEP_STEP = 8;
 /** Other keys that `inOrder` may pass before it has found any. */

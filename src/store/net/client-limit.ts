@@ -5,26 +5,13 @@
 import type { Clock } from '../../base/clock.ts';
 import type { RpcError } from '../../base/errors.ts';
 import { OverloadCounter } from '../../base/overload-counter.ts';
-import { formatCountWithNoun } from '../../base/text/wording.ts';
 import type { NetworkLogger } from '../../protocol/connection/rpc/rpc-handler.ts';
+import {
+  describeLimit,
+  type LimitName,
+  type LimitSize,
+} from '../../protocol/status/client-limits.ts';
 import type { LimitUsage } from '../../protocol/status/status.ts';
-
-export type LimitName = 'connections' | 'watches';
-export type LimitSize = Pick<LimitUsage, 'limit' | 'source'>;
-
-export const LIMIT_SETTINGS = { connections: 'maxConnections', watches: 'maxWatches' } as const;
-
-const SINGULAR = { connections: 'connection', watches: 'watch' };
-
-/** Names a limit and what sets it: `its limit of 500 connections (maxConnections in node.json)`. */
-export function describeLimit(name: LimitName, { limit, source }: LimitSize): string {
-  const causes = {
-    setting: `${LIMIT_SETTINGS[name]} in node.json`,
-    files: 'set by its limit of open files',
-    memory: `the default of ${LIMIT_SETTINGS[name]} for its memory`,
-  };
-  return `its limit of ${formatCountWithNoun(limit, SINGULAR[name], name)} (${causes[source]})`;
-}
 
 export class ClientLimit {
   readonly #name: LimitName;

@@ -3,6 +3,7 @@ import type { Clock } from '../../base/clock.ts';
 import type { RpcError } from '../../base/errors.ts';
 import { OPERATOR_HEADER } from '../../protocol/connection/client-name.ts';
 import { describeReplacedNode } from '../../protocol/connection/connect-problem.ts';
+import { REFUSAL_KIND_HEADER } from '../../protocol/connection/handshake.ts';
 import {
   CLUSTER_HEADER,
   LIMIT_HEADER,
@@ -21,7 +22,6 @@ import {
   type HandshakeRequest,
   PEER_HANDSHAKE_HEADERS,
   type PeerRoute,
-  REFUSAL_KIND_HEADER,
 } from './handshake-authenticator.ts';
 import { DISK_HEADERS } from './peers/disk-messages.ts';
 import { encodeMemberListHttpHeader, MEMBER_LIST_HTTP_HEADER } from './peers/member-list-header.ts';

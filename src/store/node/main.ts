@@ -3,6 +3,10 @@ import { InvariantViolation } from '../../base/assert.ts';
 import { realClock } from '../../base/clock.ts';
 import { toError } from '../../base/cluster-error.ts';
 import { HAS_SIGNALS } from '../../base/platform.ts';
+import {
+  CLUSTER_FILE_ENV_VARIABLE,
+  NODE_READY_FD_ENV_VARIABLE,
+} from '../../protocol/process/environment.ts';
 import type { NodeCheck, StartProblem } from '../../protocol/status/status.ts';
 import { exitCauseOf } from '../storage/storage-error.ts';
 import { listPorts, resolveNames } from './check/address.ts';
@@ -14,8 +18,8 @@ import { RecentErrors } from './health/recent-errors.ts';
 import { RunHistory } from './health/run-history.ts';
 import { createNodeLogger, ignoreStreamErrors } from './log/node-log.ts';
 import type { NodeStartConfirmations, NodeStartOptions } from './node-context.ts';
-import { CLUSTER_FILE_ENV_VARIABLE, watchForDeletedCluster } from './process/deleted-cluster.ts';
-import { createReadyNotifier, NODE_READY_FD_ENV_VARIABLE } from './process/ready-descriptor.ts';
+import { watchForDeletedCluster } from './process/deleted-cluster.ts';
+import { createReadyNotifier } from './process/ready-descriptor.ts';
 import { obeyRequestFiles } from './process/request-files.ts';
 import { notifySystemd } from './process/systemd.ts';
 import { type RunningNode, startNodeInThisProcess } from './start-node.ts';

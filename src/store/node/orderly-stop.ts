@@ -14,8 +14,8 @@
 import type { NodeId } from '../../base/brand.ts';
 import { type Clock, sleep } from '../../base/clock.ts';
 import { LIMITS } from '../../base/limits.ts';
-import type { RaftStatus } from '../../protocol/raft/messages.ts';
 import { tallyVotes } from '../../protocol/raft/quorum.ts';
+import type { RaftStatus } from '../../protocol/raft/status.ts';
 import type { PeerConnectionStatus } from '../../protocol/status/status.ts';
 import { type HasCaughtUp, rankSuccessors } from '../raft/successors.ts';
 

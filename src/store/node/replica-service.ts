@@ -11,8 +11,13 @@ import { type ErrorKind, RPC_ERRORS, RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { OVERLOADS } from '../../base/overloads.ts';
 import { sameUrl } from '../../base/same-url.ts';
+import type {
+  ClusterMember,
+  MemberAddress,
+  MembershipChangeReply,
+  PrefixUsageAnswer,
+} from '../../protocol/calls/answers.ts';
 import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../../protocol/fault/plan.ts';
-import type { LinearizableReadMode } from '../../protocol/raft/messages.ts';
 import { describeHalt } from '../../protocol/status/halt.ts';
 import type {
   LogRow,
@@ -22,24 +27,21 @@ import type {
   PeerConnectionStatus,
   StorageLimitWarning,
 } from '../../protocol/status/status.ts';
+import { describeCatchUp, describeStuck } from '../../protocol/status/timing.ts';
 import type { KvCommand } from '../kv/commands.ts';
 import type { ReadonlyRevisionHistory } from '../kv/history.ts';
 import type { Lease } from '../kv/lease-table.ts';
 import type {
   AppliedCommandReply,
-  ClusterMember,
   GrantedLeaseStatus,
   LeasePage,
-  MemberAddress,
   MemberRole,
-  MembershipChangeReply,
   NodeAdminService,
   NodeKvService,
-  PrefixUsageAnswer,
 } from '../net/api/service.ts';
+import type { LinearizableReadMode } from '../raft/effects.ts';
 import type { MembershipChange } from '../raft/members/change.ts';
 import type { GrowthGuard } from '../replica/growth-guard.ts';
-import { describeCatchUp } from '../replica/lag-timer.ts';
 import type { LeaseRenewalResult } from '../replica/lease-keeper.ts';
 import { formatRaftLogRow } from '../replica/log-row.ts';
 import type { MembershipChangeOutcome } from '../replica/membership.ts';
@@ -48,7 +50,6 @@ import type { LinearizableReadOutcome, ProposalOutcome } from '../replica/pendin
 import type { RaftLogStore, ReplicaClock } from '../replica/ports.ts';
 import { toProposal } from '../replica/proposal.ts';
 import type { Replica } from '../replica/replica.ts';
-import { describeStuck } from '../replica/stuck-timer.ts';
 import type { NodeFaultController } from './faults/published-faults.ts';
 import type { CallProbe, NodeHost, ProcessMonitor } from './host.ts';
 import type { NodePublisher } from './report/publisher.ts';

@@ -4,10 +4,10 @@
  * together with joint consensus.
  */
 import type { NodeId } from '../../base/brand.ts';
+import type { LogEntryId, MembershipConfiguration } from '../../protocol/raft/log-entry.ts';
 import type { MemberHello } from '../../protocol/raft/messages.ts';
 import { containsVoterMajority, isVoter, listMemberIds } from '../../protocol/raft/quorum.ts';
 import { isLogAtLeastAsUpToDate } from './log/log.ts';
-import type { LogEntryId, MembershipConfiguration } from './stored-state.ts';
 
 export const lastEntryOf = ({ lastIndex, lastTerm }: MemberHello): LogEntryId => ({
   index: lastIndex,

@@ -1,6 +1,6 @@
 /** Builds the Raft status of a member: role, log indexes, and the progress of its peers. */
 import { asLogIndex, type Millis } from '../../base/brand.ts';
-import type { RaftStatus } from '../../protocol/raft/messages.ts';
+import type { RaftStatus } from '../../protocol/raft/status.ts';
 import type { RaftRoleHandler } from './roles/role-handler.ts';
 import type { RaftState } from './state.ts';
 

@@ -17,7 +17,7 @@ import {
   type Millis,
 } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
-import type { RaftPersistBatch } from '../../protocol/raft/messages.ts';
+import type { RaftPersistBatch } from './effects.ts';
 import type { HardState } from './stored-state.ts';
 
 interface PendingWrite {

@@ -21,6 +21,7 @@ import {
   type Term,
 } from '../../base/brand.ts';
 import { type EmptyDiskReason, stringifyElectionReason } from '../../base/text/election-reason.ts';
+import type { LogEntryId, MembershipConfiguration } from '../../protocol/raft/log-entry.ts';
 import type { MemberHello } from '../../protocol/raft/messages.ts';
 import { containsVoterMajority, isVoter, listMemberIds } from '../../protocol/raft/quorum.ts';
 import {
@@ -35,7 +36,6 @@ import type { ElectionTimer } from './election-timer.ts';
 import type { HelloExchange } from './hello-exchange.ts';
 import type { RaftLog } from './log/log.ts';
 import type { MembershipHistory } from './log/membership-history.ts';
-import type { LogEntryId, MembershipConfiguration } from './stored-state.ts';
 
 export interface EmptyDiskMemberState {
   readonly id: NodeId;

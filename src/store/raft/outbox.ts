@@ -5,14 +5,10 @@
  * must not leave before the disk has what it reports.
  */
 import type { LogIndex } from '../../base/brand.ts';
-import type {
-  InstallSnapshot,
-  RaftEvent,
-  RaftMessage,
-  ReadIndexTicket,
-  SnapshotPieceToSend,
-} from '../../protocol/raft/messages.ts';
-import type { LogEntryId } from './stored-state.ts';
+import type { LogEntryId } from '../../protocol/raft/log-entry.ts';
+import type { InstallSnapshot, RaftMessage } from '../../protocol/raft/messages.ts';
+import type { RaftEvent } from '../../protocol/raft/status.ts';
+import type { ReadIndexTicket, SnapshotPieceToSend } from './effects.ts';
 
 interface Contents {
   readonly messages: RaftMessage[];

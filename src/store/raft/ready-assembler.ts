@@ -9,10 +9,11 @@
  */
 import { asLogIndex, type LogIndex, logIndexAfter } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
-import type { RaftPersistBatch, RaftReady } from '../../protocol/raft/messages.ts';
+import type { LogEntry } from '../../protocol/raft/log-entry.ts';
 import { isSameHardState } from './durability.ts';
+import type { RaftPersistBatch, RaftReady } from './effects.ts';
 import type { RaftState } from './state.ts';
-import type { HardState, LogEntry, StoredSnapshot } from './stored-state.ts';
+import type { HardState, StoredSnapshot } from './stored-state.ts';
 
 const NO_ENTRIES: readonly LogEntry[] = [];
 

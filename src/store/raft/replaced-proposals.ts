@@ -3,8 +3,8 @@
  * them: only a different committed entry at the same index proves that one is lost.
  */
 import { asTerm, type LogIndex, type Term } from '../../base/brand.ts';
+import type { LogEntryId } from '../../protocol/raft/log-entry.ts';
 import type { RaftLog } from './log/log.ts';
-import type { LogEntryId } from './stored-state.ts';
 
 export class ReplacedProposals {
   readonly #log: RaftLog;

@@ -3,8 +3,8 @@
  * checked types and integers.
  */
 import type { NodeId } from '../../base/brand.ts';
+import type { LogEntryId } from '../../protocol/raft/log-entry.ts';
 import type { AppendRequest, RaftMessage } from '../../protocol/raft/messages.ts';
-import type { LogEntryId } from './stored-state.ts';
 
 /**
  * Messages with higher terms or indexes are dropped. Counting on from them could exceed the safe

@@ -8,7 +8,8 @@
  */
 import { assert } from '../../base/assert.ts';
 import type { Term } from '../../base/brand.ts';
-import type { RaftMessage, RaftPersistBatch, RaftReady } from '../../protocol/raft/messages.ts';
+import type { RaftMessage } from '../../protocol/raft/messages.ts';
+import type { RaftPersistBatch, RaftReady } from '../raft/effects.ts';
 
 export class AcknowledgementGuard {
   #term: Term;

@@ -4,10 +4,11 @@
 import { assert } from '../../base/assert.ts';
 import { asLogIndex, type LogIndex, type Revision } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
+import type { LogEntry } from '../../protocol/raft/log-entry.ts';
 import type { KvCommandReply } from '../kv/commands.ts';
 import { KvMachine } from '../kv/machine.ts';
 import { createEmptyParts } from '../kv/machine-parts.ts';
-import type { LogEntry, StoredSnapshot } from '../raft/stored-state.ts';
+import type { StoredSnapshot } from '../raft/stored-state.ts';
 import { Backlog } from './backlog.ts';
 import { CatchUp } from './catch-up.ts';
 import { Checkpoints, type StateHashCheckpoint } from './checkpoints.ts';

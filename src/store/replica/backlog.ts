@@ -2,7 +2,7 @@
  * Committed entries that are not applied yet. They are taken from the log a few at a time, since
  * there are many after a start.
  */
-import type { LogEntry } from '../raft/stored-state.ts';
+import type { LogEntry } from '../../protocol/raft/log-entry.ts';
 import type { ReplicaClock } from './ports.ts';
 
 /**

@@ -5,9 +5,8 @@
  * sample: it has just missed a sync, and so waits the longest.
  */
 import type { LogIndex, Millis } from '../../base/brand.ts';
+import { COMMIT_TIME_WINDOW_MS } from '../../protocol/status/timing.ts';
 
-/** The figure is the median of the commits of this time. */
-export const COMMIT_TIME_WINDOW_MS = 4_000;
 /** At most one entry is timed in this time, so that the cost does not grow with the load. */
 const SAMPLE_INTERVAL_MS = 50;
 /** One slow commit says nothing about the next. */

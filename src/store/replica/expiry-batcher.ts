@@ -4,19 +4,7 @@
  */
 import type { WallClockTime } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
-
-export interface LeaseExpiry {
-  readonly lease: number;
-  /** The locks that the lease held, and not those that it waited for. */
-  readonly locks: readonly string[];
-}
-
-export interface ExpiryBatch extends LeaseExpiry {
-  /** The number of leases. `lease` and `time` are those of the last one. */
-  readonly count: number;
-  readonly time: WallClockTime;
-  readonly hasMoreLocks: boolean;
-}
+import type { ExpiryBatch, LeaseExpiry } from '../../protocol/status/lease-expiry.ts';
 
 /** A batch ends when no lease has expired for this long. */
 const QUIET_MS = 1_000;

@@ -9,8 +9,9 @@
  * replica calls `watchLeadership` when it becomes the leader.
  */
 import { asMillis, type Millis, type NodeId } from '../../base/brand.ts';
-import type { RaftCoreInput, RaftStatus } from '../../protocol/raft/messages.ts';
 import { isVoter, tallyVotes } from '../../protocol/raft/quorum.ts';
+import type { RaftStatus } from '../../protocol/raft/status.ts';
+import type { RaftCoreInput } from '../raft/effects.ts';
 import { type HasCaughtUp, rankSuccessors } from '../raft/successors.ts';
 import type { CancelFunction, RaftLogStore, ReplicaClock } from './ports.ts';
 

@@ -8,14 +8,12 @@
  * together. The replica calls `afterTurn` when it has applied what it can.
  */
 import type { LogIndex } from '../../base/brand.ts';
+import { MAX_LAG_MS } from '../../protocol/status/timing.ts';
 import type { RaftCore } from '../raft/core.ts';
 import type { StuckTimer } from './stuck-timer.ts';
 
-export const MAX_LAG_MS = 5_000;
 /** Bounds the number of commit indexes that are remembered. */
 const RESOLUTION_MS = 100;
-
-export const describeCatchUp = (id: string): string => `${id} is catching up with the cluster`;
 
 type Heard = Pick<StuckTimer, 'hasHeardLeader' | 'heardForMs' | 'leaderCommitIndex'>;
 

@@ -1,4 +1,5 @@
 import { smallestKeyAfter } from '../../protocol/keys/key-order.ts';
+import type { LogEntry } from '../../protocol/raft/log-entry.ts';
 import type { LoggedCommand, LogRow } from '../../protocol/status/status.ts';
 import { splitBatch } from '../kv/batch-text.ts';
 import {
@@ -11,7 +12,6 @@ import { decodeKvCommand } from '../kv/command-text.ts';
 import type { EtcdStep, EtcdTransaction, KvCommand } from '../kv/commands.ts';
 import { bytesOf, isBinary, type StoredValue } from '../kv/memory/value-bytes.ts';
 import { decodeConfiguration } from '../raft/log/membership-history.ts';
-import type { LogEntry } from '../raft/stored-state.ts';
 
 const ROW_TEXT = 120;
 /**

@@ -8,10 +8,14 @@
  */
 import type { Millis, NodeId } from '../../base/brand.ts';
 import type { ErrorKind } from '../../base/errors.ts';
+import type {
+  LogEntry,
+  LogEntryId,
+  MembershipConfiguration,
+} from '../../protocol/raft/log-entry.ts';
 import type { RaftCore } from '../raft/core.ts';
 import { decodeConfiguration } from '../raft/log/membership-history.ts';
 import type { MembershipChange, MembershipRefusal } from '../raft/members/change.ts';
-import type { LogEntry, LogEntryId, MembershipConfiguration } from '../raft/stored-state.ts';
 
 export type MembershipChangeOutcome =
   | { readonly ok: true; readonly configuration: MembershipConfiguration; readonly at: LogEntryId }

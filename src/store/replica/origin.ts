@@ -1,6 +1,6 @@
 import { asTerm } from '../../base/brand.ts';
+import type { LogEntryId } from '../../protocol/raft/log-entry.ts';
 import { BEFORE_FIRST_LOG_ENTRY } from '../raft/log/log.ts';
-import type { LogEntryId } from '../raft/stored-state.ts';
 import type { RecoveredNodeState } from './ports.ts';
 
 /** The term of the snapshot that `restore` writes. It has no leader in the restored cluster. */

@@ -4,12 +4,14 @@
  */
 
 import type { NodeId } from '../../base/brand.ts';
-import type { RaftCoreInput, RaftMessage, RaftStatus } from '../../protocol/raft/messages.ts';
-import type { MessageObserver } from '../../protocol/status/trace.ts';
+import type { RaftMessage } from '../../protocol/raft/messages.ts';
+import type { RaftStatus } from '../../protocol/raft/status.ts';
 import type { RaftCore } from '../raft/core.ts';
+import type { RaftCoreInput } from '../raft/effects.ts';
 import type { VoterList } from '../raft/member-list.ts';
 import type { PeerView } from '../raft/members/admission.ts';
 import type { CatchUp } from './catch-up.ts';
+import type { MessageObserver } from './message-observer.ts';
 import type { StateExchange } from './state-exchange.ts';
 
 export interface PeerParts {

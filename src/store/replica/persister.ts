@@ -9,7 +9,7 @@
  */
 import { asMillis, type Millis } from '../../base/brand.ts';
 import { toError } from '../../base/cluster-error.ts';
-import type { RaftReady } from '../../protocol/raft/messages.ts';
+import type { RaftReady } from '../raft/effects.ts';
 import type { AcknowledgementGuard } from './acknowledgement-guard.ts';
 import type { FullDiskHandler } from './full-disk-handler.ts';
 import type { RaftLogStore, RaftTransport, ReplicaClock } from './ports.ts';

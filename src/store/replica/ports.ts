@@ -4,18 +4,19 @@
  */
 
 import type { LogIndex, Millis, NodeId, WallClockTime } from '../../base/brand.ts';
-import type { RaftMessage, RaftPersistBatch } from '../../protocol/raft/messages.ts';
+import type {
+  LogEntryId,
+  SentSnapshot,
+  SnapshotContentId,
+  SnapshotMetadata,
+} from '../../protocol/raft/log-entry.ts';
+import type { RaftMessage } from '../../protocol/raft/messages.ts';
 import type { MemberStatus } from '../../protocol/status/generated/status.ts';
 import type { KvMachine } from '../kv/machine.ts';
 import type { SnapshotChunkSource } from '../kv/snapshot.ts';
+import type { RaftPersistBatch } from '../raft/effects.ts';
 import type { LogEntrySequence } from '../raft/log/packed-row.ts';
-import type {
-  HardState,
-  LogEntryId,
-  SnapshotContentId,
-  SnapshotMetadata,
-  StoredSnapshot,
-} from '../raft/stored-state.ts';
+import type { HardState, StoredSnapshot } from '../raft/stored-state.ts';
 import type { SnapshotPace } from './snapshot-pace.ts';
 
 export type ErrorFirstCallback<T = void> = (error: Error | null, value: T) => void;
@@ -61,11 +62,6 @@ export interface HistoryOutcome {
  * one sequence of bytes.
  */
 export type SnapshotWithHistory = StoredSnapshot & HistoryOutcome;
-
-/** Identifies such a sequence of bytes. */
-export interface SentSnapshot extends SnapshotContentId {
-  readonly historyBytes?: number;
-}
 
 export interface RecoveredNodeState {
   readonly hardState: HardState;

@@ -8,9 +8,9 @@
  * Each member then waits for a different time, and the leader for the longest.
  */
 import { asLogIndex, asMillis, type LogIndex, type Millis, type NodeId } from '../../base/brand.ts';
+import type { LogEntry, MembershipConfiguration } from '../../protocol/raft/log-entry.ts';
 import { listMemberIds } from '../../protocol/raft/quorum.ts';
 import type { KvMachine } from '../kv/machine.ts';
-import type { LogEntry, MembershipConfiguration } from '../raft/stored-state.ts';
 
 export interface QuietPolicy {
   /** This many writes in each second are a light load. Those beyond them are heavy. */

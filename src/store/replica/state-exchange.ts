@@ -20,12 +20,14 @@ import {
   type Term,
   type WallClockTime,
 } from '../../base/brand.ts';
-import type { MemberHello, RaftEvent, StateHashMessage } from '../../protocol/raft/messages.ts';
+import type { LogEntry, MembershipConfiguration } from '../../protocol/raft/log-entry.ts';
+import type { MemberHello, StateHashMessage } from '../../protocol/raft/messages.ts';
 import { listMemberIds } from '../../protocol/raft/quorum.ts';
-import type { LogEntry, MembershipConfiguration } from '../raft/stored-state.ts';
+import type { RaftEvent } from '../../protocol/raft/status.ts';
+import type { StateDivergence } from '../../protocol/status/divergence.ts';
 import type { ReplicaOptions } from './options.ts';
 import type { CancelFunction } from './ports.ts';
-import { StateComparison, type StateDivergence, type StateHashReport } from './state-comparison.ts';
+import { StateComparison, type StateHashReport } from './state-comparison.ts';
 
 /**
  * After this long without a new entry, a member reports its hash once, so that all compare the same

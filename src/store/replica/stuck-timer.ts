@@ -9,12 +9,7 @@
  */
 import type { LogIndex, Millis } from '../../base/brand.ts';
 import type { AppendRequest } from '../../protocol/raft/messages.ts';
-
-export const STUCK_AFTER_MS = 5_000;
-
-export function describeStuck(id: string): string {
-  return `${id} is stuck: it is behind the cluster, and has not advanced for ${STUCK_AFTER_MS / 1_000} s or more`;
-}
+import { STUCK_AFTER_MS } from '../../protocol/status/timing.ts';
 
 export class StuckTimer {
   readonly #electionMs: number;

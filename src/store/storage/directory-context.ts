@@ -1,5 +1,5 @@
 import { LIMITS } from '../../base/limits.ts';
-import type { RevisionHistoryLimits } from '../kv/history.ts';
+import type { RevisionHistoryLimits } from '../../protocol/keys/history.ts';
 import type { ClientSessionLimits } from '../kv/session-table.ts';
 import type { Disk } from './disk.ts';
 import { DiskFullRetry, type RetryDelayScheduler } from './disk-full-retry.ts';

@@ -1,17 +1,14 @@
 /** Reads all files of a node's data directory, and creates those of a new one. */
 
 import { asTerm } from '../../base/brand.ts';
+import { HARD_STATE_FILE_NAMES } from '../../protocol/process/file-names.ts';
 import type { HardState } from '../raft/stored-state.ts';
 import type { ErrorFirstCallback } from '../replica/ports.ts';
 import type { DirectoryContext } from './directory-context.ts';
 import { type Disk, type DiskFile, writeAndSyncFile } from './disk.ts';
 import { DURABLE_MARK_FILE, encodeDurableMark } from './durable-mark.ts';
 import { checkFormatMark, FORMAT_FILE } from './format-mark.ts';
-import {
-  encodeHardStateCopy,
-  FIRST_HARD_STATE_SEQUENCE,
-  HARD_STATE_FILE_NAMES,
-} from './hard-state.ts';
+import { encodeHardStateCopy, FIRST_HARD_STATE_SEQUENCE } from './hard-state.ts';
 import { type Procedure, run, thenClose, wait, waitForAll } from './sequence.ts';
 import { loadNewestSnapshot, type SnapshotSearchResult } from './snapshots/find-snapshots.ts';
 import { type LoadedLog, readLogSegments } from './wal/read-segments.ts';

@@ -26,7 +26,6 @@ import {
   unknownFormatError,
 } from './wal/segment.ts';
 
-export const HARD_STATE_FILE_NAMES = ['meta-a', 'meta-b'] as const;
 export const HARD_STATE_FILE_BYTES = 512;
 /** A higher sequence number shows that the directory was used. */
 export const FIRST_HARD_STATE_SEQUENCE = 1;

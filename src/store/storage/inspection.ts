@@ -1,20 +1,17 @@
 /** Reads everything that a stopped node has on its disk, damage included, and changes nothing. */
 
 import { asLogIndex, type LogIndex } from '../../base/brand.ts';
+import { HARD_STATE_FILE_NAMES } from '../../protocol/process/file-names.ts';
+import type { LogEntryId, MembershipConfiguration } from '../../protocol/raft/log-entry.ts';
 import { MembershipHistory } from '../raft/log/membership-history.ts';
 import type { LogEntrySequence } from '../raft/log/packed-row.ts';
-import type { HardState, LogEntryId, MembershipConfiguration } from '../raft/stored-state.ts';
+import type { HardState } from '../raft/stored-state.ts';
 import type { RecoveredNodeState } from '../replica/ports.ts';
 import { type DirectoryContents, readDirectory } from './directory.ts';
 import { createContext, type DirectoryContext } from './directory-context.ts';
 import type { Disk, ErrorFirstResultCallback } from './disk.ts';
 import { decodeFormatMark, type MarkedFormat } from './format-mark.ts';
-import {
-  decodeHardStateCopy,
-  HARD_STATE_FILE_NAMES,
-  type HardStateCopy,
-  readHardStateOwner,
-} from './hard-state.ts';
+import { decodeHardStateCopy, type HardStateCopy, readHardStateOwner } from './hard-state.ts';
 import { needsAllSegments, planStorageRecovery, type StorageRecoveryPlan } from './recovery.ts';
 import { mergeSalvaged } from './repair.ts';
 import { type Procedure, run, wait } from './sequence.ts';

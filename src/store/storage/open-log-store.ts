@@ -1,6 +1,7 @@
 /** Opens a node's data directory: creates a new one, or reads and checks an existing one. */
 import { assert } from '../../base/assert.ts';
 import { asLogIndex, type NodeId } from '../../base/brand.ts';
+import { HARD_STATE_FILE_NAMES } from '../../protocol/process/file-names.ts';
 import type { RaftLogStore, RecoveredNodeState, SnapshotStore } from '../replica/ports.ts';
 import {
   createDirectory,
@@ -18,7 +19,7 @@ import type { Disk, DiskFile, ErrorFirstResultCallback } from './disk.ts';
 import { isDiskFullError } from './disk-full-retry.ts';
 import { DurableMark } from './durable-mark.ts';
 import { encodeFormatMark, FORMAT_FILE, STORED_FORMAT } from './format-mark.ts';
-import { HARD_STATE_FILE_NAMES, HardStateWriter } from './hard-state.ts';
+import { HardStateWriter } from './hard-state.ts';
 import {
   isNewDataDirectory,
   type LogDamagePolicy,

@@ -1,5 +1,6 @@
 /** Checks the files of a node's data directory against each other, and decides what to repair. */
 import { asTerm, nextTerm } from '../../base/brand.ts';
+import { HARD_STATE_FILE_NAMES } from '../../protocol/process/file-names.ts';
 import type { HardState, StoredSnapshot } from '../raft/stored-state.ts';
 import type { DirectoryContents } from './directory.ts';
 import type { DirectoryContext } from './directory-context.ts';
@@ -9,7 +10,6 @@ import {
   chooseNewestHardState,
   decodeHardStateCopy,
   FIRST_HARD_STATE_SEQUENCE,
-  HARD_STATE_FILE_NAMES,
   type HardStateCopy,
 } from './hard-state.ts';
 import { StorageError } from './storage-error.ts';

@@ -3,14 +3,15 @@
  * keeps the log before it.
  */
 import { asLogIndex, type LogIndex } from '../../base/brand.ts';
+import { HARD_STATE_FILE_NAMES } from '../../protocol/process/file-names.ts';
+import type { LogEntry, LogEntryId } from '../../protocol/raft/log-entry.ts';
 import type { LogEntrySequence } from '../raft/log/packed-row.ts';
-import type { LogEntry, LogEntryId } from '../raft/stored-state.ts';
 import type { LogDamageReport } from '../replica/ports.ts';
 import { replaceFile } from './directory.ts';
 import type { DirectoryContext } from './directory-context.ts';
 import type { DiskFile } from './disk.ts';
 import { DURABLE_MARK_FILE, encodeDurableMark } from './durable-mark.ts';
-import { encodeHardStateCopy, HARD_STATE_FILE_NAMES, type HardStateCopy } from './hard-state.ts';
+import { encodeHardStateCopy, type HardStateCopy } from './hard-state.ts';
 import type { StorageRecoveryPlan } from './recovery.ts';
 import { type Procedure, runInSequence, thenClose, wait } from './sequence.ts';
 import type { StorageError } from './storage-error.ts';

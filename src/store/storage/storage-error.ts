@@ -1,4 +1,5 @@
 import { systemErrorCodeOf } from '../../base/cluster-error.ts';
+import type { ExitCause } from '../../protocol/process/exit-causes.ts';
 
 /** Errors of a node's disk or of its data files. The message names the file and the next step. */
 export type StorageErrorKind =
@@ -90,13 +91,6 @@ export class StorageError extends Error {
     this.offersDataLoss = parts.nextStep === undefined && LOSS_KINDS.includes(kind);
   }
 }
-
-/**
- * Why a node has ended. `refused-data`: it does not start with lost entries or a lost vote.
- * `disk-error`: its disk has returned EIO. `etcd-data-lost`: a member of etcd has no data.
- */
-export const EXIT_CAUSES = ['refused-data', 'disk-error', 'etcd-data-lost'] as const;
-export type ExitCause = (typeof EXIT_CAUSES)[number];
 
 export function exitCauseOf(error: unknown): ExitCause | undefined {
   const isStorage = error instanceof StorageError;

@@ -17,8 +17,8 @@ import {
 } from '../../../src/console/state/key-detail.ts';
 import { ownState } from '../../../src/console/state/pane.ts';
 import type { State } from '../../../src/console/state/state.ts';
-import type { KeyValue } from '../../../src/store/kv/commands.ts';
-import type { KeyVersion } from '../../../src/store/kv/history.ts';
+import type { KeyVersion } from '../../../src/protocol/keys/history.ts';
+import type { KeyValue } from '../../../src/protocol/keys/key-value.ts';
 import {
   consoleState,
   finish,

@@ -19,17 +19,14 @@ import { DurabilityChecker } from '../../../src/lab/sim/machine/durability-check
 import { EventQueue } from '../../../src/lab/sim/machine/event-queue.ts';
 import { SimFolder } from '../../../src/lab/sim/machine/sim-folder.ts';
 import { SimTrace } from '../../../src/lab/sim/trace.ts';
-import type { RaftPersistBatch } from '../../../src/protocol/raft/messages.ts';
+import type { SessionRequestId } from '../../../src/protocol/calls/session-numbers.ts';
+import type { LogEntry } from '../../../src/protocol/raft/log-entry.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
-import type {
-  KvCommand,
-  SessionRequestId,
-  TransactionOperation,
-} from '../../../src/store/kv/commands.ts';
+import type { KvCommand, TransactionOperation } from '../../../src/store/kv/commands.ts';
 import { KvMachine } from '../../../src/store/kv/machine.ts';
 import { createEmptyParts } from '../../../src/store/kv/machine-parts.ts';
+import type { RaftPersistBatch } from '../../../src/store/raft/effects.ts';
 import { BEFORE_FIRST_LOG_ENTRY } from '../../../src/store/raft/log/log.ts';
-import type { LogEntry } from '../../../src/store/raft/stored-state.ts';
 import type { RaftLogStore, RecoveredNodeState } from '../../../src/store/replica/ports.ts';
 
 const entry = (index: number, inTerm = 1, data = ''): LogEntry => ({

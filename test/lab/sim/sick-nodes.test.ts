@@ -16,10 +16,10 @@ import {
   isVerdict,
   RECOVERY_HALTS,
 } from '../../../src/protocol/status/halt.ts';
+import { MAX_LAG_MS } from '../../../src/protocol/status/timing.ts';
 import { MESSAGE_KINDS } from '../../../src/protocol/status/trace.ts';
 import { KvMachine } from '../../../src/store/kv/machine.ts';
 import { CODES, EtcdError, etcdError } from '../../../src/store/net/etcd-api/errors.ts';
-import { MAX_LAG_MS } from '../../../src/store/replica/lag-timer.ts';
 import { frequentSnapshotPolicy } from '../../../src/store/replica/snapshotter.ts';
 import { expectAlertFor, type Scrape, scrape } from '../../support/alerts.ts';
 import { isInstalled, needs } from '../../support/programs.ts';

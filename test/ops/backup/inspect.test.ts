@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { asTerm } from '../../../src/base/brand.ts';
+import { HARD_STATE_FILE_NAMES } from '../../../src/protocol/process/file-names.ts';
 import { encodeFormatMark, FORMAT_FILE } from '../../../src/store/storage/format-mark.ts';
 import {
   encodeHardStateCopy,
   FIRST_HARD_STATE_SEQUENCE,
-  HARD_STATE_FILE_NAMES,
 } from '../../../src/store/storage/hard-state.ts';
 import { cli } from '../../cli/fake-io.ts';
 import { CLUSTER, NODE } from '../../support/log-world.ts';

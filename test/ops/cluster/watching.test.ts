@@ -4,7 +4,7 @@ import { asNodeId, asTerm } from '../../../src/base/brand.ts';
 import type { ActiveFault, ObservedNode } from '../../../src/ops/cluster/driver.ts';
 import { EventFormatter } from '../../../src/ops/cluster/watch/event-formatter.ts';
 import { ClusterStatusStore } from '../../../src/ops/cluster/watch/status-store.ts';
-import type { RaftEvent } from '../../../src/protocol/raft/messages.ts';
+import type { RaftEvent } from '../../../src/protocol/raft/status.ts';
 import type { MemberStatus } from '../../../src/protocol/status/status.ts';
 
 const n1 = asNodeId('n1');

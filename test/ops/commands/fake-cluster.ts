@@ -16,7 +16,7 @@ import type {
 } from '../../../src/ops/cluster/driver.ts';
 import { parseStoredFault } from '../../../src/ops/cluster/faults/active-fault.ts';
 import type { CommandContext } from '../../../src/ops/commands/command.ts';
-import type { KeyValue } from '../../../src/store/kv/commands.ts';
+import type { KeyValue } from '../../../src/protocol/keys/key-value.ts';
 import { partsFor } from '../../support/fake-driver.ts';
 import { FakeStore, fakeBackend } from '../../support/fake-kv.ts';
 

@@ -5,7 +5,7 @@ import {
   maxVotersReachableByLeader,
   withoutUnready,
 } from '../../../src/ops/explain/connectivity.ts';
-import type { PeerReplicationStatus } from '../../../src/protocol/raft/messages.ts';
+import type { PeerReplicationStatus } from '../../../src/protocol/raft/status.ts';
 import {
   fakeClusterStatus,
   fakeFault,

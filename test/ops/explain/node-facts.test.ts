@@ -18,16 +18,14 @@ import {
 } from '../../../src/ops/explain/node-facts.ts';
 import { connectError } from '../../../src/protocol/connection/connect.ts';
 import { describeConnectError } from '../../../src/protocol/connection/connect-problem.ts';
+import { REFUSAL_KIND_HEADER } from '../../../src/protocol/connection/handshake.ts';
 import type { LogRow, PeerConnectionStatus } from '../../../src/protocol/status/status.ts';
 import { raftLogRowSchema } from '../../../src/protocol/status/status-schema.ts';
 import { encodeBatch } from '../../../src/store/kv/batch-text.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type { KvCommand } from '../../../src/store/kv/commands.ts';
 import { ConnectionGate } from '../../../src/store/net/connection-gate.ts';
-import {
-  PEER_HANDSHAKE_HEADERS as HEADERS,
-  REFUSAL_KIND_HEADER,
-} from '../../../src/store/net/handshake-authenticator.ts';
+import { PEER_HANDSHAKE_HEADERS as HEADERS } from '../../../src/store/net/handshake-authenticator.ts';
 import { MEMBER_LIST_HTTP_HEADER } from '../../../src/store/net/peers/member-list-header.ts';
 import { PROTOCOL_HEADERS } from '../../../src/store/net/peers/protocol.ts';
 import { GrowthGuard } from '../../../src/store/replica/growth-guard.ts';

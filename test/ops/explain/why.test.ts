@@ -12,7 +12,7 @@ import { answerWhyQuestion } from '../../../src/ops/commands/cluster/why-questio
 import { clusterStatusJson, formatClusterStatus } from '../../../src/ops/commands/status-report.ts';
 import type { ExplanationContext } from '../../../src/ops/explain/explanation-context.ts';
 import { explainClusterEventCause } from '../../../src/ops/explain/why-event.ts';
-import type { RaftEvent } from '../../../src/protocol/raft/messages.ts';
+import type { RaftEvent } from '../../../src/protocol/raft/status.ts';
 import {
   FAKE_NOW,
   fakeClusterStatus,

@@ -8,7 +8,8 @@ import { expect, expectTypeOf, it } from 'vitest';
 import { GENERATED_FILE, generateStatusTypes } from '../../../build/status-types.ts';
 import type { Inferred } from '../../../src/base/field-schemas.ts';
 import type { traceRecordSchema } from '../../../src/protocol/calls/trace-methods.ts';
-import type { RaftEvent, RaftStatus } from '../../../src/protocol/raft/messages.ts';
+import type { RaftEvent, RaftStatus } from '../../../src/protocol/raft/status.ts';
+import type { StateDivergence } from '../../../src/protocol/status/divergence.ts';
 import type { Halt } from '../../../src/protocol/status/halt.ts';
 import type { MemberStatus } from '../../../src/protocol/status/status.ts';
 import type {
@@ -17,7 +18,6 @@ import type {
 } from '../../../src/protocol/status/status-schema.ts';
 import type { TraceRecord } from '../../../src/protocol/status/trace.ts';
 import type { StateHashCheckpoint } from '../../../src/store/replica/checkpoints.ts';
-import type { StateDivergence } from '../../../src/store/replica/state-comparison.ts';
 
 type Leaf = string | number | boolean | null | undefined;
 type PathsBelow<T> = { [Key in keyof T & string]-?: Key | `${Key}.${Paths<T[Key]>}` }[keyof T &

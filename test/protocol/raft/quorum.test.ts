@@ -1,13 +1,13 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, type LogIndex, type NodeId } from '../../../src/base/brand.ts';
+import type { MembershipConfiguration } from '../../../src/protocol/raft/log-entry.ts';
 import {
   containsVoterMajority,
   listMemberIds,
   quorumMatchIndex,
   tallyVotes,
 } from '../../../src/protocol/raft/quorum.ts';
-import type { MembershipConfiguration } from '../../../src/store/raft/stored-state.ts';
 
 const names = (text: string): NodeId[] => text.split(' ').filter(Boolean).map(asNodeId);
 const configuration = (voters: string, outgoing = '', learners = ''): MembershipConfiguration => ({

@@ -2,10 +2,10 @@
 import * as fc from 'fast-check';
 import { asRevision } from '../../../src/base/brand.ts';
 import { bytesToText } from '../../../src/base/byte-text.ts';
+import type { SessionRequestId } from '../../../src/protocol/calls/session-numbers.ts';
+import type { RangeQuery } from '../../../src/protocol/keys/key-value.ts';
 import type {
   KvCommand,
-  RangeQuery,
-  SessionRequestId,
   TransactionKeyComparison,
   TransactionOperation,
 } from '../../../src/store/kv/commands.ts';

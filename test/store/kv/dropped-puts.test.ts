@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { asRevision } from '../../../src/base/brand.ts';
 import { singleKeyRange } from '../../../src/protocol/keys/key-order.ts';
-import { isInRange } from '../../../src/store/kv/range.ts';
+import { isInRange } from '../../../src/protocol/keys/key-range.ts';
 import { AppliedStore } from '../../support/applied-store.ts';
 
 const KEYS = ['a', 'b', 'b\udcff', 'c'];

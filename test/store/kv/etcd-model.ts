@@ -4,12 +4,10 @@
  */
 import { asRevision } from '../../../src/base/brand.ts';
 import { textToBytes } from '../../../src/base/byte-text.ts';
+import type { KeyValue, RangeQuery, RangeResult } from '../../../src/protocol/keys/key-value.ts';
 import type {
-  KeyValue,
   KvCommand,
   KvCommandReply,
-  RangeQuery,
-  RangeResult,
   TransactionKeyComparison,
   TransactionOperation,
   TransactionOperationResult,

@@ -8,6 +8,7 @@ import { LIMITS } from '../../../src/base/limits.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
 import { StoreModel } from '../../../src/lab/sim/clients/store-model.ts';
 import { decodeMessage, encodeMessage } from '../../../src/protocol/etcd/binary.ts';
+import { rangeQueryOf } from '../../../src/protocol/keys/key-range.ts';
 import { describeKvCommand } from '../../../src/store/kv/command-description.ts';
 import { decodeKvCommand, encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type {
@@ -17,7 +18,6 @@ import type {
   KvCommandReply,
 } from '../../../src/store/kv/commands.ts';
 import { KvMachine } from '../../../src/store/kv/machine.ts';
-import { rangeQueryOf } from '../../../src/store/kv/range.ts';
 import { createSnapshotChunkSource, SnapshotRestorer } from '../../../src/store/kv/snapshot.ts';
 import { SnapshotSummarizer } from '../../../src/store/kv/snapshot-summarizer.ts';
 import { EtcdError } from '../../../src/store/net/etcd-api/errors.ts';

@@ -9,14 +9,10 @@ import {
 } from '../../../src/base/brand.ts';
 import { RpcError } from '../../../src/base/errors.ts';
 import { StoreModel } from '../../../src/lab/sim/clients/store-model.ts';
+import type { RevisionHistoryLimits } from '../../../src/protocol/keys/history.ts';
+import type { KeyValue, RangeQuery, RangeResult } from '../../../src/protocol/keys/key-value.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
-import type {
-  KeyValue,
-  KvCommand,
-  RangeQuery,
-  RangeResult,
-} from '../../../src/store/kv/commands.ts';
-import type { RevisionHistoryLimits } from '../../../src/store/kv/history.ts';
+import type { KvCommand } from '../../../src/store/kv/commands.ts';
 import { KvMachine } from '../../../src/store/kv/machine.ts';
 import { DEFAULT_RANGE_LIMITS } from '../../../src/store/kv/range.ts';
 import { createSnapshotChunkSource, SnapshotRestorer } from '../../../src/store/kv/snapshot.ts';

@@ -2,15 +2,10 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asRevision } from '../../../src/base/brand.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
+import type { SessionRequestId } from '../../../src/protocol/calls/session-numbers.ts';
+import type { KeyValue, RangeQuery, RangeResult } from '../../../src/protocol/keys/key-value.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
-import type {
-  KeyValue,
-  KvCommand,
-  KvCommandReply,
-  RangeQuery,
-  RangeResult,
-  SessionRequestId,
-} from '../../../src/store/kv/commands.ts';
+import type { KvCommand, KvCommandReply } from '../../../src/store/kv/commands.ts';
 import { KvMachine } from '../../../src/store/kv/machine.ts';
 import { anyText, byBytes, fewKeys } from './text-arbitraries.ts';
 

@@ -3,19 +3,18 @@ import { describe, expect, it } from 'vitest';
 import { asLogIndex, asRevision, asWallClockTime } from '../../../src/base/brand.ts';
 import { bytesToText, textToBytes } from '../../../src/base/byte-text.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
+import type { RevisionHistoryLimits } from '../../../src/protocol/keys/history.ts';
 import { singleKeyRange } from '../../../src/protocol/keys/key-order.ts';
+import type { KeyValue, RangeQuery } from '../../../src/protocol/keys/key-value.ts';
 import { getChangedKey, type KeyChange } from '../../../src/store/kv/change.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import {
   isReadOnlyTransaction,
-  type KeyValue,
   type KvCommand,
   type KvCommandReply,
-  type RangeQuery,
   type TransactionKeyComparison,
   type TransactionOperation,
 } from '../../../src/store/kv/commands.ts';
-import type { RevisionHistoryLimits } from '../../../src/store/kv/history.ts';
 import { KvMachine } from '../../../src/store/kv/machine.ts';
 import { createSnapshotChunkSource, SnapshotRestorer } from '../../../src/store/kv/snapshot.ts';
 import { searchSize } from '../../support/search-size.ts';

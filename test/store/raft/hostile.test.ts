@@ -9,9 +9,9 @@ import {
   type NodeId,
 } from '../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
+import type { LogEntry, LogEntryId } from '../../../src/protocol/raft/log-entry.ts';
 import type { RaftMessage, VoteRefusalReason } from '../../../src/protocol/raft/messages.ts';
 import { RaftCore } from '../../../src/store/raft/core.ts';
-import type { LogEntry, LogEntryId } from '../../../src/store/raft/stored-state.ts';
 
 /** Any safe integer may come from the wire; small ones most often, since they get furthest. */
 const number = fc.oneof(

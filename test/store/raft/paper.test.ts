@@ -12,12 +12,11 @@ import {
   asWallClockTime,
 } from '../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
+import type { LogEntry, LogEntryId } from '../../../src/protocol/raft/log-entry.ts';
 import type {
   AppendReply,
   AppendRequest,
-  RaftCoreInput,
   RaftMessage,
-  RaftReady,
   VoteReply,
   VoteRequest,
 } from '../../../src/protocol/raft/messages.ts';
@@ -26,8 +25,8 @@ import {
   type RaftCoreLimits,
   type RaftCoreOptions,
 } from '../../../src/store/raft/core.ts';
+import type { RaftCoreInput, RaftReady } from '../../../src/store/raft/effects.ts';
 import { encodeConfiguration } from '../../../src/store/raft/log/membership-history.ts';
-import type { LogEntry, LogEntryId } from '../../../src/store/raft/stored-state.ts';
 
 const entry = (index: number, at: number, data = `${index}@${at}`): LogEntry => ({
   index: asLogIndex(index),

@@ -8,6 +8,7 @@ import {
   asWallClockTime,
 } from '../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
+import type { LogEntry } from '../../../src/protocol/raft/log-entry.ts';
 import { Durability } from '../../../src/store/raft/durability.ts';
 import { ElectionTimer } from '../../../src/store/raft/election-timer.ts';
 import { Progress } from '../../../src/store/raft/roles/progress.ts';
@@ -15,7 +16,7 @@ import {
   type ReadIndexRequester,
   ReadIndexRounds,
 } from '../../../src/store/raft/roles/read-index-rounds.ts';
-import type { HardState, LogEntry } from '../../../src/store/raft/stored-state.ts';
+import type { HardState } from '../../../src/store/raft/stored-state.ts';
 
 const START: HardState = { term: asTerm(0), votedFor: null, repairFrom: null };
 const at = asLogIndex;

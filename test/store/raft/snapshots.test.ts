@@ -12,16 +12,17 @@ import {
   type NodeId,
 } from '../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
-import type { RaftCoreInput, RaftMessage, RaftReady } from '../../../src/protocol/raft/messages.ts';
-import { RaftCore } from '../../../src/store/raft/core.ts';
-import { BEFORE_FIRST_LOG_ENTRY } from '../../../src/store/raft/log/log.ts';
-import type { RaftCoreLimits } from '../../../src/store/raft/options.ts';
 import type {
   LogEntry,
   LogEntryId,
   MembershipConfiguration,
-  StoredSnapshot,
-} from '../../../src/store/raft/stored-state.ts';
+} from '../../../src/protocol/raft/log-entry.ts';
+import type { RaftMessage } from '../../../src/protocol/raft/messages.ts';
+import { RaftCore } from '../../../src/store/raft/core.ts';
+import type { RaftCoreInput, RaftReady } from '../../../src/store/raft/effects.ts';
+import { BEFORE_FIRST_LOG_ENTRY } from '../../../src/store/raft/log/log.ts';
+import type { RaftCoreLimits } from '../../../src/store/raft/options.ts';
+import type { StoredSnapshot } from '../../../src/store/raft/stored-state.ts';
 
 const N1 = asNodeId('n1');
 const N2 = asNodeId('n2');

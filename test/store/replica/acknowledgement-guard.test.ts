@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
-import type { AppendReply, RaftPersistBatch } from '../../../src/protocol/raft/messages.ts';
+import type { AppendReply } from '../../../src/protocol/raft/messages.ts';
+import type { RaftPersistBatch } from '../../../src/store/raft/effects.ts';
 import { AcknowledgementGuard } from '../../../src/store/replica/acknowledgement-guard.ts';
 
 const from = asNodeId('n2');

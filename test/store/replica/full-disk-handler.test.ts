@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { asMillis, asNodeId } from '../../../src/base/brand.ts';
-import type { RaftStatus } from '../../../src/protocol/raft/messages.ts';
+import type { RaftStatus } from '../../../src/protocol/raft/status.ts';
 import { FullDiskHandler } from '../../../src/store/replica/full-disk-handler.ts';
 
 /** n1 leads, at first with room. Its last entry waits for a commit. */

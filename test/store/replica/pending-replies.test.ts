@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asMillis, asRevision, asTerm } from '../../../src/base/brand.ts';
-import type { SessionRequestId } from '../../../src/store/kv/commands.ts';
+import type { SessionRequestId } from '../../../src/protocol/calls/session-numbers.ts';
 import {
   type LinearizableReadOutcome,
   PendingReplies,

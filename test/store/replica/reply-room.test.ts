@@ -1,11 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex } from '../../../src/base/brand.ts';
+import type { SessionRequestId } from '../../../src/protocol/calls/session-numbers.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
-import type {
-  KvCommand,
-  KvCommandReply,
-  SessionRequestId,
-} from '../../../src/store/kv/commands.ts';
+import type { KvCommand, KvCommandReply } from '../../../src/store/kv/commands.ts';
 import { KvMachine } from '../../../src/store/kv/machine.ts';
 import { createEmptyParts } from '../../../src/store/kv/machine-parts.ts';
 import { ReplyRoom } from '../../../src/store/replica/reply-room.ts';

@@ -6,10 +6,11 @@ import {
   asTerm,
   type LogIndex,
 } from '../../../src/base/brand.ts';
+import type { SentSnapshot, SnapshotMetadata } from '../../../src/protocol/raft/log-entry.ts';
 import type { KvCommandReply } from '../../../src/store/kv/commands.ts';
 import { KvMachine } from '../../../src/store/kv/machine.ts';
-import type { SnapshotMetadata, StoredSnapshot } from '../../../src/store/raft/stored-state.ts';
-import type { SentSnapshot, SnapshotStore } from '../../../src/store/replica/ports.ts';
+import type { StoredSnapshot } from '../../../src/store/raft/stored-state.ts';
+import type { SnapshotStore } from '../../../src/store/replica/ports.ts';
 import {
   frequentSnapshotPolicy,
   type SnapshotPolicy,

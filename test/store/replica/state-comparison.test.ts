@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asTerm, asWallClockTime, type NodeId } from '../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
+import type { LogEntry } from '../../../src/protocol/raft/log-entry.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type { KvCommand } from '../../../src/store/kv/commands.ts';
 import type { KvMachine } from '../../../src/store/kv/machine.ts';
-import type { LogEntry } from '../../../src/store/raft/stored-state.ts';
 import { StateComparison } from '../../../src/store/replica/state-comparison.ts';
 import { SimReplicas } from '../../support/sim-replicas.ts';
 

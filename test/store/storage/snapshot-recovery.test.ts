@@ -3,9 +3,10 @@ import { describe, expect, it } from 'vitest';
 import { asLogIndex, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
+import type { LogEntry } from '../../../src/protocol/raft/log-entry.ts';
 import { KvMachine } from '../../../src/store/kv/machine.ts';
 import { createSnapshotChunkSource } from '../../../src/store/kv/snapshot.ts';
-import type { LogEntry, StoredSnapshot } from '../../../src/store/raft/stored-state.ts';
+import type { StoredSnapshot } from '../../../src/store/raft/stored-state.ts';
 import { CrashableMemoryDisk } from '../../../src/store/storage/memory/memory-disk.ts';
 import {
   type OpenedRaftLogStore,

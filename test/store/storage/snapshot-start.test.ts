@@ -5,9 +5,9 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
+import type { LogEntry } from '../../../src/protocol/raft/log-entry.ts';
 import { KvMachine } from '../../../src/store/kv/machine.ts';
 import { createSnapshotChunkSource } from '../../../src/store/kv/snapshot.ts';
-import type { LogEntry } from '../../../src/store/raft/stored-state.ts';
 import { CrashableMemoryDisk } from '../../../src/store/storage/memory/memory-disk.ts';
 import {
   type OpenedRaftLogStore,

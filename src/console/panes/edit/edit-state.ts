@@ -7,7 +7,7 @@ import {
   valueOfDraft,
 } from '../../../ops/commands/keys/value-edit.ts';
 import type { LineEditorState } from '../../../ops/shell/line-editor.ts';
-import type { KeyValue } from '../../../store/kv/commands.ts';
+import type { KeyValue } from '../../../protocol/keys/key-value.ts';
 import type { Pager } from '../../state/pager.ts';
 import type { OverlayState } from '../../state/state.ts';
 

@@ -3,7 +3,7 @@
  * nothing of it.
  */
 
-import type { KeyValue } from '../../../store/kv/commands.ts';
+import type { KeyValue } from '../../../protocol/keys/key-value.ts';
 
 export interface ClosedFolder {
   readonly key: string;

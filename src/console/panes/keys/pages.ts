@@ -1,7 +1,7 @@
 /** Loads the console's key list page by page, so that it works for a store of any size. */
 
 import { prefixRangeEnd } from '../../../protocol/keys/key-order.ts';
-import type { KeyValue } from '../../../store/kv/commands.ts';
+import type { KeyValue } from '../../../protocol/keys/key-value.ts';
 import { clampIndex } from '../../drawing/layout.ts';
 import { canReadKeys, shownRevisions } from '../../state/key-moment.ts';
 import type { ReadFailure } from '../../state/load.ts';

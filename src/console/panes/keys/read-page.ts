@@ -8,7 +8,7 @@
 import { RpcError } from '../../../base/errors.ts';
 import type { KvClient, ReadOptions } from '../../../client/kv-client.ts';
 import { prefixRangeEnd, smallestKeyAfter } from '../../../protocol/keys/key-order.ts';
-import type { RangeQuery, RangeResult } from '../../../store/kv/commands.ts';
+import type { RangeQuery, RangeResult } from '../../../protocol/keys/key-value.ts';
 import { type ReadFailure, readOrStale } from '../../state/load.ts';
 import { foldKeys, isKey, type ListItem, unfoldSingleKeys } from './folders.ts';
 

@@ -5,7 +5,7 @@
 
 import type { KvClient, ReadOptions } from '../../../client/kv-client.ts';
 import { smallestKeyAfter } from '../../../protocol/keys/key-order.ts';
-import type { KeyValue } from '../../../store/kv/commands.ts';
+import type { KeyValue } from '../../../protocol/keys/key-value.ts';
 import {
   isStoreNewer,
   type Loading,

@@ -8,10 +8,10 @@ import type {
   RecordedOperation as CheckedOperation,
   RecordedCall,
 } from '../../../check/history.ts';
+import type { SessionRequestId } from '../../../protocol/calls/session-numbers.ts';
+import type { RangeQuery } from '../../../protocol/keys/key-value.ts';
 import type {
   EtcdTransaction,
-  RangeQuery,
-  SessionRequestId,
   StoredKeyValue,
   TransactionKeyComparison,
   TransactionOperation,

@@ -5,14 +5,13 @@
 import { asRevision } from '../../../base/brand.ts';
 import { textToBytes } from '../../../base/byte-text.ts';
 import { LIMITS } from '../../../base/limits.ts';
+import type { KeyValue, RangeQuery } from '../../../protocol/keys/key-value.ts';
 import type {
   EtcdComparison,
   EtcdOperation,
   EtcdPut,
   EtcdTransaction,
-  KeyValue,
   KvCommandRefusalReason,
-  RangeQuery,
   RowSelection,
   TransactionCommand,
   TransactionOperationResult,

@@ -4,7 +4,7 @@ import type { ClusterClient } from '../../../client/cluster-client.ts';
 import type { NodeConnection } from '../../../client/connection/connection.ts';
 import type { CallOptions } from '../../../client/kv-client.ts';
 import { onAbort } from '../../../client/waiting/deadline.ts';
-import type { SessionRequestId } from '../../../store/kv/commands.ts';
+import type { SessionRequestId } from '../../../protocol/calls/session-numbers.ts';
 import type { SimCluster } from '../machine/cluster.ts';
 import { drawMs, type MillisecondRange } from '../machine/disk.ts';
 import { ClientMachine, type RequestTap } from './client-machine.ts';

@@ -8,20 +8,20 @@ import { assert } from '../../../base/assert.ts';
 import { asRevision, type Revision } from '../../../base/brand.ts';
 import { bytesToText, textToBytes } from '../../../base/byte-text.ts';
 import { LIMITS } from '../../../base/limits.ts';
+import type { SessionRequestId } from '../../../protocol/calls/session-numbers.ts';
+import type { KeyValue } from '../../../protocol/keys/key-value.ts';
+import type { LogEntry } from '../../../protocol/raft/log-entry.ts';
 import { splitBatch } from '../../../store/kv/batch-text.ts';
 import { decodeKvCommand } from '../../../store/kv/command-text.ts';
 import type {
-  KeyValue,
   KvCommand,
   KvCommandRefusalReason,
   KvCommandReply,
-  SessionRequestId,
 } from '../../../store/kv/commands.ts';
 import {
   type ClientSessionLimits,
   estimateReplyUtf16Units,
 } from '../../../store/kv/session-table.ts';
-import type { LogEntry } from '../../../store/raft/stored-state.ts';
 import { REPEATABLE_VALUE } from './history.ts';
 import { ModelDraft } from './model-draft.ts';
 

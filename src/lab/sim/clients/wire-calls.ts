@@ -13,11 +13,8 @@ import type {
   RpcMethodParamsInput,
   RpcMethodResult,
 } from '../../../protocol/calls/methods.ts';
-import type {
-  KeyValue,
-  TransactionKeyComparison,
-  TransactionOperation,
-} from '../../../store/kv/commands.ts';
+import type { KeyValue } from '../../../protocol/keys/key-value.ts';
+import type { TransactionKeyComparison, TransactionOperation } from '../../../store/kv/commands.ts';
 import { SIM_ALL_KEYS_QUERY, type SimClientRequest, type SimOperationResult } from './history.ts';
 
 export type SimSuccess = Extract<SimOperationResult, { readonly outcome: 'ok' }> & {

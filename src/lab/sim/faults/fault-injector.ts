@@ -3,7 +3,7 @@
 import type { NodeId } from '../../../base/brand.ts';
 import type { RandomSource } from '../../../base/random.ts';
 import type { LinkFault } from '../../../protocol/fault/plan.ts';
-import type { RaftRole, RaftStatus } from '../../../protocol/raft/messages.ts';
+import type { RaftRole, RaftStatus } from '../../../protocol/raft/status.ts';
 import type { PendingSimDiskOperation } from '../../../store/storage/memory/memory-disk.ts';
 import type { SimCluster } from '../machine/cluster.ts';
 import type { SimNode } from '../machine/node.ts';

@@ -4,7 +4,7 @@
  */
 import type { NodeId } from '../../../base/brand.ts';
 import type { RandomSource } from '../../../base/random.ts';
-import type { RaftRole } from '../../../protocol/raft/messages.ts';
+import type { RaftRole } from '../../../protocol/raft/status.ts';
 import type { SimCluster } from '../machine/cluster.ts';
 import type { MillisecondRange } from '../machine/disk.ts';
 import { drawMs } from '../machine/disk.ts';

@@ -4,7 +4,7 @@
  */
 import { LIMITS } from '../../../base/limits.ts';
 import { createSeededRandom, type RandomSource } from '../../../base/random.ts';
-import type { RevisionHistoryLimits } from '../../../store/kv/history.ts';
+import type { RevisionHistoryLimits } from '../../../protocol/keys/history.ts';
 import type { ClientSessionLimits } from '../../../store/kv/session-table.ts';
 import type { RaftCoreLimits } from '../../../store/raft/core.ts';
 import type { ReplicaQueueLimits } from '../../../store/replica/options.ts';

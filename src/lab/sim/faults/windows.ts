@@ -3,7 +3,7 @@
  * them.
  */
 import type { NodeId } from '../../../base/brand.ts';
-import type { RaftStatus } from '../../../protocol/raft/messages.ts';
+import type { RaftStatus } from '../../../protocol/raft/status.ts';
 import type { Replica } from '../../../store/replica/replica.ts';
 import type { PendingSimDiskOperation } from '../../../store/storage/memory/memory-disk.ts';
 import type { ConfigEntry } from '../membership-monitor.ts';

@@ -5,9 +5,10 @@
 
 import { assert } from '../../../base/assert.ts';
 import { asTerm, type Term } from '../../../base/brand.ts';
-import type { RaftPersistBatch } from '../../../protocol/raft/messages.ts';
+import type { LogEntryId } from '../../../protocol/raft/log-entry.ts';
 import type { DiskPosition } from '../../../store/net/peers/disk-messages.ts';
-import type { HardState, LogEntryId } from '../../../store/raft/stored-state.ts';
+import type { RaftPersistBatch } from '../../../store/raft/effects.ts';
+import type { HardState } from '../../../store/raft/stored-state.ts';
 import type { RaftLogStore, RecoveredNodeState } from '../../../store/replica/ports.ts';
 
 /** Stands for the unknown term of a log entry that only a snapshot contains. */

@@ -8,12 +8,12 @@ import type { FlightVerb, InFlightMessage } from '../../../ops/cluster/trace/deb
 import type { RaftMessage } from '../../../protocol/raft/messages.ts';
 import type {
   DropReason,
-  MessageObserver,
   SentRecord,
   TracedMessage,
   TraceRecord,
 } from '../../../protocol/status/trace.ts';
 import { Tracer, traceMessage } from '../../../store/node/trace/tracer.ts';
+import type { MessageObserver } from '../../../store/replica/message-observer.ts';
 import type { EventQueue } from './event-queue.ts';
 
 /** The way of one message through the network. */

@@ -9,8 +9,8 @@
  */
 
 import type { NodeId } from '../../../base/brand.ts';
-import type { MessageObserver } from '../../../protocol/status/trace.ts';
 import { LatestFile } from '../../../store/node/data/latest-file.ts';
+import type { MessageObserver } from '../../../store/replica/message-observer.ts';
 import type { Disk } from '../../../store/storage/disk.ts';
 import {
   encodeFormatMark,

@@ -1,12 +1,9 @@
 /** Reads what a data folder would still hold if the power failed at this moment. */
 import { assert } from '../../../base/assert.ts';
-import type { RaftPersistBatch } from '../../../protocol/raft/messages.ts';
+import { HARD_STATE_FILE_NAMES } from '../../../protocol/process/file-names.ts';
+import type { RaftPersistBatch } from '../../../store/raft/effects.ts';
 import type { HardState } from '../../../store/raft/stored-state.ts';
-import {
-  decodeHardStateCopy,
-  HARD_STATE_FILE_NAMES,
-  readHardStateOwner,
-} from '../../../store/storage/hard-state.ts';
+import { decodeHardStateCopy, readHardStateOwner } from '../../../store/storage/hard-state.ts';
 import type { CrashableMemoryDisk } from '../../../store/storage/memory/memory-disk.ts';
 
 const SEGMENT = /^\/data\/wal\/\d+\.log$/;

@@ -1,6 +1,6 @@
 /** The acknowledged writes of an operator run. Each has its own key. */
 import type { Written } from '../../../client/kv-client.ts';
-import type { KeyValue } from '../../../store/kv/commands.ts';
+import type { KeyValue } from '../../../protocol/keys/key-value.ts';
 
 export const ACKED_PREFIX = 'acked/';
 

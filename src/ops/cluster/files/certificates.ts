@@ -17,7 +17,7 @@ import {
   X509Certificate,
   X509CertificateGenerator,
 } from '@peculiar/x509';
-import { ADMIN_CERTIFICATE_UNIT } from '../../../store/net/handshake-authenticator.ts';
+import { ADMIN_CERTIFICATE_UNIT } from '../../../protocol/connection/handshake.ts';
 import { belongTogether } from '../../../store/node/config/load-config.ts';
 
 export interface CertificateWithKey {

@@ -2,7 +2,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemErrorCodeOf } from '../../../base/cluster-error.ts';
-import { HARD_STATE_FILE_NAMES } from '../../../store/storage/hard-state.ts';
+import { HARD_STATE_FILE_NAMES } from '../../../protocol/process/file-names.ts';
 
 export const mayHoldLog = (dataDir: string): boolean => mayHoldFiles(join(dataDir, 'wal'));
 

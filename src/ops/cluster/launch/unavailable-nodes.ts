@@ -1,7 +1,7 @@
 /** Finds the nodes of a cluster that do not run, and the reason for each. */
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { majority } from '../../../base/majority.ts';
-import type { ExitCause } from '../../../store/storage/storage-error.ts';
+import type { ExitCause } from '../../../protocol/process/exit-causes.ts';
 import { readNodeExit } from '../processes/node-log-file.ts';
 import { findNodeProcess } from '../processes/processes.ts';
 

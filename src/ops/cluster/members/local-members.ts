@@ -9,7 +9,7 @@ import { ClusterError } from '../../../base/cluster-error.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { rename } from '../../../base/file-system.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
-import type { MembershipRefusalReason } from '../../../store/raft/members/change.ts';
+import type { MembershipRefusalReason } from '../../../protocol/raft/membership.ts';
 import type { ClusterActionResult, MembershipChangeAction, NewMemberAddress } from '../actions.ts';
 import { createBriefFault } from '../faults/ended-faults.ts';
 import {

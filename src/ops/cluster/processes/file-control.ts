@@ -9,7 +9,7 @@ import { uptime } from 'node:os';
 import { join } from 'node:path';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { isLockedAgainstReaders, openLockedFile, removeFile } from '../../../base/file-system.ts';
-import { PROCESS_FILE_PREFIX, processFiles } from '../../../store/node/process/request-files.ts';
+import { PROCESS_FILE_PREFIX, processFiles } from '../../../protocol/process/process-files.ts';
 import type { ProcessControl } from './process-control.ts';
 
 /** `started` is the time of the start in milliseconds since 1970. */

@@ -4,11 +4,8 @@
 
 import { type FileHandle, open } from 'node:fs/promises';
 import { z } from 'zod';
-import {
-  EXIT_CAUSES,
-  type ExitCause,
-  withLocalCommands,
-} from '../../../store/storage/storage-error.ts';
+import { EXIT_CAUSES, type ExitCause } from '../../../protocol/process/exit-causes.ts';
+import { withLocalCommands } from '../../../store/storage/storage-error.ts';
 import { addLogFileFacts } from '../add-facts.ts';
 import { clusterFilePaths } from '../files/directory.ts';
 import { parseJsonFileTextOrNull } from '../files/file-schemas.ts';

@@ -9,8 +9,8 @@ import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts'
 import { removeFile } from '../../../base/file-system.ts';
 import { HAS_SIGNALS } from '../../../base/platform.ts';
 import { poll } from '../../../base/wait.ts';
+import { CLUSTER_FILE_ENV_VARIABLE } from '../../../protocol/process/environment.ts';
 import { RUNS_FILE } from '../../../protocol/process/file-names.ts';
-import { CLUSTER_FILE_ENV_VARIABLE } from '../../../store/node/process/deleted-cluster.ts';
 import type { NodeProcessState } from '../driver.ts';
 import { clusterFilePaths } from '../files/directory.ts';
 import type { NodeProcessRecord } from '../files/file-schemas.ts';

@@ -15,7 +15,7 @@ import {
   locatePackageFile,
 } from '../../../base/package-files.ts';
 import { RUNNING_FILE_LINK } from '../../../base/platform.ts';
-import { NODE_READY_FD_ENV_VARIABLE } from '../../../store/node/process/ready-descriptor.ts';
+import { NODE_READY_FD_ENV_VARIABLE } from '../../../protocol/process/environment.ts';
 import { withoutProjectLoaders } from './node-options.ts';
 
 const LOG_FLAGS =

@@ -1,5 +1,6 @@
 /** Controls nodes through the process table and the signals of Linux, macOS and the BSDs. */
 import { join } from 'node:path';
+import { HARD_STATE_FILE_NAMES } from '../../../protocol/process/file-names.ts';
 import type { ProcessControl, ProcessRequest } from './process-control.ts';
 import { hasProcessFileOpen, inspectOsProcess, isFromThisBoot } from './process-table.ts';
 
@@ -26,8 +27,7 @@ export const SIGNAL_CONTROL: ProcessControl = {
     }
     return facts.state === 'stopped' ? 'paused' : 'up';
   },
-  async isNode(folder, pid) {
-    const { HARD_STATE_FILE_NAMES } = await import('../../../store/storage/hard-state.ts');
+  isNode(folder, pid) {
     return hasProcessFileOpen(pid, join(folder, 'data', HARD_STATE_FILE_NAMES[0]));
   },
   isFromThisBoot,

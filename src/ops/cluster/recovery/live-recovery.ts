@@ -8,12 +8,12 @@ import { ClusterError } from '../../../base/cluster-error.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { formatLine, type TypedFlags } from '../../../base/text/advised-line.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
+import type { MemberAddress } from '../../../protocol/calls/answers.ts';
 import {
   clusterIdOf,
   type RecoveryState,
   type Successor,
 } from '../../../protocol/calls/recovery-methods.ts';
-import type { MemberAddress } from '../../../store/net/api/service.ts';
 import {
   assertEmpty,
   assertOnlyCluster,

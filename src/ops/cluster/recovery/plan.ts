@@ -6,9 +6,9 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { clusterIdOf, type RecoveryState } from '../../../protocol/calls/recovery-methods.ts';
+import type { MembershipConfiguration } from '../../../protocol/raft/log-entry.ts';
 import { containsVoterMajority, listMemberIds, tallyVotes } from '../../../protocol/raft/quorum.ts';
 import { areInConflict } from '../../../store/net/peers/lineage.ts';
-import type { MembershipConfiguration } from '../../../store/raft/stored-state.ts';
 
 /** A reason not to continue. Its message can follow "Nothing was changed: ". */
 export class Obstacle extends ClusterError {}

@@ -3,7 +3,7 @@
 import { basename, join } from 'node:path';
 import { ClusterError, errorMessageOf, systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import { fsyncDir, rename } from '../../../base/file-system.ts';
-import { FIRST_START_FILE } from '../../../store/node/data/first-start-mark.ts';
+import { FIRST_START_FILE } from '../../../protocol/process/file-names.ts';
 import type { RestoredClusterInitialData } from '../../../store/node/recovery/seed.ts';
 import { isOutOfRoom, StorageError } from '../../../store/storage/storage-error.ts';
 import {

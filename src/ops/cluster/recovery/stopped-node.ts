@@ -3,9 +3,9 @@
 import { statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { ClusterError, toError } from '../../../base/cluster-error.ts';
-import type { LogEntryId } from '../../../store/raft/stored-state.ts';
+import { HARD_STATE_FILE_NAMES } from '../../../protocol/process/file-names.ts';
+import type { LogEntryId } from '../../../protocol/raft/log-entry.ts';
 import type { Disk, DiskFile, ErrorFirstResultCallback } from '../../../store/storage/disk.ts';
-import { HARD_STATE_FILE_NAMES } from '../../../store/storage/hard-state.ts';
 import {
   type DataDirectoryInspection,
   identifyOwner,

@@ -4,6 +4,7 @@ import { type Clock, sleep } from '../../../base/clock.ts';
 import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
 import { formatLine, type TypedFlags } from '../../../base/text/advised-line.ts';
 import { joinWithConjunction as list } from '../../../base/text/wording.ts';
+import type { MemberAddress } from '../../../protocol/calls/answers.ts';
 import {
   clusterIdOf,
   type RecoveryState,
@@ -11,7 +12,6 @@ import {
 } from '../../../protocol/calls/recovery-methods.ts';
 import { listMemberIds } from '../../../protocol/raft/quorum.ts';
 import type { MemberStatus } from '../../../protocol/status/status.ts';
-import type { MemberAddress } from '../../../store/net/api/service.ts';
 import type { MemberCalls } from './member-calls.ts';
 import { idsOf, originOf } from './plan.ts';
 

@@ -2,7 +2,7 @@
 import type { NodeId, Revision } from '../../../base/brand.ts';
 import type { CallOptions, KvClient } from '../../../client/kv-client.ts';
 import { decodeWireKeyValues } from '../../../client/values.ts';
-import type { KeyValue } from '../../../store/kv/commands.ts';
+import type { KeyValue } from '../../../protocol/keys/key-value.ts';
 
 export interface View {
   readonly node: NodeId;

@@ -8,11 +8,11 @@ import type { ClusterClient } from '../../../client/cluster-client.ts';
 import { AddressProbes } from '../../../protocol/connection/address-probes.ts';
 import { isClientFaultAction } from '../../../protocol/fault/client-faults.ts';
 import { haveSameLinks } from '../../../protocol/fault/link-faults.ts';
-import type { MemberStatus, NodeEvent } from '../../../protocol/status/status.ts';
 import {
   describeStateDivergence,
   type StateDivergence,
-} from '../../../store/replica/state-comparison.ts';
+} from '../../../protocol/status/divergence.ts';
+import type { MemberStatus, NodeEvent } from '../../../protocol/status/status.ts';
 import { addRaftEventFacts } from '../add-reason-facts.ts';
 import type { ActiveFault, ClusterEvent, EndedFault, NodeRoute, ObservedNode } from '../driver.ts';
 import { readActiveFaults, readEndedFaults } from '../faults/ledger.ts';

@@ -9,7 +9,8 @@ import {
   namesNewLeader,
   type StatedReason,
 } from '../../../base/text/election-reason.ts';
-import type { RaftEvent, VoteRefusalReason } from '../../../protocol/raft/messages.ts';
+import type { VoteRefusalReason } from '../../../protocol/raft/messages.ts';
+import type { RaftEvent } from '../../../protocol/raft/status.ts';
 import type { ClusterEvent } from '../driver.ts';
 
 export type ClusterEventDescription = Pick<ClusterEvent, 'kind' | 'severity' | 'text'>;

@@ -1,5 +1,5 @@
 import { formatCountWithNoun, joinWithConjunction } from '../../../base/text/wording.ts';
-import type { ExpiryBatch } from '../../../store/replica/expiry-batcher.ts';
+import type { ExpiryBatch } from '../../../protocol/status/lease-expiry.ts';
 import type { ClusterEventDescription } from './event-formatter.ts';
 
 const MAX_NAMED_LOCKS = 3;

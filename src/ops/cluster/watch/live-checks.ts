@@ -4,9 +4,9 @@
  */
 import type { LogIndex, NodeId } from '../../../base/brand.ts';
 import type { KvClient } from '../../../client/kv-client.ts';
-import type { RaftEvent } from '../../../protocol/raft/messages.ts';
+import type { LogEntryId } from '../../../protocol/raft/log-entry.ts';
+import type { RaftEvent } from '../../../protocol/raft/status.ts';
 import type { LogRow, MemberStatus } from '../../../protocol/status/status.ts';
-import type { LogEntryId } from '../../../store/raft/stored-state.ts';
 import type { DriverChecks, SafetyChecks } from '../safety-checks.ts';
 import { CheckWorker } from './check-worker.ts';
 import { LinearizabilityMonitor } from './linearizability-monitor.ts';

@@ -18,14 +18,14 @@ import {
   type ClusterInvariantId,
   type ClusterInvariantViolation,
 } from '../../../protocol/raft/invariant-list.ts';
-import type { RaftEvent } from '../../../protocol/raft/messages.ts';
+import type { LogEntryId } from '../../../protocol/raft/log-entry.ts';
+import type { RaftEvent } from '../../../protocol/raft/status.ts';
 import type { LogRow, MemberStatus } from '../../../protocol/status/status.ts';
 import { InvariantChecker } from '../../../store/raft/invariants/invariant-checker.ts';
 import type {
   KnownLogRange,
   LogEntryForInvariantCheck,
 } from '../../../store/raft/invariants/observed-member.ts';
-import type { LogEntryId } from '../../../store/raft/stored-state.ts';
 import type { ComparedLogRange, InvariantCheckResult } from '../safety-checks.ts';
 import { CommittedReader, LogPageReadScheduler } from './committed-reader.ts';
 import { WriteCounter } from './write-counter.ts';

@@ -7,7 +7,7 @@ import type {
 import { dispatch, isStale } from '../../../client/call.ts';
 import type { KvClient, Written } from '../../../client/kv-client.ts';
 import { decodeSwap, decodeWireKeyValue, decodeWireKeyValues } from '../../../client/values.ts';
-import { rangeQueryOf } from '../../../store/kv/range.ts';
+import { rangeQueryOf } from '../../../protocol/keys/key-range.ts';
 import { decodeRequestValue } from '../../../store/net/api/byte-values.ts';
 
 export interface CallLog<Id> {

@@ -7,8 +7,8 @@ import { RpcError } from '../../../base/errors.ts';
 import type { KvClient, ReadOptions } from '../../../client/kv-client.ts';
 import { readRangePages } from '../../../client/range-pages.ts';
 import { compareKeys } from '../../../protocol/keys/key-order.ts';
+import type { KeyValue } from '../../../protocol/keys/key-value.ts';
 import { hasWithdrawn } from '../../../protocol/status/status.ts';
-import type { KeyValue } from '../../../store/kv/commands.ts';
 import type { ClusterDriver } from '../../cluster/driver.ts';
 
 /**

@@ -3,7 +3,7 @@
 import type { CallOptions, KvClient } from '../../../client/kv-client.ts';
 import { readRangePages } from '../../../client/range-pages.ts';
 import { compareKeys } from '../../../protocol/keys/key-order.ts';
-import type { KeyValue } from '../../../store/kv/commands.ts';
+import type { KeyValue } from '../../../protocol/keys/key-value.ts';
 import { type KeySelection, rangeOf } from './change/selection.ts';
 
 export interface Side extends KeySelection {

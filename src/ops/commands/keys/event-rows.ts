@@ -2,7 +2,7 @@
 
 import { describeChange } from '../../../base/text/change-rows.ts';
 import type { KvClient, PutOrDeleteEvent, ReadOptions } from '../../../client/kv-client.ts';
-import type { KeyValue } from '../../../store/kv/commands.ts';
+import type { KeyValue } from '../../../protocol/keys/key-value.ts';
 import { readKeys } from './change/read-keys.ts';
 import { isCompacted } from './change/selection.ts';
 

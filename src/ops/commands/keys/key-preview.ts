@@ -6,7 +6,7 @@ import { formatStoredValue } from '../../../base/text/stored-value.ts';
 import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import type { CallOptions } from '../../../client/kv-client.ts';
 import type { KeyRange } from '../../../client/transaction.ts';
-import type { KeyValue } from '../../../store/kv/commands.ts';
+import type { KeyValue } from '../../../protocol/keys/key-value.ts';
 import type { CommandArgs, CommandContext } from '../command.ts';
 import { type CALL_FLAGS, callOptions } from '../common-args.ts';
 import { commonPrefixOf, warnOfLoss } from './change/advice.ts';

@@ -7,7 +7,7 @@
 import { isNonUtf8ByteText } from '../../../base/byte-text.ts';
 import { decodeJsonEscapes, toReadableText } from '../../../base/text/json-escapes.ts';
 import { parseKubernetesObjectName } from '../../../base/text/kubernetes-object.ts';
-import type { KeyValue } from '../../../store/kv/commands.ts';
+import type { KeyValue } from '../../../protocol/keys/key-value.ts';
 
 export type TextRange = readonly [start: number, end: number];
 

@@ -10,7 +10,7 @@ import { UsageError } from '../../../base/usage-error.ts';
 import type { RetryUnknownOptions } from '../../../client/call.ts';
 import type { RetriedWrite, Written } from '../../../client/kv-client.ts';
 import { encodeWireValue } from '../../../client/values.ts';
-import type { KeyValue } from '../../../store/kv/commands.ts';
+import type { KeyValue } from '../../../protocol/keys/key-value.ts';
 import { formatCommand } from '../advised-command.ts';
 import {
   type CommandArgs,

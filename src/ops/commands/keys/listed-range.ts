@@ -15,8 +15,8 @@ import {
   toKeyBounds,
 } from '../../../client/range-pages.ts';
 import { compareKeys, smallestKeyAfter } from '../../../protocol/keys/key-order.ts';
-import type { KeyValue, RangeQuery, RangeResult } from '../../../store/kv/commands.ts';
-import { isInRange, type KeyRangeBounds } from '../../../store/kv/range.ts';
+import { isInRange, type KeyRangeBounds } from '../../../protocol/keys/key-range.ts';
+import type { KeyValue, RangeQuery, RangeResult } from '../../../protocol/keys/key-value.ts';
 import { describeLostRevision } from '../../cluster/saving/revision-reader.ts';
 import {
   closeView,

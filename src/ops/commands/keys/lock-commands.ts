@@ -22,7 +22,7 @@ import {
 } from '../../../client/lock/locks.ts';
 import { type ElectionWinner, NameElection } from '../../../client/lock/name-election.ts';
 import { encodeWireValue } from '../../../client/values.ts';
-import type { KeyValue } from '../../../store/kv/commands.ts';
+import type { KeyValue } from '../../../protocol/keys/key-value.ts';
 import { clusterFlagsOf, formatCommand } from '../advised-command.ts';
 import { alignNames } from '../align-names.ts';
 import {

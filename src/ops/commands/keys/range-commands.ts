@@ -7,7 +7,7 @@ import { formatStoredValue, formatStoredValueStart } from '../../../base/text/st
 import { formatTsvRow } from '../../../base/text/tsv.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type { ReadOptions } from '../../../client/kv-client.ts';
-import type { KeyValue, RangeQuery } from '../../../store/kv/commands.ts';
+import type { KeyValue, RangeQuery } from '../../../protocol/keys/key-value.ts';
 import {
   type CommandContext,
   type CommandResult,

@@ -5,7 +5,7 @@
 import { LIMITS } from '../../../base/limits.ts';
 import type { CallOptions, KvClient, LeaseTimeToLive } from '../../../client/kv-client.ts';
 import { claimedName, listClaims } from '../../../client/lock/claim.ts';
-import type { KeyValue } from '../../../store/kv/commands.ts';
+import type { KeyValue } from '../../../protocol/keys/key-value.ts';
 
 /**
  * Maximum number of leases in a cluster for which their keys are also read, since each lease needs

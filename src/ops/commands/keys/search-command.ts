@@ -3,7 +3,7 @@
 import { escapeForTerminal } from '../../../base/safe.ts';
 import { quoteWordIfNeeded } from '../../../base/text/quote.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
-import type { KeyValue } from '../../../store/kv/commands.ts';
+import type { KeyValue } from '../../../protocol/keys/key-value.ts';
 import { formatCommand } from '../advised-command.ts';
 import { type CommandContext, defineCommand } from '../command.ts';
 import {

@@ -10,7 +10,7 @@ import {
   type JsonLayout,
 } from '../../../base/text/json-layout.ts';
 import { parseKubernetesObjectName } from '../../../base/text/kubernetes-object.ts';
-import type { KeyValue } from '../../../store/kv/commands.ts';
+import type { KeyValue } from '../../../protocol/keys/key-value.ts';
 
 export interface Draft {
   /** The version from which the edit began; null for a new key. */

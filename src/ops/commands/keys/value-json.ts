@@ -5,7 +5,7 @@
 import { isNonUtf8ByteText } from '../../../base/byte-text.ts';
 import type { KeyVersionWithOptionalOrigin, PutOrDeleteEvent } from '../../../client/kv-client.ts';
 import { encodeWireValue } from '../../../client/values.ts';
-import type { KeyValue } from '../../../store/kv/commands.ts';
+import type { KeyValue } from '../../../protocol/keys/key-value.ts';
 
 export function keyValueToJson(kv: KeyValue): KeyValue {
   return isNonUtf8ByteText(kv.value) ? { ...kv, value: '', ...encodeWireValue(kv.value) } : kv;

@@ -11,8 +11,8 @@ import type {
   RpcMethodResult,
 } from '../../../protocol/calls/methods.ts';
 import type { RangeResponse } from '../../../protocol/etcd/generated/messages.ts';
-import type { RangeQuery } from '../../../store/kv/commands.ts';
-import { rangeQueryOf } from '../../../store/kv/range.ts';
+import { rangeQueryOf } from '../../../protocol/keys/key-range.ts';
+import type { RangeQuery } from '../../../protocol/keys/key-value.ts';
 import type { EtcdCaller, EtcdCallOptions } from '../caller.ts';
 import type { Request } from '../transport/channel.ts';
 import { decodeKeyValue, encodeLease, encodeRange, encodeValue, revisionOf } from './key-codec.ts';

@@ -12,7 +12,7 @@ import type {
   Int64,
   ResponseHeader,
 } from '../../../protocol/etcd/generated/messages.ts';
-import type { KeyValue } from '../../../store/kv/commands.ts';
+import type { KeyValue } from '../../../protocol/keys/key-value.ts';
 import { fromHex, toHex } from '../transport/transport.ts';
 
 /** As a key: the first of all. As the end of a range: no bound. */

@@ -6,7 +6,7 @@ import { storedByteLength } from '../../../base/text/stored-value.ts';
 import type { KvClient } from '../../../client/kv-client.ts';
 import { readRangePages } from '../../../client/range-pages.ts';
 import { prefixRangeEnd, smallestKeyAfter } from '../../../protocol/keys/key-order.ts';
-import { prefixFinder } from '../../../store/kv/prefix-usage.ts';
+import { prefixFinder } from '../../../protocol/keys/usage.ts';
 import type { KeyStorageUsageByPrefix } from '../../cluster/driver.ts';
 
 /** Not the dot, which is part of many names in Kubernetes. */

@@ -1,7 +1,11 @@
 /** Finds nodes that have reached their limit of connections or watches, or are near it. */
 import { OVERLOADS } from '../../../base/overloads.ts';
 import { formatWithCommas } from '../../../base/text/wording.ts';
-import { describeLimit, LIMIT_SETTINGS, type LimitName } from '../../../store/net/client-limit.ts';
+import {
+  describeLimit,
+  LIMIT_SETTINGS,
+  type LimitName,
+} from '../../../protocol/status/client-limits.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { byHand, type Finding, runCommand } from '../finding.ts';
 import { describePlannedRestart, isLocal, onMachines } from './remedies.ts';

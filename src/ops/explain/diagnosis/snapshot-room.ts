@@ -1,7 +1,7 @@
 /** Says how much room a node's next snapshot needs, and how to make it. */
 import { formatByteSize } from '../../../base/text/byte-size.ts';
+import { KEY_OVERHEAD_BYTES } from '../../../protocol/keys/usage.ts';
 import type { MemberStatus } from '../../../protocol/status/status.ts';
-import { KEY_OVERHEAD_BYTES } from '../../../store/kv/versions.ts';
 import { diskBytesFor } from '../../cluster/deployment/node-sizes.ts';
 
 /** What a snapshot stores for a key besides its name and value. The quota counts more. */

@@ -1,9 +1,9 @@
 /** Follows one entry through the trace of the leader that appended it. */
 
 import type { NodeId } from '../../../base/brand.ts';
+import type { MembershipConfiguration } from '../../../protocol/raft/log-entry.ts';
 import { highestQuorumValue, isVoter, listMemberIds } from '../../../protocol/raft/quorum.ts';
 import type { ReceivedRecord, SentRecord } from '../../../protocol/status/trace.ts';
-import type { MembershipConfiguration } from '../../../store/raft/stored-state.ts';
 import type { TappedRecord } from '../../cluster/trace/trace-tap.ts';
 import type { EntryId } from '../log-cells.ts';
 import type { Commit, Journey, Leg, NoJourney } from './journey.ts';

@@ -5,7 +5,7 @@
  */
 
 import type { NodeId } from '../../../base/brand.ts';
-import type { MembershipConfiguration } from '../../../store/raft/stored-state.ts';
+import type { MembershipConfiguration } from '../../../protocol/raft/log-entry.ts';
 import type { TapFailure } from '../../cluster/trace/trace-tap.ts';
 import type { EntryId } from '../log-cells.ts';
 

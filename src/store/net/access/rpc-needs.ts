@@ -2,7 +2,11 @@
  * Declares what each RPC method needs from a limited token. A method that is not listed is refused.
  */
 import type { RpcMethodName, RpcMethodParams } from '../../../protocol/calls/methods.ts';
-import { type KeyRangeBounds, rangeQueryOf, resolveKeyRange } from '../../kv/range.ts';
+import {
+  type KeyRangeBounds,
+  rangeQueryOf,
+  resolveKeyRange,
+} from '../../../protocol/keys/key-range.ts';
 import type { Need } from './token-limits.ts';
 
 type Needs = readonly Need<number>[];

@@ -2,6 +2,7 @@ import { createHmac } from 'node:crypto';
 import { RpcError } from '../../../base/errors.ts';
 import { quoteConsoleShellWord as quote } from '../../../base/text/quote.ts';
 import { prefixRangeEnd, smallestKeyAfter } from '../../../protocol/keys/key-order.ts';
+import type { KeyRangeBounds } from '../../../protocol/keys/key-range.ts';
 import {
   describeRules,
   formatRules,
@@ -11,7 +12,6 @@ import {
   type Right,
 } from '../../../protocol/keys/key-rights.ts';
 import type { Lease } from '../../kv/lease-table.ts';
-import type { KeyRangeBounds } from '../../kv/range.ts';
 import { SessionCipher } from './session-cipher.ts';
 
 /**

@@ -2,7 +2,8 @@
  * Converts values between the store, where a string represents any bytes (base/byte-text.ts), and
  * JSON-RPC, where bytes that are not UTF-8 are base64.
  */
-import type { KeyValue, StoredKeyValue } from '../../kv/commands.ts';
+import type { KeyValue } from '../../../protocol/keys/key-value.ts';
+import type { StoredKeyValue } from '../../kv/commands.ts';
 import { bytesOf, isBinary, type StoredValue, ValueBytes } from '../../kv/memory/value-bytes.ts';
 
 export interface EncodedResponseKeyValue extends KeyValue {

@@ -2,9 +2,9 @@
  * Turns the parameters of a put or a delete into a command, and the store's reply into its result.
  */
 import type { RpcMethodParams, RpcMethodResult } from '../../../protocol/calls/methods.ts';
+import type { LogEntryId } from '../../../protocol/raft/log-entry.ts';
 import type { KvCommand, KvCommandReply, TransactionCommand } from '../../kv/commands.ts';
 import { isBinary } from '../../kv/memory/value-bytes.ts';
-import type { LogEntryId } from '../../raft/stored-state.ts';
 import { decodeRequestValue } from './byte-values.ts';
 import { expectStoreReplyType, extractSessionRequestId } from './replicated-calls.ts';
 

@@ -1,5 +1,5 @@
 import { compareKeys, rankIn, smallestKeyAfter } from '../../../protocol/keys/key-order.ts';
-import type { KeyRangeBounds } from '../../kv/range.ts';
+import type { KeyRangeBounds } from '../../../protocol/keys/key-range.ts';
 
 /** The items that have the same range. */
 interface Group<Item> extends KeyRangeBounds {

@@ -2,8 +2,14 @@
 
 import type { LogIndex, Millis, NodeId, Term } from '../../../base/brand.ts';
 import type { RpcError } from '../../../base/errors.ts';
+import type {
+  ClusterMember,
+  MemberAddress,
+  MembershipChangeReply,
+  PrefixUsageAnswer,
+} from '../../../protocol/calls/answers.ts';
 import type { ActiveFaultRules } from '../../../protocol/fault/plan.ts';
-import type { LinearizableReadMode } from '../../../protocol/raft/messages.ts';
+import type { LogEntryId } from '../../../protocol/raft/log-entry.ts';
 import type {
   LogRow,
   MemberStatus,
@@ -12,9 +18,8 @@ import type {
 } from '../../../protocol/status/status.ts';
 import type { KvCommand, KvCommandReply } from '../../kv/commands.ts';
 import type { ReadonlyRevisionHistory } from '../../kv/history.ts';
-import type { PrefixUsage, PrefixUsageReport } from '../../kv/prefix-usage.ts';
+import type { LinearizableReadMode } from '../../raft/effects.ts';
 import type { MembershipChange } from '../../raft/members/change.ts';
-import type { LogEntryId, MembershipConfiguration } from '../../raft/stored-state.ts';
 import type { LeaseRenewalResult } from '../../replica/lease-keeper.ts';
 import type { WriteOrigin } from '../../replica/options.ts';
 import type { Replica } from '../../replica/replica.ts';
@@ -27,35 +32,6 @@ export interface AppliedCommandReply {
    * later entry.
    */
   readonly isRetry?: true;
-}
-
-export interface MemberAddress {
-  readonly id: NodeId;
-  readonly url: string;
-}
-
-export interface ClusterMember extends MemberAddress {
-  /** Role of the member in the cluster's configuration. `leaving`: the member is being removed. */
-  readonly role: 'voter' | 'learner' | 'leaving';
-}
-
-/**
- * The cluster's configuration after a membership change, and the index of the log entry that
- * started the change.
- */
-export interface MembershipChangeReply {
-  readonly configuration: MembershipConfiguration;
-  readonly index: LogIndex;
-}
-
-export interface PrefixUsageAnswer extends Omit<PrefixUsageReport, 'rows'> {
-  readonly rows: readonly (Omit<PrefixUsage, 'writers'> & {
-    readonly writers: readonly {
-      readonly session: number | null;
-      readonly name: string | null;
-      readonly writes: number;
-    }[];
-  })[];
 }
 
 /** State of a lease, including its remaining time, which only the leader knows. */
@@ -162,26 +138,6 @@ export interface NodeKvService {
   /** Calls `listener` whenever this node learns of a leader, possibly itself. */
   onLeader(listener: (leader: NodeId, term: Term) => void): void;
   members(): readonly ClusterMember[];
-}
-
-/** The connections of one client to one node. */
-export interface ClientSummary {
-  /** Null: all clients for which the node's table has no room. */
-  readonly name: string | null;
-  readonly ports: string[];
-  readonly connections: number;
-  readonly calls: number;
-  readonly callsPerSecond: number;
-  readonly errors: number;
-  readonly watches: number;
-  readonly leases: number;
-}
-
-/** A token that a node accepts, or a certificate authority that it trusts. */
-export interface CredentialFingerprint {
-  readonly kind: 'client' | 'admin' | 'peer' | 'limited' | 'authority' | 'etcd-authority';
-  readonly name: string;
-  readonly fingerprint: string;
 }
 
 export interface NodeAdminService {

@@ -3,6 +3,7 @@ import { asRevision } from '../../../base/brand.ts';
 import type { RpcMethodParams, RpcMethodResult } from '../../../protocol/calls/methods.ts';
 import type { RpcSocket } from '../../../protocol/connection/rpc/rpc-socket.ts';
 import { singleKeyRange } from '../../../protocol/keys/key-order.ts';
+import { resolveKeyRange } from '../../../protocol/keys/key-range.ts';
 import {
   isReadOnlyTransaction,
   type KvCommandReply,
@@ -11,7 +12,6 @@ import {
   type TransactionOperation,
   type TransactionOperationResult,
 } from '../../kv/commands.ts';
-import { resolveKeyRange } from '../../kv/range.ts';
 import { decodeRequestValue, encodeResponseKeyValue } from './byte-values.ts';
 import type { PaceRead } from './read-pacer.ts';
 import {

@@ -9,7 +9,7 @@ import type { OverloadCounter } from '../../../base/overload-counter.ts';
 import type { RpcMethodParams, RpcMethodResult } from '../../../protocol/calls/methods.ts';
 import type { VIEW_METHOD_SPECS } from '../../../protocol/calls/view-methods.ts';
 import type { RpcSocket } from '../../../protocol/connection/rpc/rpc-socket.ts';
-import { resolveKeyRange } from '../../kv/range.ts';
+import { resolveKeyRange } from '../../../protocol/keys/key-range.ts';
 import type { RevisionView } from '../../kv/revision-view.ts';
 import { encodeResponseKeyValue } from './byte-values.ts';
 import type { PaceRead } from './read-pacer.ts';

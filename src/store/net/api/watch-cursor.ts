@@ -1,9 +1,10 @@
 import { LIMITS } from '../../../base/limits.ts';
 import { bisect } from '../../../base/numbers.ts';
 import type { RpcMethodParams } from '../../../protocol/calls/methods.ts';
+import type { KeyRangeBounds } from '../../../protocol/keys/key-range.ts';
 import { countKeyChangeUtf16Units, type KeyChange } from '../../kv/change.ts';
 import type { ReadonlyRevisionHistory } from '../../kv/history.ts';
-import { type KeyRangeBounds, maxJsonKeyBytes, responseBytes } from '../../kv/range.ts';
+import { maxJsonKeyBytes, responseBytes } from '../../kv/range.ts';
 import { encodeResponseKeyValue } from './byte-values.ts';
 
 export type WatchEvent = RpcMethodParams<'kv.event'>['events'][number];

@@ -3,6 +3,7 @@
  * costs one increment.
  */
 import type { CancelTimer, Clock } from '../../../base/clock.ts';
+import type { ClientSummary } from '../../../protocol/calls/answers.ts';
 import {
   type ClientCounters,
   ClientLink,
@@ -11,7 +12,6 @@ import {
 } from '../../../protocol/connection/client-link.ts';
 import { HeldCalls } from '../../../protocol/connection/held-calls.ts';
 import type { ClientFilter } from '../../../protocol/fault/client-filter.ts';
-import type { ClientSummary } from '../api/service.ts';
 
 /**
  * When the table is full, a client without connections makes room. If there is none, new names

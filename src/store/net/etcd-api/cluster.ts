@@ -3,12 +3,13 @@ import { createHash } from 'node:crypto';
 import type { NodeId } from '../../../base/brand.ts';
 import { type Clock, sleep } from '../../../base/clock.ts';
 import { LIMITS } from '../../../base/limits.ts';
+import type { ClusterMember } from '../../../protocol/calls/answers.ts';
 import { parseRpcResult } from '../../../protocol/calls/check.ts';
 import type * as etcd from '../../../protocol/etcd/generated/messages.ts';
 import { type Init, toInt64 } from '../../../protocol/etcd/schema.ts';
 import type { MemberStatus } from '../../../protocol/status/status.ts';
 import type { Forwarder } from '../api/forwarder.ts';
-import type { ClusterMember, NodeAdminService, NodeKvService } from '../api/service.ts';
+import type { NodeAdminService, NodeKvService } from '../api/service.ts';
 import { etcdError, ownError } from './errors.ts';
 import { meaningOf } from './requests.ts';
 

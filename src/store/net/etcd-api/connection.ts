@@ -8,12 +8,13 @@ import { LIMITS } from '../../../base/limits.ts';
 import { USER_SHELL } from '../../../base/text/user-shell.ts';
 import type { ClientLink } from '../../../protocol/connection/client-link.ts';
 import { ANONYMOUS, nameClient } from '../../../protocol/connection/client-name.ts';
+import { ADMIN_CERTIFICATE_UNIT } from '../../../protocol/connection/handshake.ts';
 import type { ConnectionQueue } from '../../../protocol/connection/rpc/connection-queue.ts';
 import { MAX_CLIENT_NAME_LENGTH } from '../../../protocol/fault/plan-limits.ts';
 import type { TokenLimits } from '../access/token-limits.ts';
 import type { CallAdmission } from '../call-admission.ts';
 import type { ClientTable } from '../clients/client-table.ts';
-import { ADMIN_CERTIFICATE_UNIT, type HandshakeAuthenticator } from '../handshake-authenticator.ts';
+import type { HandshakeAuthenticator } from '../handshake-authenticator.ts';
 import { CODES, cancelledError, EtcdError, etcdError, ownError } from './errors.ts';
 
 export interface Caller {

@@ -1,6 +1,6 @@
 import { bytesToText } from '../../../base/byte-text.ts';
 import { singleKeyRange } from '../../../protocol/keys/key-order.ts';
-import type { KeyRangeBounds } from '../../kv/range.ts';
+import type { KeyRangeBounds } from '../../../protocol/keys/key-range.ts';
 
 /** In etcd's API, an empty end selects one key, and a zero byte means that the range has no end. */
 export function boundsOf(key: Buffer, rangeEnd: Buffer): KeyRangeBounds {

@@ -14,6 +14,7 @@ import type {
   TxnRequest,
 } from '../../../protocol/etcd/generated/messages.ts';
 import { smallestKeyAfter } from '../../../protocol/keys/key-order.ts';
+import { isInRange, type KeyRangeBounds, rangeQueryOf } from '../../../protocol/keys/key-range.ts';
 import {
   allOperations,
   type EtcdComparison,
@@ -25,7 +26,6 @@ import {
   type RowSelection,
 } from '../../kv/commands.ts';
 import { type StoredValue, ValueBytes } from '../../kv/memory/value-bytes.ts';
-import { isInRange, type KeyRangeBounds, rangeQueryOf } from '../../kv/range.ts';
 import { etcdError, ownError } from './errors.ts';
 import { boundsOf } from './key-bounds.ts';
 

@@ -15,9 +15,9 @@ import type {
   WatchResponse,
 } from '../../../protocol/etcd/generated/messages.ts';
 import type { Init } from '../../../protocol/etcd/schema.ts';
+import type { KeyRangeBounds } from '../../../protocol/keys/key-range.ts';
 import type { KeyChange } from '../../kv/change.ts';
 import type { ReadonlyLeaseTable } from '../../kv/lease-table.ts';
-import type { KeyRangeBounds } from '../../kv/range.ts';
 import type { NodeKvService } from '../api/service.ts';
 import type { FollowedRange, WatchRegistry } from '../api/watch-registry.ts';
 import { type EtcdError, ownError } from './errors.ts';

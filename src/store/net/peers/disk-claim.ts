@@ -4,7 +4,7 @@
  */
 import { crc32 } from 'node:zlib';
 import type { NodeId } from '../../../base/brand.ts';
-import type { LogEntry } from '../../raft/stored-state.ts';
+import type { LogEntry } from '../../../protocol/raft/log-entry.ts';
 import type { DiskClaim, DiskHistory } from './disk-messages.ts';
 
 export interface DiskFacts

@@ -11,12 +11,8 @@
  */
 import type { NodeId } from '../../../base/brand.ts';
 import { onClientWork } from '../../../protocol/connection/long-turn.ts';
-import type {
-  AppendReply,
-  AppendRequest,
-  RaftMessage,
-  RaftStatus,
-} from '../../../protocol/raft/messages.ts';
+import type { AppendReply, AppendRequest, RaftMessage } from '../../../protocol/raft/messages.ts';
+import type { RaftStatus } from '../../../protocol/raft/status.ts';
 import type { RaftTransport, ReplicaClock } from '../../replica/ports.ts';
 
 export interface HeartbeatRepeaterOptions {

@@ -10,7 +10,7 @@
 import { crc32 } from 'node:zlib';
 import { asLogIndex, type LogIndex, type Term } from '../../../base/brand.ts';
 import type { Span } from '../../../protocol/calls/lineage-schema.ts';
-import type { LogEntry } from '../../raft/stored-state.ts';
+import type { LogEntry } from '../../../protocol/raft/log-entry.ts';
 
 /** Limits the size of the handshake. Only terms with a committed entry count. */
 export const MAX_SPANS = 32;

@@ -8,6 +8,7 @@ import { dirname, join } from 'node:path';
 import { asNodeId } from '../../../base/brand.ts';
 import { errorMessageOf } from '../../../base/cluster-error.ts';
 import { formatByteSize } from '../../../base/text/byte-size.ts';
+import { HARD_STATE_FILE_NAMES, RECOVERY_JOURNAL } from '../../../protocol/process/file-names.ts';
 import { MIN_INODES } from '../../../protocol/status/health.ts';
 import type { StartProblem } from '../../../protocol/status/status.ts';
 import {
@@ -16,12 +17,11 @@ import {
   REWRITE_MARK,
   UnreadableMarkError,
 } from '../../storage/format-mark.ts';
-import { decodeHardStateCopy, HARD_STATE_FILE_NAMES } from '../../storage/hard-state.ts';
+import { decodeHardStateCopy } from '../../storage/hard-state.ts';
 import { StorageError } from '../../storage/storage-error.ts';
 import { findJsonDamage, IS_CUT_SHORT, IS_EMPTY } from '../config/file-damage.ts';
 import type { LoadedNodeConfig } from '../config/load-config.ts';
 import { realFiles } from '../data/file-reader.ts';
-import { RECOVERY_JOURNAL } from '../data/open-disk.ts';
 import { measureSpace } from '../health/disk-space.ts';
 import { type RecoveryRecord, readRecoveryRecord, withRecoveredId } from '../recovery/record.ts';
 import { checkAccess } from './data-access.ts';

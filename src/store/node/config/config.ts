@@ -1,9 +1,9 @@
 import { z } from 'zod';
 import { asNodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
+import type { MembershipConfiguration } from '../../../protocol/raft/log-entry.ts';
 import type { ClusterSettings } from '../../../protocol/status/status.ts';
 import { clusterSettingsSchema } from '../../../protocol/status/status-schema.ts';
-import type { MembershipConfiguration } from '../../raft/stored-state.ts';
 import { LOG_LEVELS } from '../log/quiet-log.ts';
 
 const ClusterId = z.string().regex(/^[0-9a-f]{32}$/);

@@ -2,7 +2,7 @@
 
 import { X509Certificate } from 'node:crypto';
 import type { CancelTimer, Clock } from '../../../base/clock.ts';
-import type { CredentialFingerprint } from '../../net/api/service.ts';
+import type { CredentialFingerprint } from '../../../protocol/calls/answers.ts';
 import type { TlsCredentials } from '../../net/server.ts';
 import type { NodeLogger } from '../log/node-log.ts';
 import { fingerprintAuthorities, fingerprintTokens, parseCertificates } from './fingerprints.ts';

@@ -1,6 +1,6 @@
 /** Describes tokens and authorities so that they can be compared without revealing a token. */
 import { createHash, X509Certificate } from 'node:crypto';
-import type { CredentialFingerprint } from '../../net/api/service.ts';
+import type { CredentialFingerprint } from '../../../protocol/calls/answers.ts';
 import type { AccessToken } from '../../net/handshake-authenticator.ts';
 
 const FINGERPRINT_DIGITS = 12;

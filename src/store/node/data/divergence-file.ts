@@ -6,8 +6,8 @@
 import { join } from 'node:path';
 import { asLogIndex, asNodeId } from '../../../base/brand.ts';
 import { systemErrorCodeOf } from '../../../base/cluster-error.ts';
+import type { StateDivergence } from '../../../protocol/status/divergence.ts';
 import type { ErrorFirstCallback } from '../../replica/ports.ts';
-import type { StateDivergence } from '../../replica/state-comparison.ts';
 import { writeFileAtomically } from '../../storage/directory.ts';
 import type { Disk } from '../../storage/disk.ts';
 import type { FileReader } from './file-reader.ts';

@@ -5,12 +5,11 @@
  */
 
 import { join } from 'node:path';
+import { FIRST_START_FILE } from '../../../protocol/process/file-names.ts';
 import { writeFileAtomically } from '../../storage/directory.ts';
 import type { Disk } from '../../storage/disk.ts';
 import type { NodeLogger } from '../log/node-log.ts';
 import type { FileReader } from './file-reader.ts';
-
-export const FIRST_START_FILE = 'first-start';
 
 export const hasFirstStartMark = (files: FileReader, dataDir: string): boolean =>
   files.exists(join(dataDir, FIRST_START_FILE));

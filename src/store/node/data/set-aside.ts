@@ -5,13 +5,12 @@
 
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { FIRST_START_FILE, HARD_STATE_FILE_NAMES } from '../../../protocol/process/file-names.ts';
 import type { Disk } from '../../storage/disk.ts';
 import { DURABLE_MARK_FILE } from '../../storage/durable-mark.ts';
-import { HARD_STATE_FILE_NAMES } from '../../storage/hard-state.ts';
 import type { NodeHost } from '../host.ts';
 import { DISK_FILE, PEER_DISKS_FILE } from './disk-files.ts';
 import { DIVERGENCE_FILE } from './divergence-file.ts';
-import { FIRST_START_FILE } from './first-start-mark.ts';
 
 /**
  * After a crash between any two steps the node starts either empty, or damaged and still halted by

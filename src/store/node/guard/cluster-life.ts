@@ -15,8 +15,8 @@ import type {
   NotificationChannel,
   RpcHandler,
 } from '../../../protocol/connection/rpc/rpc-handler.ts';
-import type { RaftStatus } from '../../../protocol/raft/messages.ts';
 import { containsVoterMajority, listMemberIds } from '../../../protocol/raft/quorum.ts';
+import type { RaftStatus } from '../../../protocol/raft/status.ts';
 import type { DiskReport } from '../../net/peers/disk-messages.ts';
 
 /**

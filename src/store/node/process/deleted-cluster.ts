@@ -9,12 +9,6 @@ import type { Clock } from '../../../base/clock.ts';
 import { systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import { CAN_MOVE_OPEN_FOLDERS } from '../../../base/file-system.ts';
 
-/**
- * The path of the local cluster's cluster.json. The nodes of a deployment do not have this
- * variable.
- */
-export const CLUSTER_FILE_ENV_VARIABLE = 'RAFTKV_CLUSTER_FILE';
-
 const CHECK_MS = 2_000;
 
 /** The working directory of the process must be the node's folder inside the cluster's. */

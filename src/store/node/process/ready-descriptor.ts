@@ -4,8 +4,6 @@
  */
 import { closeSync, writeSync } from 'node:fs';
 
-export const NODE_READY_FD_ENV_VARIABLE = 'RAFTKV_READY_FD';
-
 /**
  * Only the first call of the result writes. Null if `descriptor` is not an inherited file
  * descriptor.

@@ -4,25 +4,12 @@
  * request.
  */
 import { constants, existsSync, unlinkSync } from 'node:fs';
-import { join } from 'node:path';
 import type { Clock } from '../../../base/clock.ts';
 import { openLockedFile, renameSync } from '../../../base/file-system.ts';
 import { blockThread } from '../../../base/wait.ts';
+import { processFiles } from '../../../protocol/process/process-files.ts';
 
-export const PROCESS_FILE_PREFIX = '.process-';
 const POLL_MS = 50;
-
-/**
- * The node keeps `alive` locked. It renames the request `pause` to `paused`, and resumes when that
- * file is deleted.
- */
-export function processFiles(
-  folder: string,
-  pid: number,
-): Readonly<Record<'alive' | 'stop' | 'pause' | 'paused', string>> {
-  const alive = join(folder, `${PROCESS_FILE_PREFIX}${pid}`);
-  return { alive, stop: `${alive}.stop`, pause: `${alive}.pause`, paused: `${alive}.paused` };
-}
 
 /** Turns the requests into the events that SIGTERM and SIGCONT cause on other systems. */
 export function obeyRequestFiles(folder: string, clock: Pick<Clock, 'every'>): void {

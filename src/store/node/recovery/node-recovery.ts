@@ -17,12 +17,12 @@ import {
   type Successor,
 } from '../../../protocol/calls/recovery-methods.ts';
 import type { NotificationChannel } from '../../../protocol/connection/rpc/rpc-handler.ts';
+import { validateConfiguration } from '../../../protocol/raft/membership.ts';
 import type { KvMachine } from '../../kv/machine.ts';
 import type { RecoveryHandlers } from '../../net/api/recovery-api.ts';
 import { SUCCESSOR_HEADER } from '../../net/handshake-authenticator.ts';
 import { decodeHeader, encodeDiskHeader } from '../../net/peers/disk-messages.ts';
 import { cutAfter, type Lineage } from '../../net/peers/lineage.ts';
-import { validateConfiguration } from '../../raft/log/membership-history.ts';
 import type { GrowthGuard } from '../../replica/growth-guard.ts';
 import { RESTORE_TERM } from '../../replica/origin.ts';
 import type { Replica } from '../../replica/replica.ts';

@@ -2,7 +2,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { Clock } from '../../../base/clock.ts';
 import { nodeIdSchema } from '../../../base/field-schemas.ts';
 import { LIMITS } from '../../../base/limits.ts';
-import type { MemberAddress } from '../../net/api/service.ts';
+import type { MemberAddress } from '../../../protocol/calls/answers.ts';
 import { DISK_HEADERS, decodeDiskClaim } from '../../net/peers/disk-messages.ts';
 
 /** A halted node dials its former peers about once a second. */

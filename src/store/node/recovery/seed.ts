@@ -10,9 +10,10 @@ import {
   type WallClockTime,
 } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
+import type { LogEntryId, SnapshotMetadata } from '../../../protocol/raft/log-entry.ts';
 import { KvMachine } from '../../kv/machine.ts';
 import { createSnapshotChunkSource } from '../../kv/snapshot.ts';
-import type { LogEntryId, SnapshotMetadata, StoredSnapshot } from '../../raft/stored-state.ts';
+import type { StoredSnapshot } from '../../raft/stored-state.ts';
 import { RESTORE_TERM } from '../../replica/origin.ts';
 import type { ErrorFirstResultCallback, RaftLogStore } from '../../replica/ports.ts';
 import {

@@ -5,7 +5,7 @@
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
 import { RpcError } from '../../../base/errors.ts';
 import { OVERLOAD_CAUSES, OVERLOADS, type OverloadCause } from '../../../base/overloads.ts';
-import type { RaftEvent } from '../../../protocol/raft/messages.ts';
+import type { RaftEvent } from '../../../protocol/raft/status.ts';
 import { describeNodeUnreadiness } from '../../../protocol/status/readiness.ts';
 import { isPeerSilent, type MemberStatus } from '../../../protocol/status/status.ts';
 

@@ -1,13 +1,14 @@
 import type { NodeId, Term } from '../../../base/brand.ts';
 import type { CancelTimer, Clock } from '../../../base/clock.ts';
-import type { RaftEvent } from '../../../protocol/raft/messages.ts';
+import type { RaftEvent } from '../../../protocol/raft/status.ts';
+import type { LeaseExpiry } from '../../../protocol/status/lease-expiry.ts';
 import {
   type MemberStatus,
   type NodeEvent,
   type NodeEventTopic,
   problemSignature,
 } from '../../../protocol/status/status.ts';
-import { ExpiryBatcher, type LeaseExpiry } from '../../replica/expiry-batcher.ts';
+import { ExpiryBatcher } from '../../replica/expiry-batcher.ts';
 
 const STATUS_EVERY_MS = 100;
 /** The minimum interval between statuses if only log indexes have changed, as under load. */

@@ -4,9 +4,12 @@
  */
 
 import type { NodeId } from '../../../base/brand.ts';
-import type { RaftEvent } from '../../../protocol/raft/messages.ts';
+import type { RaftEvent } from '../../../protocol/raft/status.ts';
+import {
+  describeStateDivergence,
+  type StateDivergence,
+} from '../../../protocol/status/divergence.ts';
 import type { MemberStatus } from '../../../protocol/status/status.ts';
-import { describeStateDivergence, type StateDivergence } from '../../replica/state-comparison.ts';
 import { isDiskFullError } from '../../storage/disk-full-retry.ts';
 import { StorageError } from '../../storage/storage-error.ts';
 import { writeDivergenceFile } from '../data/divergence-file.ts';

@@ -1,15 +1,16 @@
 /** Turns what a replica sends and handles into trace records, on real and on simulated nodes. */
 import type { NodeId } from '../../../base/brand.ts';
-import type { RaftEvent, RaftMessage, RaftStatus } from '../../../protocol/raft/messages.ts';
+import type { RaftMessage } from '../../../protocol/raft/messages.ts';
 import { encodeRaftMessage } from '../../../protocol/raft/raft-codec.ts';
+import type { RaftEvent, RaftStatus } from '../../../protocol/raft/status.ts';
 import type { MessageVerdict } from '../../../protocol/raft/verdict.ts';
 import {
   type DropReason,
-  type MessageObserver,
   messageKindOf,
   type TracedMessage,
   type TraceRecord,
 } from '../../../protocol/status/trace.ts';
+import type { MessageObserver } from '../../replica/message-observer.ts';
 
 /**
  * The first records of a term with each peer belong to its election: the new leader's entry, and

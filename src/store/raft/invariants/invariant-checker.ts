@@ -14,9 +14,10 @@ import {
   type ClusterInvariantId,
   ClusterInvariantViolation,
 } from '../../../protocol/raft/invariant-list.ts';
-import type { RaftMessage, RaftStatus } from '../../../protocol/raft/messages.ts';
+import type { LogEntry, LogEntryId } from '../../../protocol/raft/log-entry.ts';
+import type { RaftMessage } from '../../../protocol/raft/messages.ts';
+import type { RaftStatus } from '../../../protocol/raft/status.ts';
 import { TermLog } from '../log/term-log.ts';
-import type { LogEntry, LogEntryId } from '../stored-state.ts';
 import type { LogEntryForInvariantCheck, ObservedMember } from './observed-member.ts';
 import { VoteRecord } from './vote-record.ts';
 

@@ -1,7 +1,7 @@
 /** What the invariant checker sees of a member: its status and the known part of its log. */
 import type { LogIndex } from '../../../base/brand.ts';
-import type { RaftStatus } from '../../../protocol/raft/messages.ts';
-import type { LogEntry, LogEntryId } from '../stored-state.ts';
+import type { LogEntry, LogEntryId } from '../../../protocol/raft/log-entry.ts';
+import type { RaftStatus } from '../../../protocol/raft/status.ts';
 
 /**
  * Null fields are unknown. `data` may be shortened, if it is shortened in the same way for all

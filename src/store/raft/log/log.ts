@@ -13,7 +13,7 @@ import {
   type WallClockTime,
 } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
-import type { LogEntry, LogEntryId } from '../stored-state.ts';
+import type { LogEntry, LogEntryId } from '../../../protocol/raft/log-entry.ts';
 import { PackedEntries } from './packed-entries.ts';
 import { type LogEntrySequence, PackedRow } from './packed-row.ts';
 

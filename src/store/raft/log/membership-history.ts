@@ -3,11 +3,15 @@
  * The result depends only on the log.
  */
 import { assert } from '../../../base/assert.ts';
-import { asLogIndex, asNodeId, type LogIndex, type NodeId } from '../../../base/brand.ts';
-import { LIMITS } from '../../../base/limits.ts';
+import { asLogIndex, type LogIndex, type NodeId } from '../../../base/brand.ts';
+import type {
+  LogEntry,
+  MembershipConfiguration,
+  SnapshotMetadata,
+} from '../../../protocol/raft/log-entry.ts';
+import { validateConfiguration } from '../../../protocol/raft/membership.ts';
 import { isVoter, listMemberIds } from '../../../protocol/raft/quorum.ts';
 import type { VoterList } from '../member-list.ts';
-import type { LogEntry, MembershipConfiguration, SnapshotMetadata } from '../stored-state.ts';
 import { type LogEntrySequence, PackedRow } from './packed-row.ts';
 
 interface InForce {
@@ -183,28 +187,6 @@ export function decodeConfiguration(text: string): MembershipConfiguration | nul
   }
 }
 
-/** Validates a member configuration from parsed JSON; null if it is invalid. */
-export function validateConfiguration(value: unknown): MembershipConfiguration | null {
-  if (typeof value !== 'object' || value === null) return null;
-  const voters = namesIn(value, 'voters');
-  const outgoing = namesIn(value, 'outgoing');
-  const learners = namesIn(value, 'learners');
-  if (voters === null || outgoing === null || learners === null || voters.length === 0) return null;
-  if (learners.some((id) => voters.includes(id) || outgoing.includes(id))) return null;
-
-  const joining = namesIn(value, 'joining') ?? [];
-  const removed = namesIn(value, 'removed', Number.POSITIVE_INFINITY) ?? [];
-  const addresses = addressesIn(value);
-  return {
-    voters,
-    outgoing,
-    learners,
-    ...(joining.length === 0 ? {} : { joining }),
-    ...(addresses === null ? {} : { addresses }),
-    ...(removed.length === 0 ? {} : { removed }),
-  };
-}
-
 /** Release 0.1.0 reads the first three fields and ignores the others. */
 export function encodeConfiguration({
   voters,
@@ -215,28 +197,4 @@ export function encodeConfiguration({
   removed,
 }: MembershipConfiguration): string {
   return JSON.stringify({ voters, outgoing, learners, joining, addresses, removed });
-}
-
-function namesIn(
-  value: object,
-  field: string,
-  most: number = LIMITS.maxNodes,
-): readonly NodeId[] | null {
-  const names: unknown = Object.getOwnPropertyDescriptor(value, field)?.value;
-  if (!Array.isArray(names) || names.length > most) return null;
-  const distinct = new Set<NodeId>();
-  for (const name of names) {
-    if (typeof name !== 'string' || name === '') return null;
-    distinct.add(asNodeId(name));
-  }
-  return distinct.size === names.length ? [...distinct] : null;
-}
-
-function addressesIn(value: object): Readonly<Record<string, string>> | null {
-  const addresses: unknown = Object.getOwnPropertyDescriptor(value, 'addresses')?.value;
-  if (typeof addresses !== 'object' || addresses === null || Array.isArray(addresses)) return null;
-  const texts = Object.entries(addresses).filter(
-    (pair): pair is [string, string] => typeof pair[1] === 'string',
-  );
-  return Object.fromEntries(texts);
 }

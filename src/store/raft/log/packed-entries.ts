@@ -16,7 +16,7 @@ import {
   readPackedRecordText,
   writeTextToPackedRecord,
 } from '../../../base/packed-record-queue.ts';
-import type { LogEntry } from '../stored-state.ts';
+import type { LogEntry } from '../../../protocol/raft/log-entry.ts';
 
 const TERM_AT = 8;
 const UNITS_AT = 16;

@@ -4,7 +4,7 @@
  */
 import { assert } from '../../../base/assert.ts';
 import { asLogIndex, type LogIndex } from '../../../base/brand.ts';
-import type { LogEntry, LogEntryId } from '../stored-state.ts';
+import type { LogEntry, LogEntryId } from '../../../protocol/raft/log-entry.ts';
 import type { PackedEntries } from './packed-entries.ts';
 
 /**

@@ -3,6 +3,7 @@
  * (docs/decisions/0015-identity.md).
  */
 import type { NodeId } from '../../../base/brand.ts';
+import type { AdmissionRefusal } from '../../../protocol/raft/membership.ts';
 import type { MembershipHistory } from '../log/membership-history.ts';
 import { hasVoterListConflict, type VoterList } from '../member-list.ts';
 
@@ -20,14 +21,6 @@ export interface PeerClaim {
   readonly list: VoterList | null;
   /** Whether it says where to send replies. */
   readonly hasAddress: boolean;
-}
-
-export interface AdmissionRefusal {
-  /**
-   * `joining` ends by itself, once a leader has sent the members to the node that waits to join.
-   */
-  readonly kind: 'members' | 'joining';
-  readonly hint: string;
 }
 
 /** Returns why a peer is refused; null if it is admitted. */

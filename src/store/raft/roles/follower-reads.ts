@@ -3,7 +3,8 @@
  * turn (dissertation §6.4).
  */
 import { asMillis, type Millis, type NodeId, type Term } from '../../../base/brand.ts';
-import type { ReadIndexReply, ReadIndexTicket } from '../../../protocol/raft/messages.ts';
+import type { ReadIndexReply } from '../../../protocol/raft/messages.ts';
+import type { ReadIndexTicket } from '../effects.ts';
 import type { RaftState } from '../state.ts';
 
 interface PendingRequest {

@@ -9,8 +9,8 @@ import {
   type Millis,
   type NodeId,
 } from '../../../base/brand.ts';
+import type { MembershipConfiguration } from '../../../protocol/raft/log-entry.ts';
 import type { RaftState } from '../state.ts';
-import type { MembershipConfiguration } from '../stored-state.ts';
 import { Progress } from './progress.ts';
 import { isFollowerFarBehindCommit } from './send-window.ts';
 

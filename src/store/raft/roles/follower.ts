@@ -16,16 +16,16 @@ import {
   type NodeId,
 } from '../../../base/brand.ts';
 import type { CoreReason } from '../../../base/text/election-reason.ts';
+import type { LogEntryId } from '../../../protocol/raft/log-entry.ts';
 import type {
   AppendRequest,
   InstallSnapshot,
   ReadIndexReply,
-  ReadIndexTicket,
   TimeoutNow,
 } from '../../../protocol/raft/messages.ts';
+import type { ReadIndexTicket } from '../effects.ts';
 import { isFitToLead, mayStandForElection } from '../eligibility.ts';
 import { NO_DEADLINE_MS, type RaftState } from '../state.ts';
-import type { LogEntryId } from '../stored-state.ts';
 import { FollowerReads } from './follower-reads.ts';
 import { RaftRoleHandler } from './role-handler.ts';
 

@@ -8,8 +8,8 @@
  * commit index from the start of that round. Rounds also renew the leader's lease.
  */
 import type { LogIndex, Millis, NodeId } from '../../../base/brand.ts';
-import type { ReadIndexTicket } from '../../../protocol/raft/messages.ts';
 import { highestQuorumValue } from '../../../protocol/raft/quorum.ts';
+import type { ReadIndexTicket } from '../effects.ts';
 import type { RaftState } from '../state.ts';
 import type { LeaderLease } from './lease.ts';
 import type { Progress } from './progress.ts';

@@ -9,9 +9,10 @@
  * before any voter began to count.
  */
 import { asMillis, type Millis, type NodeId } from '../../../base/brand.ts';
+import type { MembershipConfiguration } from '../../../protocol/raft/log-entry.ts';
 import type { LeaderLeaseAck } from '../../../protocol/raft/messages.ts';
 import { highestQuorumValue } from '../../../protocol/raft/quorum.ts';
-import type { HardState, MembershipConfiguration } from '../stored-state.ts';
+import type { HardState } from '../stored-state.ts';
 
 interface SentRound {
   readonly round: number;

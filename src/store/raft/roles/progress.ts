@@ -18,11 +18,8 @@ import {
   type NodeId,
 } from '../../../base/brand.ts';
 import { LinkWindow } from '../../../base/link-window.ts';
-import type {
-  PeerReplicationMode,
-  PeerReplicationStatus,
-} from '../../../protocol/raft/messages.ts';
-import type { LogEntryId, SnapshotContentId } from '../stored-state.ts';
+import type { LogEntryId, SnapshotContentId } from '../../../protocol/raft/log-entry.ts';
+import type { PeerReplicationMode, PeerReplicationStatus } from '../../../protocol/raft/status.ts';
 
 /**
  * Progress of sending a snapshot to a peer, in bytes: how many the peer has, and how many were

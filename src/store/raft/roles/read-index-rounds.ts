@@ -6,7 +6,7 @@ import {
   type Millis,
   type NodeId,
 } from '../../../base/brand.ts';
-import type { ReadIndexTicket } from '../../../protocol/raft/messages.ts';
+import type { ReadIndexTicket } from '../effects.ts';
 
 /**
  * Requester of a read index: a read of this node, a follower with its request, or a learner with an

@@ -5,7 +5,7 @@
  */
 import type { Millis, NodeId } from '../../../base/brand.ts';
 import { asMillis } from '../../../base/brand.ts';
-import type { MembershipConfiguration } from '../stored-state.ts';
+import type { MembershipConfiguration } from '../../../protocol/raft/log-entry.ts';
 
 const NEVER = asMillis(Number.POSITIVE_INFINITY);
 

@@ -1,4 +1,5 @@
 import type { LogIndex, Millis, NodeId } from '../../../base/brand.ts';
+import type { LogEntryId } from '../../../protocol/raft/log-entry.ts';
 import type {
   AppendReply,
   AppendRequest,
@@ -6,14 +7,12 @@ import type {
   InstallSnapshotReply,
   LeaderLeaseAck,
   MemberHello,
-  PeerReplicationStatus,
-  RaftRole,
   ReadIndexReply,
   ReadIndexRequest,
   TimeoutNow,
   VoteReply,
 } from '../../../protocol/raft/messages.ts';
-import type { LogEntryId } from '../stored-state.ts';
+import type { PeerReplicationStatus, RaftRole } from '../../../protocol/raft/status.ts';
 
 /**
  * The base class of the roles. It has one method for each input, which does nothing by default. The

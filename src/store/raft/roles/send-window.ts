@@ -3,8 +3,8 @@
  * pieces of snapshots.
  */
 import type { LogIndex } from '../../../base/brand.ts';
+import type { LogEntry } from '../../../protocol/raft/log-entry.ts';
 import type { RaftState } from '../state.ts';
-import type { LogEntry } from '../stored-state.ts';
 import type { CatchUpThrottle } from './catch-up-throttle.ts';
 import type { Progress } from './progress.ts';
 

@@ -3,11 +3,12 @@
  * (docs/decisions/0018-history-files.md).
  */
 import { toError } from '../../../base/cluster-error.ts';
-import type { RevisionHistoryLimits } from '../../kv/history.ts';
+import type { RevisionHistoryLimits } from '../../../protocol/keys/history.ts';
+import type { SentSnapshot } from '../../../protocol/raft/log-entry.ts';
 import { HistoryRestorer } from '../../kv/history-records.ts';
 import type { KvMachine } from '../../kv/machine.ts';
 import type { StoredSnapshot } from '../../raft/stored-state.ts';
-import type { HistoryOutcome, SentSnapshot, SnapshotWithHistory } from '../../replica/ports.ts';
+import type { HistoryOutcome, SnapshotWithHistory } from '../../replica/ports.ts';
 import { readVerifiedSnapshotFile, type SnapshotLoadOptions } from './snapshot-file.ts';
 
 export const historyFileName = (snapshotName: string): string =>

@@ -17,8 +17,8 @@ import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../base/bra
 import { errorMessageOf } from '../../../base/cluster-error.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { lazyValue } from '../../../base/once.ts';
+import type { SnapshotMetadata } from '../../../protocol/raft/log-entry.ts';
 import type { SnapshotCountsAndHash } from '../../kv/snapshot.ts';
-import type { SnapshotMetadata } from '../../raft/stored-state.ts';
 import { readNeverAllZeroInteger, writeNeverAllZeroInteger } from '../bytes.ts';
 import { seededCrc32 } from '../wal/record.ts';
 

@@ -1,4 +1,4 @@
-import type { RaftPersistBatch } from '../../../protocol/raft/messages.ts';
+import type { RaftPersistBatch } from '../../raft/effects.ts';
 import {
   encodeLogRecord,
   FIRST_IN_BATCH,

@@ -16,8 +16,8 @@ import { assert } from '../../../base/assert.ts';
 import { asTerm, asWallClockTime } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { BufferWithView } from '../../../base/packed-record-queue.ts';
+import type { LogEntry } from '../../../protocol/raft/log-entry.ts';
 import type { PackedEntries } from '../../raft/log/packed-entries.ts';
-import type { LogEntry } from '../../raft/stored-state.ts';
 import { alignToEightBytes, readNeverAllZeroInteger, writeNeverAllZeroInteger } from '../bytes.ts';
 
 export const LOG_RECORD_HEADER_BYTES = 64;

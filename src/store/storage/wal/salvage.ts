@@ -5,7 +5,7 @@
 
 import { asLogIndex, asTerm, type Term } from '../../../base/brand.ts';
 import type { BufferWithView } from '../../../base/packed-record-queue.ts';
-import type { LogEntryId, SnapshotMetadata } from '../../raft/stored-state.ts';
+import type { LogEntryId, SnapshotMetadata } from '../../../protocol/raft/log-entry.ts';
 import { isAllZeros } from '../bytes.ts';
 import { StorageError } from '../storage-error.ts';
 import {

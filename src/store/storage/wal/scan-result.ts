@@ -1,7 +1,7 @@
 /** The contents of a node's log: its segments, the entries in them, and how the log ends. */
 import type { LogIndex } from '../../../base/brand.ts';
+import type { LogEntry, LogEntryId } from '../../../protocol/raft/log-entry.ts';
 import type { PackedRow } from '../../raft/log/packed-row.ts';
-import type { LogEntry, LogEntryId } from '../../raft/stored-state.ts';
 import type { StorageError } from '../storage-error.ts';
 import { lastPackedLogEntryId } from './scanned-entries.ts';
 

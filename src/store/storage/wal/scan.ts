@@ -20,7 +20,7 @@
  */
 import { asLogIndex, asTerm, type LogIndex } from '../../../base/brand.ts';
 import type { BufferWithView } from '../../../base/packed-record-queue.ts';
-import type { LogEntry, LogEntryId } from '../../raft/stored-state.ts';
+import type { LogEntry, LogEntryId } from '../../../protocol/raft/log-entry.ts';
 import { findEndOfNonZeroBytes, isAllZeros } from '../bytes.ts';
 import { StorageError, type StorageErrorKind } from '../storage-error.ts';
 import {

@@ -1,9 +1,9 @@
 /** The log entries that a scan has read so far, packed, and the entry before the first of them. */
 import { asLogIndex, type LogIndex } from '../../../base/brand.ts';
+import type { LogEntry, LogEntryId } from '../../../protocol/raft/log-entry.ts';
 import { BEFORE_FIRST_LOG_ENTRY } from '../../raft/log/log.ts';
 import { PackedEntries } from '../../raft/log/packed-entries.ts';
 import { PackedRow } from '../../raft/log/packed-row.ts';
-import type { LogEntry, LogEntryId } from '../../raft/stored-state.ts';
 
 export class ScannedEntries {
   readonly packed = new PackedEntries();

@@ -1,6 +1,6 @@
 import { assert } from '../../../base/assert.ts';
 import { asLogIndex, type LogIndex } from '../../../base/brand.ts';
-import type { LogEntryId } from '../../raft/stored-state.ts';
+import type { LogEntryId } from '../../../protocol/raft/log-entry.ts';
 import type { ErrorFirstCallback } from '../../replica/ports.ts';
 import type { Disk, DiskFile } from '../disk.ts';
 import type { DiskFullRetry } from '../disk-full-retry.ts';

@@ -13,8 +13,8 @@
 import { assert } from '../../../base/assert.ts';
 import { asLogIndex, asNodeId, asTerm, type NodeId } from '../../../base/brand.ts';
 import { escapeForTerminal } from '../../../base/safe.ts';
+import type { LogEntryId } from '../../../protocol/raft/log-entry.ts';
 import { BEFORE_FIRST_LOG_ENTRY } from '../../raft/log/log.ts';
-import type { LogEntryId } from '../../raft/stored-state.ts';
 import { readNeverAllZeroInteger, writeNeverAllZeroInteger } from '../bytes.ts';
 import { StorageError } from '../storage-error.ts';
 import { seededCrc32 } from './record.ts';

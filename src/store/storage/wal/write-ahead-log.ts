@@ -10,8 +10,9 @@
  */
 import { assert } from '../../../base/assert.ts';
 import { asLogIndex, type LogIndex } from '../../../base/brand.ts';
-import type { RaftPersistBatch } from '../../../protocol/raft/messages.ts';
-import type { HardState, LogEntry, LogEntryId } from '../../raft/stored-state.ts';
+import type { LogEntry, LogEntryId } from '../../../protocol/raft/log-entry.ts';
+import type { RaftPersistBatch } from '../../raft/effects.ts';
+import type { HardState } from '../../raft/stored-state.ts';
 import type { ErrorFirstCallback, LogAppendCallback, RaftLogStore } from '../../replica/ports.ts';
 import type { Disk } from '../disk.ts';
 import type { DiskFullRetry } from '../disk-full-retry.ts';

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { asNodeId, asTerm, asWallClockTime } from '../../../../src/base/brand.ts';
 import { LessonFacts } from '../../../../src/lab/lesson/facts.ts';
 import { SPLIT_VOTE_LESSON } from '../../../../src/lab/lesson/lessons/split-vote.ts';
-import type { RaftEvent } from '../../../../src/protocol/raft/messages.ts';
+import type { RaftEvent } from '../../../../src/protocol/raft/status.ts';
 import { fakeClusterStatus, fakeEvent } from '../../../support/fake-picture.ts';
 
 it('nobody had won where a later term was led, though not all refusals were counted', () => {

@@ -1,8 +1,8 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { asLogIndex, asTerm, asWallClockTime } from '../../../../src/base/brand.ts';
 import { replayLog } from '../../../../src/ops/cluster/recovery/folder-facts.ts';
+import type { LogEntry } from '../../../../src/protocol/raft/log-entry.ts';
 import { encodeKvCommand } from '../../../../src/store/kv/command-text.ts';
-import type { LogEntry } from '../../../../src/store/raft/stored-state.ts';
 
 it('notices an interruption in the middle of a long replay', async () => {
   const entries = Array.from(

@@ -1,8 +1,8 @@
 /** Data folders of nodes with logs that a test makes up. */
 import { mkdirSync } from 'node:fs';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../../src/base/brand.ts';
+import type { LogEntry } from '../../../../src/protocol/raft/log-entry.ts';
 import { encodeKvCommand } from '../../../../src/store/kv/command-text.ts';
-import type { LogEntry } from '../../../../src/store/raft/stored-state.ts';
 import { nodeFsDisk } from '../../../../src/store/storage/node-disk.ts';
 import {
   type OpenedRaftLogStore,

@@ -7,7 +7,7 @@ import {
   stringifyTerminalSafeJson,
 } from '../../../../src/ops/commands/render-result.ts';
 import { parseShellLineToCommand, runShellLine } from '../../../../src/ops/shell/run-line.ts';
-import type { KeyVersion } from '../../../../src/store/kv/history.ts';
+import type { KeyVersion } from '../../../../src/protocol/keys/history.ts';
 import { cli } from '../../../cli/fake-io.ts';
 import { withMethods } from '../../../support/fake-kv.ts';
 import { contextOf, fakeCluster } from '../fake-cluster.ts';

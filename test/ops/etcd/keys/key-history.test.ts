@@ -4,7 +4,7 @@ import { RpcError } from '../../../../src/base/errors.ts';
 import type { ReadOptions } from '../../../../src/client/kv-client.ts';
 import type { Replay } from '../../../../src/ops/cluster/driver.ts';
 import { EtcdKeyHistory } from '../../../../src/ops/etcd/keys/key-history.ts';
-import type { KeyValue } from '../../../../src/store/kv/commands.ts';
+import type { KeyValue } from '../../../../src/protocol/keys/key-value.ts';
 
 /** The changes of one key; null deletes it. Everything before `compacted` cannot be read. */
 function keyWith(changes: ReadonlyMap<number, string | null>, newest: number, compacted = 0) {

@@ -4,7 +4,7 @@ import {
   measureEtcdKeyTreeLevel,
   readEtcdKeyTreeLevel,
 } from '../../../../src/ops/etcd/keys/key-tree.ts';
-import { prefixFinder } from '../../../../src/store/kv/prefix-usage.ts';
+import { prefixFinder } from '../../../../src/protocol/keys/usage.ts';
 import { FakeKv } from '../../../support/fake-kv.ts';
 
 function storeOf(keys: readonly string[]): FakeKv {

@@ -3,7 +3,7 @@ import { asNodeId } from '../../../../src/base/brand.ts';
 import type { ClusterAudit } from '../../../../src/ops/cluster/audit-report.ts';
 import { answerWhyQuestion } from '../../../../src/ops/commands/cluster/why-question.ts';
 import { listUncompared } from '../../../../src/ops/explain/diagnosis/drift.ts';
-import type { CredentialFingerprint } from '../../../../src/store/net/api/service.ts';
+import type { CredentialFingerprint } from '../../../../src/protocol/calls/answers.ts';
 import { FAKE_NOW, fakeClusterStatus, fakeIds } from '../../../support/fake-picture.ts';
 import { examine } from '../../../support/findings.ts';
 

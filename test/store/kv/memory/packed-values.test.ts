@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asRevision } from '../../../../src/base/brand.ts';
 import { StateHashSum } from '../../../../src/base/state-hash.ts';
-import type { KeyValue } from '../../../../src/store/kv/commands.ts';
+import type { KeyValue } from '../../../../src/protocol/keys/key-value.ts';
 import { createMemoryPageFromBuffer } from '../../../../src/store/kv/memory/block-allocator.ts';
 import { PackedValues } from '../../../../src/store/kv/memory/packed-values.ts';
 import { hashKeyValue } from '../../../../src/store/kv/state-parts.ts';

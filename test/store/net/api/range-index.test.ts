@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { compareKeys, singleKeyRange } from '../../../../src/protocol/keys/key-order.ts';
-import { isInRange, type KeyRangeBounds } from '../../../../src/store/kv/range.ts';
+import { isInRange, type KeyRangeBounds } from '../../../../src/protocol/keys/key-range.ts';
 import { RangeIndex } from '../../../../src/store/net/api/range-index.ts';
 
 it('a range index visits exactly the ranges that have a key, each once', async () => {

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { isInRange } from '../../../../src/store/kv/range.ts';
+import { isInRange } from '../../../../src/protocol/keys/key-range.ts';
 import { boundsOf } from '../../../../src/store/net/etcd-api/key-bounds.ts';
 
 const CHARACTERS = [

@@ -1,6 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { asLogIndex, asTerm } from '../../../../src/base/brand.ts';
+import type { LogEntry } from '../../../../src/protocol/raft/log-entry.ts';
 import {
   areInConflict,
   type CommittedLog,
@@ -9,7 +10,6 @@ import {
   MAX_SPANS,
 } from '../../../../src/store/net/peers/lineage.ts';
 import { LineageKeeper } from '../../../../src/store/net/peers/lineage-keeper.ts';
-import type { LogEntry } from '../../../../src/store/raft/stored-state.ts';
 
 /** A committed log with these terms, whose entries were written at `time`. */
 const logOf = (terms: readonly number[], compacted = 0, time = 0): CommittedLog => ({

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { RaftStatus } from '../../../../src/protocol/raft/messages.ts';
+import type { RaftStatus } from '../../../../src/protocol/raft/status.ts';
 import { ClusterLife } from '../../../../src/store/node/guard/cluster-life.ts';
 
 const FOLLOWER = {

@@ -10,10 +10,10 @@ import {
   CLUSTER_INVARIANTS,
   ClusterInvariantViolation,
 } from '../../../../src/protocol/raft/invariant-list.ts';
-import type { RaftStatus } from '../../../../src/protocol/raft/messages.ts';
+import type { LogEntry } from '../../../../src/protocol/raft/log-entry.ts';
+import type { RaftStatus } from '../../../../src/protocol/raft/status.ts';
 import { InvariantChecker } from '../../../../src/store/raft/invariants/invariant-checker.ts';
 import type { ObservedMember } from '../../../../src/store/raft/invariants/observed-member.ts';
-import type { LogEntry } from '../../../../src/store/raft/stored-state.ts';
 
 /** A member as it might be seen, with a log of these terms. */
 function member(

@@ -2,10 +2,10 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { InvariantViolation } from '../../../../src/base/assert.ts';
 import { asLogIndex, asTerm, asWallClockTime } from '../../../../src/base/brand.ts';
+import type { LogEntry } from '../../../../src/protocol/raft/log-entry.ts';
 import { RaftLog } from '../../../../src/store/raft/log/log.ts';
 import { PackedEntries } from '../../../../src/store/raft/log/packed-entries.ts';
 import { PackedRow } from '../../../../src/store/raft/log/packed-row.ts';
-import type { LogEntry } from '../../../../src/store/raft/stored-state.ts';
 import { anyCodePoint } from '../../../support/code-points.ts';
 
 const entriesOf = (terms: readonly number[], data = ''): LogEntry[] =>

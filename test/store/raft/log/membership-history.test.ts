@@ -1,12 +1,12 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../../src/base/brand.ts';
+import type { LogEntry, MembershipConfiguration } from '../../../../src/protocol/raft/log-entry.ts';
 import {
   decodeConfiguration,
   encodeConfiguration,
   MembershipHistory,
 } from '../../../../src/store/raft/log/membership-history.ts';
-import type { LogEntry, MembershipConfiguration } from '../../../../src/store/raft/stored-state.ts';
 
 const configuration = (...voters: string[]): MembershipConfiguration => ({
   voters: voters.map(asNodeId),

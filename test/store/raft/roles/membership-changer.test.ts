@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
+import type { MembershipConfiguration } from '../../../../src/protocol/raft/log-entry.ts';
 import type { MembershipChange } from '../../../../src/store/raft/members/change.ts';
 import { MembershipChanger } from '../../../../src/store/raft/roles/membership-changer.ts';
-import type { MembershipConfiguration } from '../../../../src/store/raft/stored-state.ts';
 import { ids, membersOf } from '../../../support/configurations.ts';
 
 const change = (type: 'promote' | 'remove', id: string): MembershipChange => ({

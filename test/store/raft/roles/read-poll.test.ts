@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { asMillis, asNodeId, type NodeId } from '../../../../src/base/brand.ts';
+import type { MembershipConfiguration } from '../../../../src/protocol/raft/log-entry.ts';
 import { ReadPoll } from '../../../../src/store/raft/roles/read-poll.ts';
-import type { MembershipConfiguration } from '../../../../src/store/raft/stored-state.ts';
 
 const n1 = asNodeId('n1');
 const n2 = asNodeId('n2');

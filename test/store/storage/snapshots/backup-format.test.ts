@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import { asRevision, asWallClockTime } from '../../../../src/base/brand.ts';
 import { bytesToText } from '../../../../src/base/byte-text.ts';
-import type { KeyValue } from '../../../../src/store/kv/commands.ts';
+import type { KeyValue } from '../../../../src/protocol/keys/key-value.ts';
 import type { KvMachine } from '../../../../src/store/kv/machine.ts';
 import { SnapshotRestorer } from '../../../../src/store/kv/snapshot.ts';
 import { SnapshotChunkEncoder } from '../../../../src/store/kv/snapshot-records.ts';

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../../src/base/random.ts';
+import type { SentSnapshot } from '../../../../src/protocol/raft/log-entry.ts';
 import { createSnapshotChunkSource } from '../../../../src/store/kv/snapshot.ts';
 import type {
-  SentSnapshot,
   SnapshotReceiveResult,
   SnapshotWithHistory,
 } from '../../../../src/store/replica/ports.ts';

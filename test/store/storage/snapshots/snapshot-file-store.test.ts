@@ -2,10 +2,11 @@ import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../../src/base/random.ts';
+import type { SnapshotMetadata } from '../../../../src/protocol/raft/log-entry.ts';
 import { encodeKvCommand } from '../../../../src/store/kv/command-text.ts';
 import { KvMachine } from '../../../../src/store/kv/machine.ts';
 import { createSnapshotChunkSource } from '../../../../src/store/kv/snapshot.ts';
-import type { SnapshotMetadata, StoredSnapshot } from '../../../../src/store/raft/stored-state.ts';
+import type { StoredSnapshot } from '../../../../src/store/raft/stored-state.ts';
 import type { SnapshotReceiveResult } from '../../../../src/store/replica/ports.ts';
 import { CrashableMemoryDisk } from '../../../../src/store/storage/memory/memory-disk.ts';
 import {

@@ -5,10 +5,10 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asTerm, asWallClockTime } from '../../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../../src/base/random.ts';
-import type { RaftPersistBatch } from '../../../../src/protocol/raft/messages.ts';
 import { encodeBatch } from '../../../../src/store/kv/batch-text.ts';
 import { KvMachine } from '../../../../src/store/kv/machine.ts';
 import { createSnapshotChunkSource } from '../../../../src/store/kv/snapshot.ts';
+import type { RaftPersistBatch } from '../../../../src/store/raft/effects.ts';
 import type { StoredSnapshot } from '../../../../src/store/raft/stored-state.ts';
 import {
   bytesInFullSectors,

@@ -2,8 +2,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asTerm, asWallClockTime } from '../../../../src/base/brand.ts';
+import type { LogEntry } from '../../../../src/protocol/raft/log-entry.ts';
 import { PackedEntries } from '../../../../src/store/raft/log/packed-entries.ts';
-import type { LogEntry } from '../../../../src/store/raft/stored-state.ts';
 import {
   readNeverAllZeroInteger,
   writeNeverAllZeroInteger,

@@ -1,8 +1,8 @@
 /** The order of effects on the disk, group commit, and what an error does. */
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../../src/base/brand.ts';
-import type { RaftPersistBatch } from '../../../../src/protocol/raft/messages.ts';
-import type { LogEntry } from '../../../../src/store/raft/stored-state.ts';
+import type { LogEntry } from '../../../../src/protocol/raft/log-entry.ts';
+import type { RaftPersistBatch } from '../../../../src/store/raft/effects.ts';
 import type { RaftLogStore } from '../../../../src/store/replica/ports.ts';
 import {
   CrashableMemoryDisk,

@@ -4,7 +4,7 @@ import { sleep } from '../../../../base/clock.ts';
 import { RpcError } from '../../../../base/errors.ts';
 import type { RandomSource } from '../../../../base/random.ts';
 import { copyRevision } from '../../../../ops/cluster/saving/revision-reader.ts';
-import type { RangeResult } from '../../../../store/kv/commands.ts';
+import type { RangeResult } from '../../../../protocol/keys/key-value.ts';
 import type { SimCluster } from '../../machine/cluster.ts';
 import { drawMs, type MillisecondRange } from '../../machine/disk.ts';
 import type { SimNode } from '../../machine/node.ts';

@@ -2,7 +2,7 @@
  * Checks the writes of one client against the reference model, when nothing more can be committed.
  */
 import { assert } from '../../../../base/assert.ts';
-import type { SessionRequestId } from '../../../../store/kv/commands.ts';
+import type { SessionRequestId } from '../../../../protocol/calls/session-numbers.ts';
 import type { SimOperationResult } from '../history.ts';
 import type { StoreModel } from '../store-model.ts';
 import { type BurstWrite, mustKeepOrder } from './burst-writes.ts';

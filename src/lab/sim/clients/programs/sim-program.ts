@@ -4,7 +4,7 @@ import { ClusterError } from '../../../../base/cluster-error.ts';
 import type { RandomSource } from '../../../../base/random.ts';
 import type { ClusterClient } from '../../../../client/cluster-client.ts';
 import type { Mirror } from '../../../../client/recipes/mirror.ts';
-import type { SessionRequestId } from '../../../../store/kv/commands.ts';
+import type { SessionRequestId } from '../../../../protocol/calls/session-numbers.ts';
 import type { SimCluster } from '../../machine/cluster.ts';
 import { isDefinite } from '../../refusal-monitor.ts';
 import { ClientMachine } from '../client-machine.ts';

@@ -6,8 +6,8 @@
  */
 import { assert } from '../../../../base/assert.ts';
 import { asLogIndex, asTerm, type LogIndex, type Term } from '../../../../base/brand.ts';
+import type { LogEntry, LogEntryId } from '../../../../protocol/raft/log-entry.ts';
 import { PackedEntries } from '../../../../store/raft/log/packed-entries.ts';
-import type { LogEntry, LogEntryId } from '../../../../store/raft/stored-state.ts';
 import { appendRecordTo, unseededBodyChecksum } from '../../../../store/storage/wal/record.ts';
 import type { IntactRecord, SalvagedEntry } from '../../../../store/storage/wal/salvage.ts';
 

@@ -4,11 +4,11 @@
  */
 
 import { asLogIndex } from '../../../../base/brand.ts';
+import type { LogEntryId } from '../../../../protocol/raft/log-entry.ts';
 import { areInConflict } from '../../../../store/net/peers/lineage.ts';
 import { readLineage } from '../../../../store/node/data/disk-files.ts';
 import { realFiles } from '../../../../store/node/data/file-reader.ts';
 import { BEFORE_FIRST_LOG_ENTRY } from '../../../../store/raft/log/log.ts';
-import type { LogEntryId } from '../../../../store/raft/stored-state.ts';
 import { configurationOf } from '../../../../store/storage/inspection.ts';
 import { salvageEntries } from '../../../../store/storage/wal/salvage.ts';
 import { describeLog, type ReadableFolder, type ReplayableLog } from '../folder-facts.ts';

@@ -3,8 +3,8 @@
  * (docs/decisions/0013-recovery.md).
  */
 import { asLogIndex } from '../../../../base/brand.ts';
+import type { LogEntryId } from '../../../../protocol/raft/log-entry.ts';
 import type { LogEntrySequence } from '../../../../store/raft/log/packed-row.ts';
-import type { LogEntryId } from '../../../../store/raft/stored-state.ts';
 import type { SalvagedEntry } from '../../../../store/storage/wal/salvage.ts';
 import { type DiskFacts, termAt } from '../plan.ts';
 import type { EntryPool } from './entry-pool.ts';

@@ -3,7 +3,7 @@
 import { LIMITS } from '../../../../base/limits.ts';
 import { formatByteSize } from '../../../../base/text/byte-size.ts';
 import { formatCountWithNoun } from '../../../../base/text/wording.ts';
-import { historyLimitsFor } from '../../../../store/kv/history.ts';
+import { historyLimitsFor } from '../../../../protocol/keys/history.ts';
 import type { ClusterDriver } from '../../../cluster/driver.ts';
 import { type Batch, KEY_OVERHEAD_BYTES, MAX_PLAN_BYTES, sumOf, writtenBytesOf } from './plan.ts';
 

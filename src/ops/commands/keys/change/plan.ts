@@ -13,7 +13,7 @@ import type { CallOptions, KvClient } from '../../../../client/kv-client.ts';
 import { readRangePages, toKeyBounds } from '../../../../client/range-pages.ts';
 import type { KeyRange } from '../../../../client/transaction.ts';
 import { findKeyProblem } from '../../../../protocol/keys/key-order.ts';
-import type { KeyValue } from '../../../../store/kv/commands.ts';
+import type { KeyValue } from '../../../../protocol/keys/key-value.ts';
 import type { ClusterDriver } from '../../../cluster/driver.ts';
 import { readKeys } from './read-keys.ts';
 import { type KeySelection, visitSelection } from './selection.ts';

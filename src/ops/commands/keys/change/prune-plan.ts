@@ -5,7 +5,7 @@
 
 import type { CallOptions, KvClient } from '../../../../client/kv-client.ts';
 import { readRangePages, retryReadWhenCompacted } from '../../../../client/range-pages.ts';
-import type { KeyValue } from '../../../../store/kv/commands.ts';
+import type { KeyValue } from '../../../../protocol/keys/key-value.ts';
 import { createPlanBudget, deletionOf, type Plan, type PlannedChange, sizeOf } from './plan.ts';
 
 /** The old values serve only the preview, so their size must not stop a prune. */

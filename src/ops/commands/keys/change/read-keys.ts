@@ -11,7 +11,7 @@ import {
   singleKeyRange,
   smallestKeyAfter,
 } from '../../../../protocol/keys/key-order.ts';
-import type { KeyValue, RangeResult } from '../../../../store/kv/commands.ts';
+import type { KeyValue, RangeResult } from '../../../../protocol/keys/key-value.ts';
 
 /** A request for one key costs about as much as this many rows of a range. */
 const ROWS_PER_REQUEST = 4;

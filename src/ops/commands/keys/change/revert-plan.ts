@@ -7,7 +7,7 @@ import { RpcError } from '../../../../base/errors.ts';
 import { UsageError } from '../../../../base/usage-error.ts';
 import type { CallOptions, KvClient } from '../../../../client/kv-client.ts';
 import { readRangePages } from '../../../../client/range-pages.ts';
-import type { KeyValue } from '../../../../store/kv/commands.ts';
+import type { KeyValue } from '../../../../protocol/keys/key-value.ts';
 import { findApplied } from './batch.ts';
 import { type Journal, type JournalEntry, listWrites } from './journal.ts';
 import {

@@ -9,7 +9,7 @@ import {
   singleKeyRange,
   smallestKeyAfter,
 } from '../../../../protocol/keys/key-order.ts';
-import type { KeyValue } from '../../../../store/kv/commands.ts';
+import type { KeyValue } from '../../../../protocol/keys/key-value.ts';
 import { parseListSearch } from '../key-search.ts';
 
 /** One key, or with `isPrefix` all keys that begin with `name`. */

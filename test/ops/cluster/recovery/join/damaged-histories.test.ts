@@ -17,7 +17,7 @@ import {
   type DiskPlan,
   planFromFolders,
 } from '../../../../../src/ops/cluster/recovery/survivors.ts';
-import { rangeQueryOf } from '../../../../../src/store/kv/range.ts';
+import { rangeQueryOf } from '../../../../../src/protocol/keys/key-range.ts';
 import {
   findNextLogRecordHeader,
   logRecordEnd,

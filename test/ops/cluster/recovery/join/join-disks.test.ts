@@ -16,6 +16,7 @@ import { asNodeId } from '../../../../../src/base/brand.ts';
 import { describeChoice } from '../../../../../src/ops/backup/wording.ts';
 import { describeUnusedRecords } from '../../../../../src/ops/cluster/recovery/join/unused-records.ts';
 import { planFromFolders } from '../../../../../src/ops/cluster/recovery/survivors.ts';
+import type { LogEntry } from '../../../../../src/protocol/raft/log-entry.ts';
 import { createSnapshotChunkSource } from '../../../../../src/store/kv/snapshot.ts';
 import {
   DISK_FILE,
@@ -23,7 +24,7 @@ import {
   PEER_DISKS_FILE,
 } from '../../../../../src/store/node/data/disk-files.ts';
 import { DIVERGENCE_FILE } from '../../../../../src/store/node/data/divergence-file.ts';
-import type { LogEntry, StoredSnapshot } from '../../../../../src/store/raft/stored-state.ts';
+import type { StoredSnapshot } from '../../../../../src/store/raft/stored-state.ts';
 import { logRecordByteLength } from '../../../../../src/store/storage/wal/record.ts';
 import { LOG_SEGMENT_HEADER_BYTES } from '../../../../../src/store/storage/wal/segment.ts';
 import { CLUSTER_ID, entriesOf, startAndStopNode, writeNode } from '../written-node.ts';

@@ -13,16 +13,16 @@ import {
   type NodeId,
 } from '../../../../../src/base/brand.ts';
 import type { RandomSource } from '../../../../../src/base/random.ts';
-import { tallyVotes } from '../../../../../src/protocol/raft/quorum.ts';
-import { encodeKvCommand } from '../../../../../src/store/kv/command-text.ts';
-import { KvMachine } from '../../../../../src/store/kv/machine.ts';
-import { createSnapshotChunkSource } from '../../../../../src/store/kv/snapshot.ts';
 import type {
   LogEntry,
   LogEntryId,
   MembershipConfiguration,
-  StoredSnapshot,
-} from '../../../../../src/store/raft/stored-state.ts';
+} from '../../../../../src/protocol/raft/log-entry.ts';
+import { tallyVotes } from '../../../../../src/protocol/raft/quorum.ts';
+import { encodeKvCommand } from '../../../../../src/store/kv/command-text.ts';
+import { KvMachine } from '../../../../../src/store/kv/machine.ts';
+import { createSnapshotChunkSource } from '../../../../../src/store/kv/snapshot.ts';
+import type { StoredSnapshot } from '../../../../../src/store/raft/stored-state.ts';
 import { CrashableMemoryDisk } from '../../../../../src/store/storage/memory/memory-disk.ts';
 import {
   type OpenedRaftLogStore,

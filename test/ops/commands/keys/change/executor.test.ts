@@ -7,7 +7,7 @@ import { expect, it } from 'vitest';
 import { createSeededRandom, type RandomSource } from '../../../../../src/base/random.ts';
 import { readRangePages } from '../../../../../src/client/range-pages.ts';
 import type { KeptKey } from '../../../../../src/ops/commands/keys/change/plan.ts';
-import { historyLimitsFor } from '../../../../../src/store/kv/history.ts';
+import { historyLimitsFor } from '../../../../../src/protocol/keys/history.ts';
 import { VirtualClients } from '../../../../support/virtual-clients.ts';
 import { type Keys, pick, type Typed, type Version, World, type Writes } from './world.ts';
 
