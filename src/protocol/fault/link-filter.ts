@@ -1,7 +1,7 @@
 /** Decides what becomes of each message between two nodes while faults are injected. */
 import type { NodeId } from '../../base/brand.ts';
+import type { Clock } from '../../base/clock.ts';
 import type { RandomSource } from '../../base/random.ts';
-import type { ReplicaClock } from '../../store/replica/ports.ts';
 import type { MessageKind } from '../status/trace.ts';
 import { type ActiveFaultRules, cutsLink, type LinkFault } from './plan.ts';
 
@@ -17,11 +17,11 @@ export const DELIVER_IMMEDIATELY: MessageDeliveryDecision = { delaysMs: [0] };
 
 export class LinkFilter {
   readonly #self: NodeId;
-  readonly #clock: Pick<ReplicaClock, 'wallTime'>;
+  readonly #clock: Pick<Clock, 'wallTime'>;
   readonly #random: RandomSource;
   #plan: LinkPlan = { links: [] };
 
-  constructor(self: NodeId, clock: Pick<ReplicaClock, 'wallTime'>, random: RandomSource) {
+  constructor(self: NodeId, clock: Pick<Clock, 'wallTime'>, random: RandomSource) {
     this.#self = self;
     this.#clock = clock;
     this.#random = random;

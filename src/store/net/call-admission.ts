@@ -13,6 +13,7 @@ import {
   ConnectionQueue,
   type ConnectionQueueCallbacks,
 } from '../../protocol/connection/rpc/connection-queue.ts';
+import type { SharedAdmission } from '../../protocol/connection/rpc/frame-admission.ts';
 import { flushQueuedWebSocketFrames } from '../../protocol/connection/rpc/frame-writer.ts';
 import type { ReplicaClock } from '../replica/ports.ts';
 
@@ -57,7 +58,7 @@ const MIN_TURN_FRAMES = 4;
 /** Calls that a turn starts after a connection was accepted. */
 const ACCEPTING_TURN_FRAMES = 8;
 
-export class CallAdmission {
+export class CallAdmission implements SharedAdmission {
   /** Counts the calls that the connections refuse when their queues tell them to. */
   readonly overloads: OverloadCounter;
   readonly #bounds: CallAdmissionLimits;

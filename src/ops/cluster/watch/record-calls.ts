@@ -1,4 +1,5 @@
 /** Records the calls of a client as operations of a history, for the linearizability check. */
+import { bytesToText } from '../../../base/byte-text.ts';
 import { RpcError } from '../../../base/errors.ts';
 import type {
   RecordedOperationRequest,
@@ -8,7 +9,6 @@ import { dispatch, isStale } from '../../../client/call.ts';
 import type { KvClient, Written } from '../../../client/kv-client.ts';
 import { decodeSwap, decodeWireKeyValue, decodeWireKeyValues } from '../../../client/values.ts';
 import { rangeQueryOf } from '../../../protocol/keys/key-range.ts';
-import { decodeRequestValue } from '../../../store/net/api/byte-values.ts';
 
 export interface CallLog<Id> {
   called(request: RecordedOperationRequest): Id;
@@ -49,10 +49,10 @@ export function recordCalls<Id>(
     dispatch(
       {
         'kv.put': async (params, options) => {
-          const { key, lease } = params;
+          const { key, value = '', base64, lease } = params;
           const put = {
             key,
-            value: decodeRequestValue(params).toString(),
+            value: base64 === undefined ? value : bytesToText(Buffer.from(base64, 'base64')),
             ...(lease !== undefined && { lease: String(lease) }),
           };
 

@@ -4,9 +4,9 @@
  */
 
 import { LIMITS } from '../../../base/limits.ts';
-import type { CallAdmission } from '../../../store/net/call-admission.ts';
+import type { OverloadCounter } from '../../../base/overload-counter.ts';
 import type { FrameSocket } from '../socket.ts';
-import type { BulkRefusal, ConnectionQueue } from './connection-queue.ts';
+import type { BulkRefusal, ConnectionQueue, ConnectionQueueCallbacks } from './connection-queue.ts';
 
 /** Above these limits the connection is not read, so that the sender's TCP window fills. */
 export interface ConnectionInflightLimits {
@@ -19,6 +19,12 @@ export interface FrameAdmissionCallbacks {
   /** Refuses the calls of a frame that has waited too long for admission. */
   readonly refuse: (frame: Buffer) => void;
   readonly bulk?: BulkRefusal;
+}
+
+/** The admission control that all client connections of a node share. */
+export interface SharedAdmission {
+  readonly overloads: OverloadCounter;
+  join(handlers: ConnectionQueueCallbacks): ConnectionQueue;
 }
 
 export class FrameAdmission {
@@ -36,7 +42,7 @@ export class FrameAdmission {
   constructor(
     socket: FrameSocket,
     limits: ConnectionInflightLimits,
-    controller: CallAdmission | undefined,
+    controller: SharedAdmission | undefined,
     handlers: FrameAdmissionCallbacks,
   ) {
     this.#socket = socket;

@@ -3,8 +3,8 @@
 import type { NodeId } from '../../../base/brand.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { OverloadCounter } from '../../../base/overload-counter.ts';
-import type { CallAdmission } from '../../../store/net/call-admission.ts';
 import type { ClientLink } from '../client-link.ts';
+import type { SharedAdmission } from './frame-admission.ts';
 import type { RemoteEndpointRole, RpcConnectionLimits } from './rpc-limits.ts';
 
 /**
@@ -53,7 +53,7 @@ export interface RpcSocketOptions {
    * Admission control shared by all client connections. Without it, only the connection's own
    * limits apply.
    */
-  readonly admission?: CallAdmission;
+  readonly admission?: SharedAdmission;
   /** Counts the calls of this end that a full connection refuses. Only a node counts them. */
   readonly overloads?: OverloadCounter;
   /** The least time between pings, which grows on a crowded node. */
