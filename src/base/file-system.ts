@@ -241,3 +241,6 @@ export function assertValidFileName(path: string): void {
     throw new Error('a file name cannot end with a dot or a space on Windows');
   }
 }
+
+export const fileStamp = (time: number = Date.now()): string =>
+  new Date(time).toISOString().replace(/[:.]/g, '-');

@@ -2,6 +2,7 @@
 import { formatByteSize } from '../../base/text/byte-size.ts';
 import { formatCountWithNoun, joinWithConjunction } from '../../base/text/wording.ts';
 import { listMemberIds } from '../../protocol/raft/quorum.ts';
+import type { SavedMemory } from '../../store/offline/recovery/memory-schema.ts';
 import type { BackupDescription } from '../../store/storage/snapshots/backup-format.ts';
 import type { SurvivingNodeData } from '../cluster/recovery/folder-facts.ts';
 import {
@@ -13,7 +14,6 @@ import {
 } from '../cluster/recovery/plan.ts';
 import type { RecoveryResult } from '../cluster/recovery/recover-cluster.ts';
 import { type FolderPlan, listUnreadable, type MemoryPlan } from '../cluster/recovery/survivors.ts';
-import type { SavedMemory } from '../cluster/saving/saved-memory.ts';
 
 export function describeDisk({
   id,

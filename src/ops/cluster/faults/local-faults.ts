@@ -1,9 +1,11 @@
 /** Applies faults to the processes and files of a cluster on this machine. */
 
+import { rm } from 'node:fs/promises';
 import { asNodeId } from '../../../base/brand.ts';
 import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
+import type { RandomSource } from '../../../base/random.ts';
 import { withClusterFolderLock } from '../files/control-lock.ts';
-import { readClusterConfig } from '../files/directory.ts';
+import { clusterFilePaths, readClusterConfig } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { findMemberProcesses } from '../files/find-cluster.ts';
 import { cliCommandForCluster } from '../files/home.ts';
@@ -49,7 +51,7 @@ export function localFaults(
       return { kill: killNode, pause: pauseNode, resume: resumeNode }[verb](dir, node);
     },
     losePower: (node, random) => simulatePowerLoss(dir, node, random),
-    corrupt: (node, random) => corruptNodeLog(dir, node, random),
+    corrupt: (node, random) => corruptLog(dir, node, random),
     ...rules,
     // A node would join a running copy of this cluster, since both have the same ports and tokens.
     assertCanStart: async (restarted = []) => {
@@ -100,4 +102,13 @@ export async function withLocalFaults<T>(
   } finally {
     admin.close();
   }
+}
+
+async function corruptLog(dir: string, id: string, random: RandomSource): Promise<string> {
+  const flipped = await corruptNodeLog(clusterFilePaths.data(dir, id), id, random);
+
+  // The log of disk operations is deleted, since replaying it would undo the flipped bits. The node
+  // starts a new one with a copy of its current files.
+  await rm(clusterFilePaths.operations(dir, id), { force: true });
+  return flipped;
 }

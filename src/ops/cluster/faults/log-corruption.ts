@@ -1,11 +1,10 @@
 /** Simulates disk corruption: flips bits in the log of a stopped node. */
-import { open, readdir, readFile, rm } from 'node:fs/promises';
+import { open, readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import type { RandomSource } from '../../../base/random.ts';
 import { stripTrailingZeroBytes } from '../../../store/storage/bytes.ts';
 import { parseLogSegmentNumber } from '../../../store/storage/wal/segment.ts';
-import { clusterFilePaths } from '../files/directory.ts';
 
 const MAX_BITS = 8;
 
@@ -14,11 +13,11 @@ const MAX_BITS = 8;
  * ClusterError if the log is empty.
  */
 export async function corruptNodeLog(
-  dir: string,
+  dataDir: string,
   id: string,
   random: RandomSource,
 ): Promise<string> {
-  const folder = join(clusterFilePaths.data(dir, id), 'wal');
+  const folder = join(dataDir, 'wal');
   const names = (await readdir(folder)).filter((name) => parseLogSegmentNumber(name) !== null);
   const name = names[random.integer(0, Math.max(1, names.length))];
   if (name === undefined) throw new ClusterError(`${id} has no log yet.`);
@@ -37,8 +36,5 @@ export async function corruptNodeLog(
     await file.close();
   }
 
-  // The log of disk operations is deleted, since replaying it would undo the flipped bits. The node
-  // starts a new one with a copy of its current files.
-  await rm(clusterFilePaths.operations(dir, id), { force: true });
   return `${bits} bit${bits === 1 ? '' : 's'} of wal/${name}`;
 }

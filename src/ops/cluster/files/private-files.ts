@@ -152,9 +152,6 @@ export async function replacePrivateFile(
   if (options.durable) await fsyncDir(dirname(path));
 }
 
-export const fileStamp = (time: number = Date.now()): string =>
-  new Date(time).toISOString().replace(/[:.]/g, '-');
-
 /**
  * In a cluster's folder, the error suggests one command that fixes all files; elsewhere only this
  * path.

@@ -9,14 +9,12 @@
  * 4. The caller writes the configuration, and the journals are deleted.
  */
 import { existsSync } from 'node:fs';
-import { lchown, mkdir, readdir, readFile, realpath, rm, stat } from 'node:fs/promises';
+import { lchown, mkdir, readdir, realpath, stat } from 'node:fs/promises';
 import { dirname, join, sep } from 'node:path';
-import { fsyncDir, removeFolder, rename } from '../../../base/file-system.ts';
-import { RECOVERY_JOURNAL } from '../../../protocol/process/file-names.ts';
+import { fileStamp, fsyncDir, removeFolder, rename } from '../../../base/file-system.ts';
 import { realFiles } from '../../../store/node/data/file-reader.ts';
 import { moveData } from '../../../store/node/data/set-aside.ts';
 import { nodeFsDisk } from '../../../store/storage/node-disk.ts';
-import { fileStamp, replacePrivateFile } from '../files/private-files.ts';
 
 const WORK = '.recover';
 const LOCK = /^\.node\.lock(\.|$)/;
@@ -32,21 +30,6 @@ export async function createDraft(dataDir: string): Promise<string> {
 }
 
 export const discardDraft = (dataDir: string): Promise<void> => removeFolder(join(dataDir, WORK));
-
-export async function readJournal(dataDirs: readonly string[]): Promise<string | null> {
-  const path = dataDirs.map((dir) => join(dir, RECOVERY_JOURNAL)).find(existsSync);
-  return path === undefined ? null : readFile(path, 'utf8');
-}
-
-export function writeJournal(dataDir: string, text: string): Promise<void> {
-  return replacePrivateFile(join(dataDir, RECOVERY_JOURNAL), text, { durable: true });
-}
-
-export async function deleteJournal(dataDir: string): Promise<void> {
-  await discardDraft(dataDir);
-  await rm(join(dataDir, RECOVERY_JOURNAL), { force: true });
-  await fsyncDir(dataDir);
-}
 
 /**
  * Puts the draft in place. The paths in `spared` stay. Returns the folder of the old data, or null

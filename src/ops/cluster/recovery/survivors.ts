@@ -7,8 +7,8 @@ import { ClusterError } from '../../../base/cluster-error.ts';
 import { formatLine, type TypedFlags } from '../../../base/text/advised-line.ts';
 import { joinWithConjunction } from '../../../base/text/wording.ts';
 import type { KvMachine } from '../../../store/kv/machine.ts';
+import type { SavedMemory } from '../../../store/offline/recovery/memory-schema.ts';
 import { mayHoldQuarantine } from '../files/data-files.ts';
-import type { SavedMemory } from '../saving/saved-memory.ts';
 import {
   type FolderReading,
   type ReplayableLog,

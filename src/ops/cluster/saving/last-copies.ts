@@ -8,13 +8,13 @@ import {
   type MemberStatus,
   whyNotServing,
 } from '../../../protocol/status/status.ts';
+import type { SavedMemory } from '../../../store/offline/recovery/memory-schema.ts';
 import type { LastCopies, SavedCopy } from '../driver.ts';
 import { readUncheckedClusterConfig } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { createLocalClusterClient } from '../local-client.ts';
 import { hasMemoryList } from './memory-list.ts';
 import type { SavedNode } from './node-backup.ts';
-import type { SavedMemory } from './saved-memory.ts';
 import {
   BUSY_TIMEOUT_MS,
   type Danger,

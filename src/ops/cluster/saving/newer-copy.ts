@@ -2,9 +2,7 @@
  * Warns if a stop has saved a higher revision than the disks have, since they then lack
  * acknowledged writes.
  */
-import { createReadStream } from 'node:fs';
-import { SnapshotSummarizer } from '../../../store/kv/snapshot-summarizer.ts';
-import { SnapshotParser } from '../../../store/storage/snapshots/snapshot-format.ts';
+import { readBackupRevision } from '../../../store/offline/backup-revision.ts';
 import type { SavedCopy } from '../driver.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { cliCommandForCluster } from '../files/home.ts';
@@ -40,25 +38,7 @@ export async function warnOfNewerCopy(
   ];
 }
 
-/**
- * Reads only as far as the first chunk, which has the revision. Null if the file is unreadable,
- * since that must not fail a start.
- */
 async function readRevision(file: string): Promise<SavedRevision | null> {
-  const summary = new SnapshotSummarizer();
-  let hasChunk = false;
-  const parser = new SnapshotParser(null, (chunk) => {
-    summary.add(chunk);
-    hasChunk = true;
-  });
-
-  try {
-    for await (const bytes of createReadStream(file)) {
-      parser.push(bytes);
-      if (hasChunk) break;
-    }
-    return { file, revision: summary.finish().revision };
-  } catch {
-    return null;
-  }
+  const revision = await readBackupRevision(file);
+  return revision === null ? null : { file, revision };
 }

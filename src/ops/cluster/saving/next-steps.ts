@@ -4,6 +4,7 @@
  */
 import { existsSync } from 'node:fs';
 import { errorMessageOf } from '../../../base/cluster-error.ts';
+import type { SavedMemory } from '../../../store/offline/recovery/memory-schema.ts';
 import type { SavedCopy } from '../driver.ts';
 import { withClusterFolderLock } from '../files/control-lock.ts';
 import { isBlank } from '../files/data-files.ts';
@@ -18,7 +19,6 @@ import {
   hasStartedSince,
   markRunSince,
   readSavedMemory,
-  type SavedMemory,
   writeSavedMemory,
 } from './saved-memory.ts';
 

@@ -4,10 +4,10 @@
  */
 import { readdirSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
+import { fileStamp } from '../../../base/file-system.ts';
 import { formatLine } from '../../../base/text/advised-line.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { cliCommandForCluster, clusterFlagsOfFolder } from '../files/home.ts';
-import { fileStamp } from '../files/private-files.ts';
 
 const SAVED_FILE = /^(.+)-n\d+-(\d{4}-.+Z)\.backup$/;
 const SAVED_HOME = /^(.+)-\d{4}-\d\d-\d\dT[\d-]+Z$/;

@@ -7,47 +7,14 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { z } from 'zod';
-import {
-  type Inferred,
-  logIndexSchema,
-  nodeIdSchema,
-  raftTermSchema,
-} from '../../../base/field-schemas.ts';
+import type { Inferred } from '../../../base/field-schemas.ts';
 import { lazyValue } from '../../../base/once.ts';
-import { readOwnDisk } from '../../../store/node/data/disk-files.ts';
-import { realFiles } from '../../../store/node/data/file-reader.ts';
+import { readLastRun } from '../../../store/offline/last-run.ts';
+import { memorySchema, type SavedMemory } from '../../../store/offline/recovery/memory-schema.ts';
 import { clusterFilePaths } from '../files/directory.ts';
 import { type ClusterConfig, parseJsonFileTextOrNull } from '../files/file-schemas.ts';
 import { replacePrivateFile } from '../files/private-files.ts';
 import { savedFilesFolder } from './saved-files.ts';
-
-const memorySchema = lazyValue(() =>
-  z.object({
-    node: nodeIdSchema,
-    file: z.string(),
-    keys: z.int(),
-    revision: z.int(),
-    savedAt: z
-      .number()
-      .describe('The time in the backup, which tells it from another file of that name.'),
-    life: z.string().optional(),
-    applied: z.object({ index: logIndexSchema, term: raftTermSchema }),
-    appliedTime: z
-      .number()
-      .optional()
-      .describe("The time in the applied entry, which is by its leader's clock."),
-    durableIndex: logIndexSchema.describe('The last entry that the node has written to its log.'),
-    heldUntil: z
-      .number()
-      .optional()
-      .describe('By this time the nodes had ended, without acknowledging a write since the copy.'),
-  }),
-);
-
-export interface SavedMemory extends Readonly<Inferred<typeof memorySchema>> {
-  /** Whether a node has run since the copy was saved, and so may have acknowledged more writes. */
-  readonly hasRunSince?: boolean;
-}
 
 export const memoryListSchema = lazyValue(() =>
   z.object({
@@ -115,10 +82,7 @@ export const hasStartedSince = (
 ): boolean => readLastRuns(dir, config).some((run) => !lastRuns.includes(run));
 
 export function readLastRuns(dir: string, { nodes }: ClusterConfig): readonly string[] {
-  return nodes.flatMap(
-    ({ id }) =>
-      readOwnDisk(realFiles, clusterFilePaths.data(dir, id))?.history.runs.at(-1)?.id ?? [],
-  );
+  return nodes.flatMap(({ id }) => readLastRun(clusterFilePaths.data(dir, id)) ?? []);
 }
 
 /** The home may have been moved since the copy was saved. */

@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm } from '../../../../src/base/brand.ts';
+import { fileStamp } from '../../../../src/base/file-system.ts';
 import { encodeMachine } from '../../../../src/ops/backup/data-folder.ts';
 import { describeChoice } from '../../../../src/ops/backup/wording.ts';
 import type { ClusterConfig } from '../../../../src/ops/cluster/files/file-schemas.ts';
-import { fileStamp } from '../../../../src/ops/cluster/files/private-files.ts';
 import {
   buildState,
   judgeMajority,
@@ -18,11 +18,11 @@ import {
   markRunSince,
   noteLaunch,
   readSavedMemory,
-  type SavedMemory,
   writeSavedMemory,
 } from '../../../../src/ops/cluster/saving/saved-memory.ts';
 import { KvMachine } from '../../../../src/store/kv/machine.ts';
 import { DISK_FILE, encodeChecked } from '../../../../src/store/node/data/disk-files.ts';
+import type { SavedMemory } from '../../../../src/store/offline/recovery/memory-schema.ts';
 import { CLUSTER_ID, entriesOf, startAndStopNode, writeNode } from './written-node.ts';
 
 const IDS = ['n1', 'n2', 'n3'];
