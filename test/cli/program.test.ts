@@ -146,6 +146,7 @@ describe('start-up', () => {
       'protocol/connection',
       'store/net',
       'store/node',
+      'store/offline',
       ...ofCluster,
     ]) {
       const folder = resolve(import.meta.dirname, '../../src', name);

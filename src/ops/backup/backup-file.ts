@@ -10,6 +10,7 @@ import { RpcError } from '../../base/errors.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { quoteForUserShell } from '../../base/text/quote.ts';
 import { UsageError } from '../../base/usage-error.ts';
+import { encodeDataFolder, isDataFolder } from '../../store/offline/data-folder.ts';
 import {
   type BackupDescription,
   BackupLoader,
@@ -18,7 +19,6 @@ import {
 import { SnapshotCorruptionError } from '../../store/storage/snapshots/snapshot-format.ts';
 import type { TextSink } from '../terminal/io.ts';
 import { COMPRESSION_HEAD_BYTES, identifyCompression } from '../transfer/formats/binary.ts';
-import { encodeDataFolder, isDataFolder } from './data-folder.ts';
 
 const PART_BYTES = 256 * 1_024;
 

@@ -6,13 +6,13 @@ import { formatByteSize } from '../../base/text/byte-size.ts';
 import { alignTextColumns } from '../../base/text/columns.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import type { LogEntry, MembershipConfiguration } from '../../protocol/raft/log-entry.ts';
-import { formatRaftLogRow } from '../../store/replica/log-row.ts';
 import type {
   DataDirectoryInspection,
   StartVerdict,
   StorageDamage,
-} from '../../store/storage/inspection.ts';
-import { readStoppedNodeData } from '../cluster/recovery/stopped-node.ts';
+} from '../../store/offline/inspection.ts';
+import { readStoppedNodeData } from '../../store/offline/stopped-node.ts';
+import { formatRaftLogRow } from '../../store/replica/log-row.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
 

@@ -8,15 +8,15 @@ import { clusterIdOf, type RecoveryState } from '../../protocol/calls/recovery-m
 import { hasLostFiles } from '../../protocol/status/halt.ts';
 import { hasDamagedLog, hasHarmfulDamage } from '../../protocol/status/status.ts';
 import type { KvMachine } from '../../store/kv/machine.ts';
+import { encodeMachine } from '../../store/offline/data-folder.ts';
+import { describeUnusedRecords } from '../../store/offline/recovery/join/unused-records.ts';
+import { losesNothing } from '../../store/offline/recovery/plan.ts';
+import { buildState, type DiskPlan } from '../../store/offline/recovery/survivors.ts';
 import { COPIES_FOLDER } from '../cluster/deployment/platform-commands.ts';
 import { type CopyChoice, chooseCopies } from '../cluster/recovery/copied-disks.ts';
-import { describeUnusedRecords } from '../cluster/recovery/join/unused-records.ts';
 import type { LivePlan } from '../cluster/recovery/live-plan.ts';
 import type { LiveOptions } from '../cluster/recovery/live-recovery.ts';
 import type { MemberCalls, Survey } from '../cluster/recovery/member-calls.ts';
-import { losesNothing } from '../cluster/recovery/plan.ts';
-import { buildState, type DiskPlan } from '../cluster/recovery/survivors.ts';
-import { encodeMachine } from './data-folder.ts';
 import { DROPPED_BY_BACKUP, describeChoice } from './wording.ts';
 
 /** The upload sends each part as one call. */

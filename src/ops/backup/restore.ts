@@ -7,6 +7,7 @@ import { formatLine } from '../../base/text/advised-line.ts';
 import { formatByteSize } from '../../base/text/byte-size.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { createSeed, type RestoredClusterInitialData } from '../../store/node/recovery/seed.ts';
+import { writeInitialNodeData } from '../../store/offline/seed-data.ts';
 import type { BackupDescription } from '../../store/storage/snapshots/backup-format.ts';
 import { findCluster } from '../cluster/files/find-cluster.ts';
 import { parseHostNames, parseMachineAddresses } from '../cluster/files/machine-address.ts';
@@ -17,7 +18,6 @@ import {
   type FormerCluster,
   type RestoreClusterOptions,
 } from '../cluster/recovery/restore-cluster.ts';
-import { writeInitialNodeData } from '../cluster/recovery/seed-data.ts';
 import { describeKeptPaths, listKeptPaths } from '../cluster/saving/saved-files.ts';
 import { parseIntegerInRange } from '../commands/flag.ts';
 import { nodeSettings } from '../commands/node-flags.ts';

@@ -2,18 +2,22 @@
 import { formatByteSize } from '../../base/text/byte-size.ts';
 import { formatCountWithNoun, joinWithConjunction } from '../../base/text/wording.ts';
 import { listMemberIds } from '../../protocol/raft/quorum.ts';
+import type { SurvivingNodeData } from '../../store/offline/recovery/folder-facts.ts';
 import type { SavedMemory } from '../../store/offline/recovery/memory-schema.ts';
-import type { BackupDescription } from '../../store/storage/snapshots/backup-format.ts';
-import type { SurvivingNodeData } from '../cluster/recovery/folder-facts.ts';
 import {
   type DiskFacts,
   idsOf,
   losesNothing,
   type PassedOverDisk,
   type RecoveryPlan,
-} from '../cluster/recovery/plan.ts';
+} from '../../store/offline/recovery/plan.ts';
+import {
+  type FolderPlan,
+  listUnreadable,
+  type MemoryPlan,
+} from '../../store/offline/recovery/survivors.ts';
+import type { BackupDescription } from '../../store/storage/snapshots/backup-format.ts';
 import type { RecoveryResult } from '../cluster/recovery/recover-cluster.ts';
-import { type FolderPlan, listUnreadable, type MemoryPlan } from '../cluster/recovery/survivors.ts';
 
 export function describeDisk({
   id,

@@ -2,9 +2,9 @@
 import type { StartProblem } from '../../protocol/status/status.ts';
 import { resolveNames } from '../../store/node/check/address.ts';
 import { checkNextStart } from '../../store/node/check/start-check.ts';
+import { checkStoredData } from '../../store/offline/check-stored-data.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
-import { checkStoredData } from './check-stored-data.ts';
 
 /**
  * Nothing else waits for this command, so it gives a slow disk or name server more time than a

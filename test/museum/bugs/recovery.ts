@@ -6,8 +6,8 @@ const BY_SEEDS = {
   name: 'a recovery over the network',
 } as const;
 
-const JOIN_TESTS = 'ops/cluster/recovery/join/join-disks.test.ts';
-const MEMORY_TESTS = 'ops/cluster/recovery/memory.test.ts';
+const JOIN_TESTS = 'store/offline/recovery/join/join-disks.test.ts';
+const MEMORY_TESTS = 'store/offline/recovery/memory.test.ts';
 const HOLD_TESTS = 'ops/cluster/saving/last-copies.test.ts';
 const LATE_WRITE_TESTS = 'ops/cluster/saving/late-writes.test.ts';
 
@@ -30,7 +30,7 @@ export const RECOVERY_BUGS: readonly Bug[] = [
     title: 'A recovery continues from a survivor that had fallen behind',
     source: 'decision 13: why that log',
     edits: [
-      { file: 'ops/cluster/recovery/plan.ts', find: 'hasMore(b, a)', replace: 'hasMore(a, b)' },
+      { file: 'store/offline/recovery/plan.ts', find: 'hasMore(b, a)', replace: 'hasMore(a, b)' },
     ],
     caught: BY_SEEDS,
   },
@@ -40,7 +40,7 @@ export const RECOVERY_BUGS: readonly Bug[] = [
     source: 'decision 13: damaged logs',
     edits: [
       {
-        file: 'store/storage/wal/salvage.ts',
+        file: 'store/offline/salvage.ts',
         find: 'if (followsHole) this.#terms = [];',
         replace: '',
       },
@@ -57,7 +57,7 @@ export const RECOVERY_BUGS: readonly Bug[] = [
     source: 'decision 13: damaged logs',
     edits: [
       {
-        file: 'ops/cluster/recovery/join/entry-pool.ts',
+        file: 'store/offline/recovery/join/entry-pool.ts',
         find: 'commitIndex >= this.base.index ?',
         replace: 'commitIndex >= this.base.index - 1 ?',
       },
@@ -73,7 +73,7 @@ export const RECOVERY_BUGS: readonly Bug[] = [
     title:
       'A recovery takes the entries after an installed snapshot for a contradiction, and drops them',
     source: 'decision 13: damaged logs',
-    edits: [{ file: 'store/storage/wal/salvage.ts', find: 'chain.break();', replace: '' }],
+    edits: [{ file: 'store/offline/salvage.ts', find: 'chain.break();', replace: '' }],
     caught: {
       by: 'test',
       file: JOIN_TESTS,
@@ -86,14 +86,14 @@ export const RECOVERY_BUGS: readonly Bug[] = [
     source: 'decision 17',
     edits: [
       {
-        file: 'ops/cluster/recovery/mutual-refusals.ts',
+        file: 'store/offline/recovery/mutual-refusals.ts',
         find: 'refuses(folder, other) && refuses(other, folder)',
         replace: 'refuses(folder, other) || refuses(other, folder)',
       },
     ],
     caught: {
       by: 'test',
-      file: 'ops/cluster/recovery/survivors.test.ts',
+      file: 'store/offline/recovery/survivors.test.ts',
       name: 'the plan of a recovery > judges two disks',
     },
   },
@@ -104,7 +104,7 @@ export const RECOVERY_BUGS: readonly Bug[] = [
     source: 'decision 13: saved memory',
     edits: [
       {
-        file: 'ops/cluster/recovery/memory.ts',
+        file: 'store/offline/recovery/memory.ts',
         find: 'b.applied.index - a.applied.index',
         replace: 'a.applied.index - b.applied.index',
       },
@@ -121,7 +121,7 @@ export const RECOVERY_BUGS: readonly Bug[] = [
     source: 'decision 13: saved memory',
     edits: [
       {
-        file: 'ops/cluster/recovery/memory.ts',
+        file: 'store/offline/recovery/memory.ts',
         find: '.best !== facts) continue;',
         replace: '.best === null) continue;',
       },

@@ -13,12 +13,12 @@ import { ClusterClient } from '../../../src/client/cluster-client.ts';
 import type { NodeDialer } from '../../../src/client/connection/connection.ts';
 import { dialNode } from '../../../src/client/connection/dial.ts';
 import { loadBackupFile } from '../../../src/ops/backup/backup-file.ts';
-import { replayLog } from '../../../src/ops/cluster/recovery/folder-facts.ts';
 import { MemberCalls } from '../../../src/ops/cluster/recovery/member-calls.ts';
-import { readStoppedNodeData } from '../../../src/ops/cluster/recovery/stopped-node.ts';
 import { checkDataFolder } from '../../../src/store/node/check/data-folder.ts';
 import { loadNodeConfig } from '../../../src/store/node/config/load-config.ts';
 import { DIVERGENCE_FILE } from '../../../src/store/node/data/divergence-file.ts';
+import { replayLog } from '../../../src/store/offline/recovery/folder-facts.ts';
+import { readStoppedNodeData } from '../../../src/store/offline/stopped-node.ts';
 import { BackupEncoder } from '../../../src/store/storage/snapshots/backup-format.ts';
 import { cli } from '../../cli/fake-io.ts';
 import {

@@ -10,9 +10,9 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { clusterFilePaths } from '../../../src/ops/cluster/files/directory.ts';
-import { readFolder, replayLog } from '../../../src/ops/cluster/recovery/folder-facts.ts';
-import { moveDataAside } from '../../../src/ops/cluster/recovery/replace-data.ts';
-import { planFromFolders } from '../../../src/ops/cluster/recovery/survivors.ts';
+import { readFolder, replayLog } from '../../../src/store/offline/recovery/folder-facts.ts';
+import { planFromFolders } from '../../../src/store/offline/recovery/survivors.ts';
+import { moveDataAside } from '../../../src/store/offline/replace-data.ts';
 import { ACCIDENTS, FILES, SNAPSHOT_FILES } from './accidents.ts';
 import { DamagedCluster, KEY_COUNT } from './damaged-cluster.ts';
 

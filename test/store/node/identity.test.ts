@@ -4,9 +4,9 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { connectByUrls } from '../../../src/ops/cluster/open-driver.ts';
-import { writeInitialNodeData } from '../../../src/ops/cluster/recovery/seed-data.ts';
 import { KvMachine } from '../../../src/store/kv/machine.ts';
 import { createSeed } from '../../../src/store/node/recovery/seed.ts';
+import { writeInitialNodeData } from '../../../src/store/offline/seed-data.ts';
 import {
   add,
   CLUSTER,

@@ -4,6 +4,7 @@ import { rm } from 'node:fs/promises';
 import { asNodeId } from '../../../base/brand.ts';
 import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
 import type { RandomSource } from '../../../base/random.ts';
+import { corruptNodeLog } from '../../../store/offline/faults/log-corruption.ts';
 import { withClusterFolderLock } from '../files/control-lock.ts';
 import { clusterFilePaths, readClusterConfig } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
@@ -23,7 +24,6 @@ import {
 } from '../processes/processes.ts';
 import { FaultController, type FaultHost } from './fault-controller.ts';
 import { readLedger, recordEndedFaults, writeLedger } from './ledger.ts';
-import { corruptNodeLog } from './log-corruption.ts';
 import { type NodeAccess, proxiedMemberAccess, storeNodeAccess } from './node-access.ts';
 import { readDiskOperationLog, simulatePowerLoss } from './power-loss.ts';
 

@@ -7,9 +7,12 @@ import { dirname, join } from 'node:path';
 import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import { removeFolder, rename } from '../../../base/file-system.ts';
 import type { RandomSource } from '../../../base/random.ts';
+import {
+  decodeInTurns,
+  replayDiskOperations,
+} from '../../../store/offline/faults/operation-replay.ts';
 import { clusterFilePaths } from '../files/directory.ts';
 import { cliCommandForCluster, findUnusedClusterDir } from '../files/home.ts';
-import { decodeInTurns, replayDiskOperations } from './operation-replay.ts';
 
 /**
  * Simulates a power loss on the disk of a stopped node. Synced data are kept; `random` decides

@@ -15,6 +15,7 @@ import { LIMITED_TOKEN_FILE } from '../../../store/node/config/access-tokens.ts'
 import { NodeConfig } from '../../../store/node/config/config.ts';
 import { belongTogether } from '../../../store/node/config/load-config.ts';
 import { formatMembersFile, MEMBERS_FILE_NAME } from '../../../store/node/config/members-file.ts';
+import { moveDataAside } from '../../../store/offline/replace-data.ts';
 import {
   deploymentFiles,
   describeDelivery,
@@ -25,7 +26,6 @@ import { assertPodsFit } from '../deployment/kubernetes.ts';
 import type { DeploymentFile } from '../deployment/layout.ts';
 import type { Deployment } from '../deployment/platform.ts';
 import { describeRestarts } from '../deployment/restart-notes.ts';
-import { moveDataAside } from '../recovery/replace-data.ts';
 import {
   type CertificateWithKey,
   isSignedBy,

@@ -4,7 +4,7 @@
  */
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { majority } from '../../../base/majority.ts';
-import { mayHoldData } from '../files/data-files.ts';
+import { mayHoldData } from '../../../store/offline/data-files.ts';
 import { clusterFilePaths, readClusterConfig } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { isClusterDown } from '../files/find-cluster.ts';

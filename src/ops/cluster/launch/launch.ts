@@ -6,13 +6,13 @@ import { asNodeId } from '../../../base/brand.ts';
 import { ClusterError, errorMessageOf, systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import { USER_SHELL } from '../../../base/text/user-shell.ts';
 import { formatCountWithNoun } from '../../../base/text/wording.ts';
+import { isBlank } from '../../../store/offline/data-files.ts';
 import {
   type ClusterCleanupGuardPipe,
   createConsoleOwnerId,
   spawnFaultCleanupGuard,
 } from '../faults/guard-process.ts';
 import { clearLedger, readLedger, removeNodesFromLedger, writeLedger } from '../faults/ledger.ts';
-import { isBlank } from '../files/data-files.ts';
 import { clusterFilePaths, hasNodeConfig, writeClusterConfig } from '../files/directory.ts';
 import { completeEtcdApi, type EtcdApiSettings } from '../files/etcd-api.ts';
 import { etcdWalPath } from '../files/etcd-config.ts';

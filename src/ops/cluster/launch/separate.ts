@@ -9,9 +9,10 @@ import { rm } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { removeFolder } from '../../../base/file-system.ts';
+import { mayHoldData } from '../../../store/offline/data-files.ts';
+import { readDataOwner } from '../../../store/offline/stopped-node.ts';
 import { clearLedger } from '../faults/ledger.ts';
 import { withClusterFolderLock } from '../files/control-lock.ts';
-import { mayHoldData } from '../files/data-files.ts';
 import {
   clusterFilePaths,
   readUncheckedClusterConfig,
@@ -23,7 +24,6 @@ import type { ClusterConfig } from '../files/file-schemas.ts';
 import { type ClusterSelector, findClusterFolder } from '../files/find-cluster.ts';
 import { cliCommandForCluster } from '../files/home.ts';
 import { findFreePorts } from '../files/ports.ts';
-import { readDataOwner } from '../recovery/stopped-node.ts';
 import { assertStoreFiles } from './engine.ts';
 import { withNodeDataLocked } from './idle-data.ts';
 import { createMemberConfig } from './usable-ports.ts';

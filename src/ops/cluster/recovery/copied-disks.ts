@@ -6,11 +6,17 @@ import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { joinWithConjunction as list } from '../../../base/text/wording.ts';
 import { clusterIdOf, type RecoveryState } from '../../../protocol/calls/recovery-methods.ts';
-import { type FolderReading, readFolder } from './folder-facts.ts';
-import type { UnusedRecords } from './join/unused-records.ts';
+import { type FolderReading, readFolder } from '../../../store/offline/recovery/folder-facts.ts';
+import type { UnusedRecords } from '../../../store/offline/recovery/join/unused-records.ts';
+import {
+  idsOf,
+  losesNothing,
+  Obstacle,
+  originOf,
+  planRecovery,
+} from '../../../store/offline/recovery/plan.ts';
+import { type DiskPlan, planFromReadings } from '../../../store/offline/recovery/survivors.ts';
 import type { LivePlan } from './live-plan.ts';
-import { idsOf, losesNothing, Obstacle, originOf, planRecovery } from './plan.ts';
-import { type DiskPlan, planFromReadings } from './survivors.ts';
 
 export interface CopyChoice extends UnusedRecords {
   /** Null if a running member has as much as the copies. */

@@ -1,14 +1,14 @@
 /**
  * The journal that marks each data folder while a recovery replaces its contents
- * (ops/cluster/recovery/replace-data.ts).
+ * (store/offline/replace-data.ts).
  */
 import { existsSync } from 'node:fs';
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fsyncDir } from '../../../base/file-system.ts';
 import { RECOVERY_JOURNAL } from '../../../protocol/process/file-names.ts';
+import { discardDraft } from '../../../store/offline/replace-data.ts';
 import { replacePrivateFile } from '../files/private-files.ts';
-import { discardDraft } from './replace-data.ts';
 
 export async function readJournal(dataDirs: readonly string[]): Promise<string | null> {
   const path = dataDirs.map((dir) => join(dir, RECOVERY_JOURNAL)).find(existsSync);

@@ -1,13 +1,12 @@
 /**
- * Decides from the members' answers whether a new cluster may begin. plan.ts chooses its log
- * (docs/decisions/0013-recovery.md).
+ * Decides from the members' answers whether a new cluster may begin. The planner for stopped nodes,
+ * store/offline/recovery/plan.ts, chooses its log (docs/decisions/0013-recovery.md).
  */
 import type { NodeId } from '../../../base/brand.ts';
 import { formatLine, type TypedFlags } from '../../../base/text/advised-line.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import type { RecoveryState } from '../../../protocol/calls/recovery-methods.ts';
 import { isVoter, listMemberIds } from '../../../protocol/raft/quorum.ts';
-import type { Survey } from './member-calls.ts';
 import {
   describeGroups,
   hasIntactQuorum,
@@ -18,7 +17,8 @@ import {
   originOf,
   planRecovery,
   type RecoveryPlan,
-} from './plan.ts';
+} from '../../../store/offline/recovery/plan.ts';
+import type { Survey } from './member-calls.ts';
 
 export interface LivePlan extends RecoveryPlan<RecoveryState> {
   /** The members of the new cluster. */

@@ -15,6 +15,13 @@ import {
   type Successor,
 } from '../../../protocol/calls/recovery-methods.ts';
 import {
+  hasIntactQuorum,
+  idsOf,
+  losesNothing,
+  Obstacle,
+  originOf,
+} from '../../../store/offline/recovery/plan.ts';
+import {
   assertEmpty,
   assertOnlyCluster,
   awaitsNewCluster,
@@ -25,7 +32,6 @@ import {
   planLive,
 } from './live-plan.ts';
 import type { MemberCalls, Survey } from './member-calls.ts';
-import { hasIntactQuorum, idsOf, losesNothing, Obstacle, originOf } from './plan.ts';
 import { UploadWindow } from './upload-window.ts';
 import { waitForMembers } from './wait-for-members.ts';
 

@@ -5,6 +5,7 @@ import { ClusterError, errorMessageOf, systemErrorCodeOf } from '../../../base/c
 import { fsyncDir, rename } from '../../../base/file-system.ts';
 import { FIRST_START_FILE } from '../../../protocol/process/file-names.ts';
 import type { RestoredClusterInitialData } from '../../../store/node/recovery/seed.ts';
+import { writeInitialNodeData } from '../../../store/offline/seed-data.ts';
 import { isOutOfRoom, StorageError } from '../../../store/storage/storage-error.ts';
 import {
   clusterFilePaths,
@@ -27,7 +28,6 @@ import {
   type StartClusterOptions,
 } from '../launch/lifecycle.ts';
 import { nameSavedHome } from '../saving/saved-files.ts';
-import { writeInitialNodeData } from './seed-data.ts';
 
 export interface RestoreClusterOptions
   extends ClusterSelector,

@@ -12,8 +12,8 @@ import {
 } from '../../../protocol/calls/recovery-methods.ts';
 import { listMemberIds } from '../../../protocol/raft/quorum.ts';
 import type { MemberStatus } from '../../../protocol/status/status.ts';
+import { idsOf, originOf } from '../../../store/offline/recovery/plan.ts';
 import type { MemberCalls } from './member-calls.ts';
-import { idsOf, originOf } from './plan.ts';
 
 const POLL_MS = 200;
 /**

@@ -4,15 +4,19 @@
  */
 import { existsSync } from 'node:fs';
 import { errorMessageOf } from '../../../base/cluster-error.ts';
+import { isBlank } from '../../../store/offline/data-files.ts';
 import type { SavedMemory } from '../../../store/offline/recovery/memory-schema.ts';
+import {
+  adviseWithoutData,
+  type FolderReadOptions,
+  judgeMajority,
+} from '../../../store/offline/recovery/survivors.ts';
 import type { SavedCopy } from '../driver.ts';
 import { withClusterFolderLock } from '../files/control-lock.ts';
-import { isBlank } from '../files/data-files.ts';
 import { clusterFilePaths, readClusterConfig } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { isClusterDown } from '../files/find-cluster.ts';
 import { cliCommandForCluster, clusterFlagsOfFolder, findUnusedClusterDir } from '../files/home.ts';
-import { adviseWithoutData, type FolderReadOptions, judgeMajority } from '../recovery/survivors.ts';
 import { endMemoryList } from './memory-list.ts';
 import { adviseRecovery, listRestoreSteps, listSavedFiles } from './saved-files.ts';
 import {

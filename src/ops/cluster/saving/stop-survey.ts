@@ -13,7 +13,7 @@ import {
   type MemberStatus,
   whyNotServing,
 } from '../../../protocol/status/status.ts';
-import { mayHoldLog } from '../files/data-files.ts';
+import { mayHoldLog } from '../../../store/offline/data-files.ts';
 import { clusterFilePaths } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { findMemberProcesses, type MemberWithProcess } from '../files/find-cluster.ts';

@@ -8,12 +8,12 @@ import { errorMessageOf } from '../../../../src/base/cluster-error.ts';
 import { createSeededRandom, type RandomSource } from '../../../../src/base/random.ts';
 import { describeChoice } from '../../../../src/ops/backup/wording.ts';
 import { planLive } from '../../../../src/ops/cluster/recovery/live-plan.ts';
-import { hasIntactQuorum, type RecoveryPlan } from '../../../../src/ops/cluster/recovery/plan.ts';
-import { planFromFolders } from '../../../../src/ops/cluster/recovery/survivors.ts';
 import { parseRpcResult } from '../../../../src/protocol/calls/check.ts';
 import type { RecoveryState } from '../../../../src/protocol/calls/recovery-methods.ts';
 import { DISK_FILE, encodeChecked } from '../../../../src/store/node/data/disk-files.ts';
 import { DIVERGENCE_FILE } from '../../../../src/store/node/data/divergence-file.ts';
+import { hasIntactQuorum, type RecoveryPlan } from '../../../../src/store/offline/recovery/plan.ts';
+import { planFromFolders } from '../../../../src/store/offline/recovery/survivors.ts';
 import {
   call,
   configure,
@@ -22,8 +22,8 @@ import {
   start,
   stop,
 } from '../../../store/node/real-nodes.ts';
+import { CLUSTER_ID, writeNode } from '../../../store/offline/recovery/written-node.ts';
 import { searchSize } from '../../../support/search-size.ts';
-import { CLUSTER_ID, writeNode } from './written-node.ts';
 
 setUpRealNodes();
 

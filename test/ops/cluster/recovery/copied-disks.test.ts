@@ -8,7 +8,7 @@ import { parseRpcResult } from '../../../../src/protocol/calls/check.ts';
 import type { RecoveryState } from '../../../../src/protocol/calls/recovery-methods.ts';
 import { logRecordByteLength } from '../../../../src/store/storage/wal/record.ts';
 import { LOG_SEGMENT_HEADER_BYTES } from '../../../../src/store/storage/wal/segment.ts';
-import { CLUSTER_ID, entriesOf, writeNode } from './written-node.ts';
+import { CLUSTER_ID, entriesOf, writeNode } from '../../../store/offline/recovery/written-node.ts';
 
 const TERMS = [1, 1, 1, 1, 1];
 

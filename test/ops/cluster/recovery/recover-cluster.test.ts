@@ -8,12 +8,12 @@ import {
   readNodeConfigFromFolder,
   recoverNode,
 } from '../../../../src/ops/cluster/recovery/recover-cluster.ts';
-import { readStoppedNodeData } from '../../../../src/ops/cluster/recovery/stopped-node.ts';
 import { loadNodeConfig } from '../../../../src/store/node/config/load-config.ts';
 import { openNodeStorage } from '../../../../src/store/node/data/open-disk.ts';
 import { createRealHost } from '../../../../src/store/node/process/real-host.ts';
+import { readStoppedNodeData } from '../../../../src/store/offline/stopped-node.ts';
+import { writeNode } from '../../../store/offline/recovery/written-node.ts';
 import { needsRoot } from '../../../support/programs.ts';
-import { writeNode } from './written-node.ts';
 
 let root = '';
 const at = (name = ''): string => join(root, 'prod/n1', name);

@@ -13,7 +13,7 @@ import {
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ClusterClient } from '../../../../src/client/cluster-client.ts';
-import { planFromFolders } from '../../../../src/ops/cluster/recovery/survivors.ts';
+import { planFromFolders } from '../../../../src/store/offline/recovery/survivors.ts';
 import { nodeFsDisk } from '../../../../src/store/storage/node-disk.ts';
 import { copyLiveFolder, removeLiveFolder } from '../../../support/live-folder.ts';
 import {

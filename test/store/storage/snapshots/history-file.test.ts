@@ -3,12 +3,12 @@ import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../../src/b
 import { createSeededRandom } from '../../../../src/base/random.ts';
 import type { SentSnapshot } from '../../../../src/protocol/raft/log-entry.ts';
 import { createSnapshotChunkSource } from '../../../../src/store/kv/snapshot.ts';
+import { inspectDataDirectory } from '../../../../src/store/offline/inspection.ts';
 import type {
   SnapshotReceiveResult,
   SnapshotWithHistory,
 } from '../../../../src/store/replica/ports.ts';
 import type { Disk } from '../../../../src/store/storage/disk.ts';
-import { inspectDataDirectory } from '../../../../src/store/storage/inspection.ts';
 import { CrashableMemoryDisk } from '../../../../src/store/storage/memory/memory-disk.ts';
 import {
   type OpenedRaftLogStore,
