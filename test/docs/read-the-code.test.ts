@@ -9,9 +9,13 @@ const PAGE = readPage('docs/read-the-code.md');
 const findAll = (text: string, pattern: RegExp): readonly string[] =>
   [...text.matchAll(pattern)].map(([, found = '']) => found);
 
-const TEN_FILES = findAll(PAGE, /^\| ((?:[\w/]+\.ts(?:, )?)+) \|/gm)
-  .flatMap((cell) => cell.split(', '))
-  .map((name) => `src/store/raft/${name}`);
+/** The heading of each table of files names their folder. */
+const TEN_FILES = [...PAGE.matchAll(/^\| in `(src\/[\w/]+)` \|.*\n((?:\|.*\n)+)/gm)].flatMap(
+  ([, folder = '', rows = '']) =>
+    findAll(rows, /^\| ((?:[\w/]+\.ts(?:, )?)+) \|/gm)
+      .flatMap((cell) => cell.split(', '))
+      .map((name) => folder + name),
+);
 const FILES = [...new Set([...TEN_FILES, ...findAll(PAGE, /`((?:src|test)\/[\w/.-]+\.\w+)`/g)])];
 
 /** A call or a comment does not count, since it may stay behind when a function moves. */
