@@ -82,7 +82,7 @@ export function sectionsFor({
       },
     ],
     sweep: [
-      { command: `sweep --keys ${keys / 1_000},${keys / 10}`, seconds: 300 + 900 * millions },
+      { command: `sweep --keys ${keys / 1_000},${keys / 10}`, seconds: 300 + 1_100 * millions },
     ],
     commands: [
       { command: `commands --rounds ${6 * rounds}`, seconds: 3 + 3 * rounds },
