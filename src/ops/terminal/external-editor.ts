@@ -38,6 +38,11 @@ function nameFile(text: string, key: string): string {
   return `value${ending ?? (/^\s*[[{]/.test(text) ? '.json' : '.txt')}`;
 }
 
+/** Editors end the last line, which must not change a value without a final newline. */
+function keepEnding(original: string, edited: string): string {
+  return original.endsWith('\n') ? edited : edited.replace(/\r?\n$/, '');
+}
+
 /** The shell passes no signal on, and its process group is that of this program. */
 async function endEditor(shell: ChildProcess): Promise<void> {
   shell.kill();
@@ -82,15 +87,21 @@ export async function editInExternalEditor(
     if (code !== 0) {
       return { problem: `The editor "${editor}" ended with ${killedBy ?? `exit code ${code}`}.` };
     }
-    const edited = decodeUtf8(await readFile(file));
-    if (edited === null) throw new Error('the editor did not save it as UTF-8');
+
+    const bytes = await readFile(file);
+    const edited = decodeUtf8(bytes);
+    if (edited === null) {
+      return {
+        problem: 'The editor did not save it as UTF-8. Correct each \ufffd in the draft.',
+        draft: keepEnding(text, bytes.toString()),
+      };
+    }
     if (edited === text && performance.now() - startedAt < AT_ONCE_MS) {
       return {
         problem: 'The editor returned at once. If it opens a window, add --wait to VISUAL.',
       };
     }
-    // Editors end the last line, which must not change a value without a final newline.
-    return { text: text.endsWith('\n') ? edited : edited.replace(/\r?\n$/, '') };
+    return { text: keepEnding(text, edited) };
   } catch (error) {
     if (signal?.aborted) return { problem: 'The edit was interrupted.' };
     return { problem: `The value cannot be edited: ${errorMessageOf(error)}.` };

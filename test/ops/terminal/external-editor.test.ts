@@ -60,10 +60,14 @@ describe('the external editor', () => {
     expect(await editInExternalEditor(text, env, undefined, key)).toEqual({ text: name });
   });
 
-  it('saves nothing if the editor fails or writes bytes that are not UTF-8', async () => {
+  it('saves nothing if the editor fails', async () => {
     expect(await edit('a', 'exit 3')).toEqual({ problem: expect.stringContaining('exit code 3') });
-    expect(await edit('a', 'printf "\\377" > "$1"')).toEqual({
-      problem: expect.stringContaining('cannot be edited'),
+  });
+
+  it('returns a result that is not UTF-8 only as a draft', async () => {
+    expect(await edit('a', 'printf "caf\\351 au lait\\n" > "$1"')).toEqual({
+      problem: expect.stringContaining('did not save it as UTF-8'),
+      draft: 'caf\ufffd au lait',
     });
   });
 });

@@ -13,6 +13,7 @@ import {
   type Draft,
   findEditProblem,
   findJsonWarning,
+  type ValueEditor,
   valueOfDraft,
 } from './value-edit.ts';
 
@@ -47,7 +48,11 @@ export const EDIT_COMMAND = defineCommand({
     if (args.flags.discard) editor.drafts.delete(key);
     const opened = editor.drafts.get(key) ?? beginDraft(kv);
     const edited = await editor.open(opened.text, key);
-    if ('problem' in edited) throw new UsageError(`${edited.problem} Nothing was saved.`);
+    if ('problem' in edited) {
+      const problem = `${edited.problem} Nothing was saved.`;
+      if (edited.draft === undefined) throw new UsageError(problem);
+      return keepDraft(editor, key, { ...opened, text: edited.draft }, resultOf(2, problem));
+    }
 
     const draft = { ...opened, text: edited.text };
     const result =
@@ -56,18 +61,20 @@ export const EDIT_COMMAND = defineCommand({
         : await save(context, key, draft);
 
     editor.drafts.delete(key);
-    if (result.exit === 0) return result;
-
-    editor.drafts.set(key, draft);
-    return {
-      ...result,
-      lines: [
-        ...result.lines,
-        `This shell keeps your draft. edit ${quoteWordIfNeeded(key)} opens it, unless you add --discard.`,
-      ],
-    };
+    return result.exit === 0 ? result : keepDraft(editor, key, draft, result);
   },
 });
+
+function keepDraft(
+  { drafts }: ValueEditor,
+  key: string,
+  draft: Draft,
+  failure: CommandResult,
+): CommandResult {
+  drafts.set(key, draft);
+  const advice = `This shell keeps your draft. edit ${quoteWordIfNeeded(key)} opens it, unless you add --discard.`;
+  return { ...failure, lines: [...failure.lines, advice] };
+}
 
 const resultOf = (exit: CommandResult['exit'], line: string): CommandResult => ({
   lines: [line],

@@ -20,7 +20,13 @@ export interface Draft {
   readonly text: string;
 }
 
-export type EditorOutcome = { readonly text: string } | { readonly problem: string };
+export type EditorOutcome =
+  | { readonly text: string }
+  | {
+      readonly problem: string;
+      /** What the user has written, if it must be corrected before it is saved. */
+      readonly draft?: string;
+    };
 
 /** The user's editor, and the edits of one shell that are not saved, by key. */
 export interface ValueEditor {

@@ -78,6 +78,15 @@ describe('an edit', () => {
     expect(stored(session)?.value).toBe('a\nb\nc\nd');
   });
 
+  it("keeps a text that the user's editor has damaged, and does not save it", async () => {
+    const session = await onKey();
+    session.editor = () => ({ problem: 'It is not UTF-8.', draft: 'a long caf\ufffd' });
+    const screen = await session.press('E');
+    expect(screen).toContain('It is not UTF-8.');
+    expect(screen).toContain('a long caf');
+    expect(stored(session)?.value).toBe('original');
+  });
+
   it('restores an old version after showing the difference', async () => {
     const session = await onKey();
     const old = stored(session);

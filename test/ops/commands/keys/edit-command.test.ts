@@ -20,6 +20,23 @@ it('keeps the draft after a conflict, and overwrites only when the user agrees',
   expect((await cluster.kv.get('k')).kv?.value).toBe('{"n":2}');
 });
 
+it('keeps a text that the editor has damaged as a draft, and does not save it', async () => {
+  const cluster = fakeCluster();
+  await cluster.kv.put('k', 'old');
+  const opened: string[] = [];
+  const open = async (text: string) => {
+    opened.push(text);
+    return { problem: 'It is not UTF-8.', draft: 'caf\ufffd' };
+  };
+
+  const context = { ...contextOf(cluster), editor: { open, drafts: new Map() } };
+  const { exit, lines } = await runShellLine('edit k', context);
+  expect([exit, lines.join('\n')]).toEqual([2, expect.stringContaining('keeps your draft')]);
+  await runShellLine('edit k', context);
+  expect(opened).toEqual(['old', 'caf\ufffd']);
+  expect((await cluster.kv.get('k')).kv?.value).toBe('old');
+});
+
 it.each([
   ['get k', '{\n  "n": 1\n}', '"{\\"n\\":1}"'],
   [
