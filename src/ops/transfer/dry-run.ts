@@ -63,10 +63,10 @@ interface StoredKeys {
   readonly shownValues: Map<string, string>;
 }
 
-/** Counts each key once, by its last record. */
+/** Counts and shows each key once, by its last record. */
 class Comparison {
   readonly counts: Record<Change, number> = { new: 0, changed: 0, unchanged: 0 };
-  readonly first: (ImportRecord & { readonly change: Change })[] = [];
+  readonly first = new Map<string, ImportRecord & { readonly change: Change }>();
   readonly #keys = new KeyTags();
   /** The rows of the first keys that differ; null if they are not shown. */
   readonly #rows: Record<'new' | 'changed', Map<string, readonly string[]>> | null;
@@ -84,7 +84,9 @@ class Comparison {
       const earlier = CHANGES[this.#keys.swap(record.key, TAGS[change]) - 1];
       if (earlier !== undefined) this.counts[earlier] -= 1;
       this.counts[change] += 1;
-      if (this.first.length < MAX_SHOWN) this.first.push({ ...record, change });
+      if (this.first.size < MAX_SHOWN || this.first.has(record.key)) {
+        this.first.set(record.key, { ...record, change });
+      }
     }
   }
 
@@ -170,7 +172,8 @@ export async function dryRun(
   const complete = stoppedBy === null && !signal.aborted;
   tally.end(complete);
   const { format, encoding } = reader;
-  const { counts, first } = comparison;
+  const { counts } = comparison;
+  const first = [...comparison.first.values()];
   const records = tally.read - bad;
   const figures = Object.entries({ ...counts, duplicated: duplicates, bad }).map(
     ([name, count]) => `${formatWithCommas(count)} ${name}`,

@@ -263,7 +263,11 @@ it('remembers keys while its table grows', () => {
 it('counts each key of a dry run by its last value, and writes nothing', async () => {
   await run('.env', 'A=1\nB=1\n', '--prefix', 'app/');
   const { out } = await run('.env', 'A=2\nB=2\nC=3\nA=1\n', '--prefix', 'app/', '--dry-run');
-  expect(out).toMatch(/read as env.*\n {2}changed +"app\/A" = "2"\n/);
+  expect(out.split('\n').slice(1, 4)).toEqual([
+    '  unchanged  "app/A" = "1"',
+    '  changed    "app/B" = "2"',
+    '  new        "app/C" = "3"',
+  ]);
   expect(out).toContain('4 records: 1 new, 1 changed, 1 unchanged, 1 duplicated');
   expect(stored()).toEqual({ 'app/A': '1', 'app/B': '1' });
 });
