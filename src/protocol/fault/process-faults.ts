@@ -74,7 +74,7 @@ export const PROCESS_FAULTS = {
     },
   } satisfies FaultCommandDescriptor<ProcessFaultAction>,
   pause: {
-    summary: 'Pause nodes (SIGSTOP): they stay connected but do not answer.',
+    summary: 'Pause nodes (SIGSTOP): they keep their memory, but do not answer.',
     examples: ['pause leader --for 5s', 'pause n3'],
     needs: 'process-faults',
     stopsProcesses: true,
