@@ -159,14 +159,15 @@ async function placeInLog(
   { copy, savedAt, status }: SavedNode,
 ): Promise<readonly SavedMemory[]> {
   const { appliedIndex: index, divergence, durableIndex, halted, life } = status;
-  const term = findAppliedTerm(status);
-  if (term === undefined || divergence?.stopped === true || halted?.cause === 'log-conflict') {
-    return [];
-  }
+  if (divergence?.stopped === true || halted?.cause === 'log-conflict') return [];
 
-  // The entry may be compacted.
+  // The status has the terms of only the last entries, which may all be writes that the hold keeps
+  // back. The log has the applied entry, unless that is compacted.
   const options = { deadlineMs: BUSY_TIMEOUT_MS, retry: false, signal };
   const [entry] = await client.logRows(copy.node, index, 1, options).catch(() => []);
+  const term = entry?.term ?? findAppliedTerm(status);
+  if (term === undefined) return [];
+
   const applied = { index, term };
   return [{ ...copy, savedAt, life, applied, appliedTime: entry?.time, durableIndex }];
 }

@@ -7,6 +7,7 @@ import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
 import { RpcError } from '../../../../src/base/errors.ts';
+import { LIMITS } from '../../../../src/base/limits.ts';
 import {
   clusterFilePaths,
   writeClusterConfig,
@@ -18,8 +19,10 @@ import { findNodeProcess } from '../../../../src/ops/cluster/processes/processes
 import { saveLastCopies } from '../../../../src/ops/cluster/saving/last-copies.ts';
 import { findNextStep, prepareNextSteps } from '../../../../src/ops/cluster/saving/next-steps.ts';
 import { saveNodeAnywhere } from '../../../../src/ops/cluster/saving/node-backup.ts';
+import { readSavedMemory } from '../../../../src/ops/cluster/saving/saved-memory.ts';
 import { WriteHold } from '../../../../src/ops/cluster/saving/write-hold.ts';
 import { embeddedCluster } from '../../../process/embedded-cluster.ts';
+import { until } from '../../../process/in-home.ts';
 
 async function openSingleNode() {
   const cluster = await embeddedCluster({ nodes: 1 });
@@ -49,6 +52,26 @@ it('holds the writes of programs and of commands until it is released, and keeps
   await hold.release();
   await Promise.all([program.put('a', '1'), operator.put('b', '1')]);
   expect(await isAcknowledged(deaf)).toBe(false);
+});
+
+it('lists the saved memory for recover, however many writes wait behind it', async () => {
+  const { cluster, file, operator } = await openSingleNode();
+  const id = asNodeId('n1');
+  const program = await cluster.client();
+  const { index } = await program.put('acknowledged', 'v');
+  const { term } = await operator.status(id);
+
+  await cluster.run('fault disk n1 --hang');
+  for (let waiting = 1; waiting <= LIMITS.logTailEntries; waiting += 1) {
+    void program.put(`waiting-${waiting}`, 'v').catch(() => {});
+    await until(async () => (await operator.status(id)).lastIndex >= index + waiting, 1);
+  }
+  rmSync(join(clusterFilePaths.data(cluster.dir, id), 'wal', '00000001.log'));
+
+  await (await saveLastCopies(cluster.dir, { nodes: null })).finish();
+  expect(await readSavedMemory(cluster.dir, file)).toMatchObject([
+    { keys: 1, applied: { index, term } },
+  ]);
 });
 
 it('saves nothing once it is interrupted', async () => {
