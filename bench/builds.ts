@@ -13,7 +13,7 @@ import { resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { asNodeId } from '../src/base/brand.ts';
 import { RaftKvClient } from '../src/cli/client-library.ts';
-import { stopCluster } from '../src/ops/cluster/launch/lifecycle.ts';
+import { stopCluster } from '../src/hosting/local/launch/lifecycle.ts';
 import { argumentsOf } from './arguments.ts';
 import { Cleanup } from './cleanup.ts';
 import { EtcdClient } from './etcd/etcd-client.ts';

@@ -5,7 +5,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { listClusters, stopCluster } from '../src/ops/cluster/launch/lifecycle.ts';
+import { listClusters, stopCluster } from '../src/hosting/local/launch/lifecycle.ts';
 
 /** As a shell tells of who was ended by that signal. */
 const EXIT_CODES = { SIGHUP: 129, SIGINT: 130, SIGTERM: 143 } as const;

@@ -9,8 +9,8 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readRangePages } from '../src/client/range-pages.ts';
-import type { ClusterDriver } from '../src/ops/cluster/driver.ts';
-import { openLocalCluster } from '../src/ops/cluster/open-driver.ts';
+import type { ClusterDriver } from '../src/cluster/driver.ts';
+import { openLocalCluster } from '../src/drivers/native/open-driver.ts';
 import { argumentsOf } from './arguments.ts';
 import { Cleanup } from './cleanup.ts';
 

@@ -2,13 +2,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { asNodeId, type NodeId } from '../src/base/brand.ts';
 import type { ClusterClient } from '../src/client/cluster-client.ts';
-import { withLocalFaults } from '../src/ops/cluster/faults/local-faults.ts';
+import { withLocalFaults } from '../src/hosting/local/faults/local-faults.ts';
 import {
   killNode,
   pauseNode,
   resumeNode,
   spawnNodeProcess,
-} from '../src/ops/cluster/processes/processes.ts';
+} from '../src/hosting/local/processes/processes.ts';
 import type { MemberStatus } from '../src/protocol/status/status.ts';
 
 export type Loss = 'SIGKILL' | 'SIGSTOP' | 'cut';

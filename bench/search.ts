@@ -9,8 +9,8 @@
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ClusterClient } from '../src/client/cluster-client.ts';
-import { readAccessToken } from '../src/ops/cluster/files/directory.ts';
-import { startCluster } from '../src/ops/cluster/launch/lifecycle.ts';
+import { readAccessToken } from '../src/hosting/local/folder/directory.ts';
+import { startCluster } from '../src/hosting/local/launch/lifecycle.ts';
 import { PtyScreen } from '../test/support/pty-screen.ts';
 import { argumentsOf } from './arguments.ts';
 import { Cleanup } from './cleanup.ts';

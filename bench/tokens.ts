@@ -6,7 +6,7 @@
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { ClusterClient } from '../src/client/cluster-client.ts';
-import { findCluster } from '../src/ops/cluster/files/find-cluster.ts';
+import { findCluster } from '../src/hosting/local/processes/find-cluster.ts';
 import { argumentsOf } from './arguments.ts';
 import { Cleanup } from './cleanup.ts';
 import { formatRatios, formatSamples, printMarkdown, tableHead, tableRow } from './samples.ts';

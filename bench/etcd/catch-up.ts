@@ -15,7 +15,7 @@ import { randomBytes } from 'node:crypto';
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
+import { findCluster } from '../../src/hosting/local/processes/find-cluster.ts';
 import { argumentsOf } from '../arguments.ts';
 import { Cleanup } from '../cleanup.ts';
 import { formatSamples, printMarkdown, tableHead, tableRow } from '../samples.ts';

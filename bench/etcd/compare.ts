@@ -19,7 +19,7 @@
  * - limit: one client against three bare processes that only pass a message over ws and sync it
  */
 import { writeFileSync } from 'node:fs';
-import { BENCH_MIXES } from '../../src/ops/commands/programs/lab.ts';
+import { BENCH_MIXES } from '../../src/commands/programs/lab.ts';
 import { argumentsOf } from '../arguments.ts';
 import { Cleanup } from '../cleanup.ts';
 import { describeMachine } from '../machine.ts';

@@ -6,9 +6,9 @@ import { z } from 'zod';
 import { asNodeId } from '../../src/base/brand.ts';
 import { poll } from '../../src/base/wait.ts';
 import { ClusterClient } from '../../src/client/cluster-client.ts';
-import { readAccessToken, readClusterConfig } from '../../src/ops/cluster/files/directory.ts';
-import { stopCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
-import { findNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
+import { readAccessToken, readClusterConfig } from '../../src/hosting/local/folder/directory.ts';
+import { stopCluster } from '../../src/hosting/local/launch/lifecycle.ts';
+import { findNodeProcess } from '../../src/hosting/local/processes/processes.ts';
 import type { Measurable, Servers } from '../etcd/measure.ts';
 
 const NODES = ['n1', 'n2', 'n3'].map(asNodeId);

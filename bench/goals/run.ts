@@ -26,7 +26,7 @@ import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LIMITS } from '../../src/base/limits.ts';
-import { MAX_TRANSACTIONS_IN_FLIGHT } from '../../src/ops/transfer/importer.ts';
+import { MAX_TRANSACTIONS_IN_FLIGHT } from '../../src/commands/transfer/importer.ts';
 import { argumentsOf } from '../arguments.ts';
 import { Cleanup } from '../cleanup.ts';
 import { type Contender, startEtcd } from '../etcd/contenders.ts';

@@ -5,8 +5,8 @@
 import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '../../src/base/brand.ts';
-import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
-import { spawnNodeProcess, stopNode } from '../../src/ops/cluster/processes/processes.ts';
+import { clusterFilePaths } from '../../src/hosting/local/folder/directory.ts';
+import { spawnNodeProcess, stopNode } from '../../src/hosting/local/processes/processes.ts';
 import type { MemberStatus } from '../../src/protocol/status/status.ts';
 import { record } from '../samples.ts';
 import { type Latencies, PacedLoad, putAll, summary } from './load.ts';

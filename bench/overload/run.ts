@@ -13,13 +13,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { asNodeId } from '../../src/base/brand.ts';
 import { LIMITS } from '../../src/base/limits.ts';
 import { ClusterClient } from '../../src/client/cluster-client.ts';
-import { readAccessToken } from '../../src/ops/cluster/files/directory.ts';
-import { startCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
+import { readAccessToken } from '../../src/hosting/local/folder/directory.ts';
+import { startCluster } from '../../src/hosting/local/launch/lifecycle.ts';
 import {
   findNodeProcess,
   pauseNode,
   resumeNode,
-} from '../../src/ops/cluster/processes/processes.ts';
+} from '../../src/hosting/local/processes/processes.ts';
 import { dialWebSocket } from '../../src/protocol/connection/connect.ts';
 import { argumentsOf } from '../arguments.ts';
 import { Cleanup } from '../cleanup.ts';

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { findNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
+import { findNodeProcess } from '../../src/hosting/local/processes/processes.ts';
 import type { Cleanup } from '../cleanup.ts';
 import { freePort } from '../etcd/contenders.ts';
 import { EtcdCluster } from '../etcd/etcd-cluster.ts';

@@ -6,17 +6,17 @@
 import { formatLine } from '../base/text/advised-line.ts';
 import { didYouMean, suggestSimilarWords } from '../base/text/suggest.ts';
 import { UsageError, withNextStep } from '../base/usage-error.ts';
-import { type AdviceTarget, formatCommand } from '../ops/commands/advised-command.ts';
-import { argvName, type CommandSpec } from '../ops/commands/command.ts';
-import { type GivenFlag, listFlags } from '../ops/commands/flag.ts';
+import { type AdviceTarget, formatCommand } from '../commands/advised-command.ts';
+import { argvName, type CommandSpec } from '../commands/command.ts';
+import { type GivenFlag, listFlags } from '../commands/flag.ts';
 import {
   acceptsWords,
   adviseOnArgumentAsFlag,
   commandLineWordsFromArgv,
   describeUse,
-} from '../ops/commands/parse-arguments.ts';
-import { COMMAND_REGISTRY, findCommand, rejectCliOnlyCommand } from '../ops/commands/registry.ts';
-import { answerArgumentGuess, answerCommandGuess } from '../ops/shell/guesses.ts';
+} from '../commands/parse-arguments.ts';
+import { COMMAND_REGISTRY, findCommand, rejectCliOnlyCommand } from '../commands/registry.ts';
+import { answerArgumentGuess, answerCommandGuess } from '../shell/guesses.ts';
 import {
   type ArgvPosition,
   FAULT_SPECS,

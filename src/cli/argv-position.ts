@@ -3,11 +3,11 @@
  * suggestions use it.
  */
 
-import type { CommandSpec } from '../ops/commands/command.ts';
-import { flag, type GivenFlag, listFlags, type NamedFlag } from '../ops/commands/flag.ts';
-import { settleFlagValues } from '../ops/commands/flag-values.ts';
-import { commandLineWordsFromArgv } from '../ops/commands/parse-arguments.ts';
-import { findCommand, listAvailableCommands } from '../ops/commands/registry.ts';
+import type { CommandSpec } from '../commands/command.ts';
+import { flag, type GivenFlag, listFlags, type NamedFlag } from '../commands/flag.ts';
+import { settleFlagValues } from '../commands/flag-values.ts';
+import { commandLineWordsFromArgv } from '../commands/parse-arguments.ts';
+import { findCommand, listAvailableCommands } from '../commands/registry.ts';
 import { GLOBAL_FLAGS } from './global-flags.ts';
 
 export interface ArgvPosition {

@@ -6,8 +6,8 @@
 import { NoAnswerError } from '../base/cluster-error.ts';
 import type { ConnectFailureCause } from '../base/errors.ts';
 import { pause } from '../base/wait.ts';
-import type { ClusterDriver } from '../ops/cluster/driver.ts';
-import { isStopped } from '../ops/terminal/stopped-cluster.ts';
+import type { ClusterDriver } from '../cluster/driver.ts';
+import { isStopped } from '../commands/terminal/stopped-cluster.ts';
 
 const RETRY_MS = 250;
 /** Waiting does not help with a wrong token or certificate. */

@@ -4,13 +4,13 @@
  */
 
 import { escapeForTerminal } from '../base/safe.ts';
-import { isPath } from '../ops/cluster/files/home.ts';
-import { argvName, type CommandSpec } from '../ops/commands/command.ts';
-import type { NamedFlag } from '../ops/commands/flag.ts';
-import { paramAt } from '../ops/commands/parse-arguments.ts';
-import { splitUnfinished } from '../ops/shell/completion.ts';
-import type { CompletionCandidate } from '../ops/shell/key-completion.ts';
-import { type CliCommandInvocation, writeWithBackpressure } from '../ops/terminal/io.ts';
+import { argvName, type CommandSpec } from '../commands/command.ts';
+import type { NamedFlag } from '../commands/flag.ts';
+import { paramAt } from '../commands/parse-arguments.ts';
+import { type CliCommandInvocation, writeWithBackpressure } from '../commands/terminal/io.ts';
+import { isPath } from '../hosting/local/folder/home.ts';
+import { splitUnfinished } from '../shell/completion.ts';
+import type { CompletionCandidate } from '../shell/key-completion.ts';
 import {
   FAULT_SPECS,
   findFlag,

@@ -9,9 +9,9 @@
 import { basename, dirname, isAbsolute } from 'node:path';
 import { findOwnCommand } from '../base/package-files.ts';
 import { quoteForScript } from '../base/text/quote.ts';
-import { parseChoice } from '../ops/commands/flag.ts';
-import { COMPLETION_SHELLS } from '../ops/commands/programs/setup.ts';
-import { type CliCommandInvocation, writeWithBackpressure } from '../ops/terminal/io.ts';
+import { parseChoice } from '../commands/flag.ts';
+import { COMPLETION_SHELLS } from '../commands/programs/setup.ts';
+import { type CliCommandInvocation, writeWithBackpressure } from '../commands/terminal/io.ts';
 
 /** `program` starts this program, and `names` are the commands to complete. */
 const formatScripts = (program: string, names: readonly string[]) => ({

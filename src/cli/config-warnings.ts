@@ -4,10 +4,10 @@ import { formatLine } from '../base/text/advised-line.ts';
 import { suggestSimilarWords } from '../base/text/suggest.ts';
 import { USER_SHELL } from '../base/text/user-shell.ts';
 import { UsageError } from '../base/usage-error.ts';
-import { listClusterNames } from '../ops/cluster/files/directory.ts';
-import { defaultClustersHome } from '../ops/cluster/files/home.ts';
-import { expandHome } from '../ops/commands/typed-path.ts';
-import type { CliCommandInvocation, GlobalCliOptions } from '../ops/terminal/io.ts';
+import type { CliCommandInvocation, GlobalCliOptions } from '../commands/terminal/io.ts';
+import { expandHome } from '../commands/typed-path.ts';
+import { listClusterNames } from '../hosting/local/folder/directory.ts';
+import { defaultClustersHome } from '../hosting/local/folder/home.ts';
 
 const ON = /^(?:true|on|yes|1|all)$/i;
 const OFF = /^(?:false|off|no|0|none)$/i;

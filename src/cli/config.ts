@@ -4,16 +4,8 @@ import { escapeForTerminal } from '../base/safe.ts';
 import { alignTextColumns } from '../base/text/columns.ts';
 import { didYouMean } from '../base/text/suggest.ts';
 import { UsageError } from '../base/usage-error.ts';
-import {
-  buildKeymap,
-  checkChoice,
-  KeyBindingError,
-  listKeyBindings,
-  REBINDABLE_ACTIONS,
-} from '../console/terminal/key-preferences.ts';
-import { describeWriteError } from '../ops/commands/typed-path.ts';
-import type { CliCommandInvocation } from '../ops/terminal/io.ts';
-import { printLinesOrJson } from '../ops/terminal/print.ts';
+import type { CliCommandInvocation } from '../commands/terminal/io.ts';
+import { printLinesOrJson } from '../commands/terminal/print.ts';
 import {
   CLI_CONFIG_FILE_BASENAME,
   findJsonFileProblem,
@@ -23,7 +15,15 @@ import {
   USER_SETTING_SCHEMAS,
   userConfigDir,
   userSettingsPath,
-} from '../ops/terminal/settings-file.ts';
+} from '../commands/terminal/settings-file.ts';
+import { describeWriteError } from '../commands/typed-path.ts';
+import {
+  buildKeymap,
+  checkChoice,
+  KeyBindingError,
+  listKeyBindings,
+  REBINDABLE_ACTIONS,
+} from '../console/terminal/key-preferences.ts';
 import { findSettingWarning, refuseMistakenSetting } from './config-warnings.ts';
 
 type Name = keyof typeof USER_SETTING_SCHEMAS;

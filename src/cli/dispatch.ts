@@ -4,12 +4,11 @@ import { escapeForTerminal } from '../base/safe.ts';
 import { quoteForUserShell } from '../base/text/quote.ts';
 import { joinWithConjunction } from '../base/text/wording.ts';
 import { UsageError } from '../base/usage-error.ts';
-import { isPath } from '../ops/cluster/files/home.ts';
-import { argvName, type CommandArgs, type CommandSpec, effectOf } from '../ops/commands/command.ts';
-import { type GivenFlag, listFlags, parseFlags } from '../ops/commands/flag.ts';
-import { bindArguments, findMissingArgument } from '../ops/commands/parse-arguments.ts';
-import { PROGRAM_COMMANDS } from '../ops/commands/program-commands.ts';
-import { listAvailableCommands } from '../ops/commands/registry.ts';
+import { argvName, type CommandArgs, type CommandSpec, effectOf } from '../commands/command.ts';
+import { type GivenFlag, listFlags, parseFlags } from '../commands/flag.ts';
+import { bindArguments, findMissingArgument } from '../commands/parse-arguments.ts';
+import { PROGRAM_COMMANDS } from '../commands/program-commands.ts';
+import { listAvailableCommands } from '../commands/registry.ts';
 import {
   completeEtcdUrls,
   isClusterUrl,
@@ -17,10 +16,11 @@ import {
   parseUrlList,
   readEtcdEndpoints,
   skipsTlsVerification,
-} from '../ops/terminal/etcd-target.ts';
-import type { CliCommandInvocation, CliIo, GlobalCliOptions } from '../ops/terminal/io.ts';
-import { repeatLine } from '../ops/terminal/repeat-line.ts';
-import { readUserSettings } from '../ops/terminal/settings-file.ts';
+} from '../commands/terminal/etcd-target.ts';
+import type { CliCommandInvocation, CliIo, GlobalCliOptions } from '../commands/terminal/io.ts';
+import { repeatLine } from '../commands/terminal/repeat-line.ts';
+import { readUserSettings } from '../commands/terminal/settings-file.ts';
+import { isPath } from '../hosting/local/folder/home.ts';
 import { wrongCountError } from './argv-mistake.ts';
 import {
   assertSelectionNotEmpty,
@@ -71,8 +71,8 @@ export async function dispatch(
   ) => Promise<number>;
   if (effectOf(spec, args) === 'reads') return run(invocation);
 
-  const { admitProgram } = await import('../ops/commands/gate.ts');
-  const { readOnlyReasonOf } = await import('../ops/terminal/write-access.ts');
+  const { admitProgram } = await import('../commands/gate.ts');
+  const { readOnlyReasonOf } = await import('../commands/terminal/write-access.ts');
   const name = isRemote ? null : await clusterOnDisk(spec, args, globals.cluster);
   const open = admitProgram(io.open, name === null ? undefined : readOnlyReasonOf(io.env, name));
   return run({ ...invocation, io: { ...io, open } });
@@ -161,12 +161,12 @@ async function clusterOnDisk(
 ): Promise<string | null> {
   const nodePath = spec.nodePath?.(args) ?? null;
   if (nodePath !== null) {
-    const { readNodeConfigFromFolder } = await import('../ops/cluster/recovery/recover-cluster.ts');
+    const { readNodeConfigFromFolder } = await import('../hosting/recovery/recover-cluster.ts');
     // The command reads the same file, and reports its errors.
     return (await readNodeConfigFromFolder(nodePath).catch(() => null))?.config.clusterName ?? null;
   }
   if (spec.cluster === 'folder' && isPath(selected)) {
-    const { readConnectionConfig } = await import('../ops/cluster/files/operator-folder.ts');
+    const { readConnectionConfig } = await import('../hosting/deploy/operator-folder.ts');
     return (await readConnectionConfig(selected)).clusterName;
   }
   return spec.cluster === 'local' ? selected : null;

@@ -5,11 +5,11 @@
 
 import { USER_SHELL } from '../base/text/user-shell.ts';
 import { UsageError } from '../base/usage-error.ts';
-import { formatCommand } from '../ops/commands/advised-command.ts';
-import { listFlags } from '../ops/commands/flag.ts';
-import { commandLineWordsFromArgv } from '../ops/commands/parse-arguments.ts';
-import { findCommand, listAvailableCommands } from '../ops/commands/registry.ts';
-import { translateRedisEtcdSyntax } from '../ops/shell/spellings.ts';
+import { formatCommand } from '../commands/advised-command.ts';
+import { listFlags } from '../commands/flag.ts';
+import { commandLineWordsFromArgv } from '../commands/parse-arguments.ts';
+import { findCommand, listAvailableCommands } from '../commands/registry.ts';
+import { translateRedisEtcdSyntax } from '../shell/spellings.ts';
 import { argvTargetOf } from './argv-mistake.ts';
 import { readArgvPosition } from './argv-position.ts';
 import { GLOBAL_FLAGS } from './global-flags.ts';

@@ -2,8 +2,8 @@
 import { resolve } from 'node:path';
 import type { TypedFlags } from '../base/text/advised-line.ts';
 import { UsageError } from '../base/usage-error.ts';
-import { OUTPUT_FORMATS } from '../ops/commands/command.ts';
-import { type Flags, flag, type GivenFlag, listFlags } from '../ops/commands/flag.ts';
+import { OUTPUT_FORMATS } from '../commands/command.ts';
+import { type Flags, flag, type GivenFlag, listFlags } from '../commands/flag.ts';
 
 export const COMMON_FLAGS = {
   home: flag.file(

@@ -8,8 +8,8 @@ import { text } from 'node:stream/consumers';
 import { isDeepStrictEqual } from 'node:util';
 import { isExecutable } from '../base/package-files.ts';
 import { editedFileText } from '../base/text/edited-text.ts';
-import { parseChoice } from '../ops/commands/flag.ts';
-import { type CliCommandInvocation, writeWithBackpressure } from '../ops/terminal/io.ts';
+import { parseChoice } from '../commands/flag.ts';
+import { type CliCommandInvocation, writeWithBackpressure } from '../commands/terminal/io.ts';
 
 const STEPS = ['is-executable', 'identity', 'last-index', 'same-config', 'problem'] as const;
 

@@ -1,5 +1,5 @@
 import { UsageError } from '../base/usage-error.ts';
-import type { CliCommandInvocation } from '../ops/terminal/io.ts';
+import type { CliCommandInvocation } from '../commands/terminal/io.ts';
 
 export async function runNodeServerCommand(
   invocation: CliCommandInvocation<'node'>,
@@ -9,7 +9,10 @@ export async function runNodeServerCommand(
     throw new UsageError('node needs --config FILE', { next: 'see raftkv-tui node --help' });
   }
   if (flags.check) {
-    return (await import('../ops/manage/check-node.ts')).runNodeCheck(invocation, flags.config);
+    return (await import('../commands/manage/check-node.ts')).runNodeCheck(
+      invocation,
+      flags.config,
+    );
   }
 
   const { runNodeUntilSignal } = await import('../store/node/main.ts');
@@ -21,6 +24,6 @@ export async function runNodeServerCommand(
 
 export async function runGuardCommand({ flags }: CliCommandInvocation<'guard'>): Promise<number> {
   if (flags.dir === null) throw new UsageError('guard needs --dir DIR');
-  const { runFaultCleanupGuardProcess } = await import('../ops/cluster/faults/guard.ts');
+  const { runFaultCleanupGuardProcess } = await import('../hosting/local/faults/guard.ts');
   return runFaultCleanupGuardProcess({ ...flags, dir: flags.dir });
 }

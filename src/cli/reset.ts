@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { POSIX_SHELL } from '../base/platform.ts';
-import type { CliCommandInvocation } from '../ops/terminal/io.ts';
+import type { CliCommandInvocation } from '../commands/terminal/io.ts';
 
 /**
  * Leaves the alternate screen, shows the cursor, and ends colours, mouse reports and bracketed

@@ -9,9 +9,9 @@ import { errorMessageOf, systemErrorCodeOf } from '../base/cluster-error.ts';
 import { escapeForTerminal } from '../base/safe.ts';
 import { UsageError } from '../base/usage-error.ts';
 import { pause } from '../base/wait.ts';
-import { commandLineOf, trySignal } from '../ops/cluster/processes/process-table.ts';
-import { ProcessTree, type TreeMember } from '../ops/cluster/processes/process-tree.ts';
-import type { ExternalProgramOptions } from '../ops/commands/command.ts';
+import type { ExternalProgramOptions } from '../commands/command.ts';
+import { commandLineOf, trySignal } from '../hosting/system/process-table.ts';
+import { ProcessTree, type TreeMember } from '../hosting/system/process-tree.ts';
 
 /**
  * Time between SIGTERM and SIGKILL. It is shorter after an abort, when the next holder of a lock

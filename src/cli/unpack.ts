@@ -7,9 +7,9 @@ import { rename } from '../base/file-system.ts';
 import { listPackageFiles, readPackageFile } from '../base/package-files.ts';
 import { defaultUnpackFolder } from '../base/text/package-paths.ts';
 import { UsageError } from '../base/usage-error.ts';
-import { reserveDraftFolder } from '../ops/cluster/files/temporary.ts';
-import type { CliCommandInvocation } from '../ops/terminal/io.ts';
-import { printLinesOrJson } from '../ops/terminal/print.ts';
+import type { CliCommandInvocation } from '../commands/terminal/io.ts';
+import { printLinesOrJson } from '../commands/terminal/print.ts';
+import { reserveDraftFolder } from '../hosting/system/temporary.ts';
 
 /** package.json does not list these. Only the executable has Node's licence. */
 const UNLISTED = ['package.json', 'README.md', 'LICENSE', 'LICENSE-node.txt'];

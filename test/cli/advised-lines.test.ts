@@ -7,9 +7,9 @@ import { execFileSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
 import { quoteConsoleShellWord } from '../../src/base/text/quote.ts';
 import { parseArgv } from '../../src/cli/program.ts';
-import { parseMachineAddresses } from '../../src/ops/cluster/files/machine-address.ts';
-import { describeMachineFolders } from '../../src/ops/manage/init.ts';
-import { clusterStatusOf, type FakeCluster, fakeCluster } from '../ops/commands/fake-cluster.ts';
+import { describeMachineFolders } from '../../src/commands/manage/init.ts';
+import { parseMachineAddresses } from '../../src/hosting/system/machine-address.ts';
+import { clusterStatusOf, type FakeCluster, fakeCluster } from '../commands/fake-cluster.ts';
 import { cli } from './fake-io.ts';
 
 const NAMES = ['-n', '--all', `R&D's "$HOME" !`, 'a\u200bb', "-\t1\n\\'", '{二'];

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { ClusterError } from '../../src/base/cluster-error.ts';
 import { userDataDir } from '../../src/base/platform.ts';
 import { RaftKvClient } from '../../src/cli/client-library.ts';
-import { createClusterDir } from '../../src/ops/cluster/files/directory.ts';
+import { createClusterDir } from '../../src/hosting/local/folder/directory.ts';
 
 let folder = '';
 beforeEach(async () => {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { FAULT_SPECS, flagsOf, TOP_LEVEL_SPECS } from '../../src/cli/argv-position.ts';
 import { VALUE_SOURCES } from '../../src/cli/completion-values.ts';
-import { argvName } from '../../src/ops/commands/command.ts';
+import { argvName } from '../../src/commands/command.ts';
 import { createStoppedClusters } from './completion-home.ts';
 import { cli } from './fake-io.ts';
 

@@ -1,4 +1,4 @@
-import { createClusterDir } from '../../src/ops/cluster/files/directory.ts';
+import { createClusterDir } from '../../src/hosting/local/folder/directory.ts';
 
 /**
  * Creates the folders of two stopped clusters: `default` with n1 and n2, and `demo` with n1 and n7.

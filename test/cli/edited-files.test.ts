@@ -3,16 +3,16 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { parseMachineAddresses } from '../../src/ops/cluster/files/machine-address.ts';
-import { createMachineFolders } from '../../src/ops/cluster/files/machine-folders.ts';
-import { readPrivateFile } from '../../src/ops/cluster/files/private-files.ts';
 import {
   readUserSettings,
   userConfigDir,
   userSettingsPath,
-} from '../../src/ops/terminal/settings-file.ts';
+} from '../../src/commands/terminal/settings-file.ts';
+import { createMachineFolders } from '../../src/hosting/deploy/machine-folders.ts';
+import { parseMachineAddresses } from '../../src/hosting/system/machine-address.ts';
+import { readPrivateFile } from '../../src/hosting/system/private-files.ts';
 import { loadNodeConfig } from '../../src/store/node/config/load-config.ts';
-import { fakeCluster } from '../ops/commands/fake-cluster.ts';
+import { fakeCluster } from '../commands/fake-cluster.ts';
 import { cli } from './fake-io.ts';
 
 let dir = '';

@@ -5,9 +5,9 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { readClusterConfig } from '../../src/ops/cluster/files/directory.ts';
-import { createClusterFolder, startCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
-import { LOCAL_ETCD_CLUSTER_ENGINE as engine } from '../../src/ops/etcd/local-etcd.ts';
+import { LOCAL_ETCD_CLUSTER_ENGINE as engine } from '../../src/drivers/etcd/local-etcd.ts';
+import { readClusterConfig } from '../../src/hosting/local/folder/directory.ts';
+import { createClusterFolder, startCluster } from '../../src/hosting/local/launch/lifecycle.ts';
 import { runCommand } from '../process/run-command.ts';
 
 async function createFolder() {

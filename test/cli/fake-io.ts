@@ -11,8 +11,8 @@ import {
   type ClusterTarget,
   createProcessIo,
   type TextSink,
-} from '../../src/ops/terminal/io.ts';
-import { type FakeCluster, fakeCluster } from '../ops/commands/fake-cluster.ts';
+} from '../../src/commands/terminal/io.ts';
+import { type FakeCluster, fakeCluster } from '../commands/fake-cluster.ts';
 
 export interface Run {
   readonly exit: number;

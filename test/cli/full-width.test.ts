@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { runShellLine } from '../../src/ops/shell/run-line.ts';
-import { contextOf, fakeCluster } from '../ops/commands/fake-cluster.ts';
+import { runShellLine } from '../../src/shell/run-line.ts';
+import { contextOf, fakeCluster } from '../commands/fake-cluster.ts';
 import { cli } from './fake-io.ts';
 
 const adviceIn = (err: string): string | undefined => /^ {2}(.* full-width: .*)$/m.exec(err)?.[1];

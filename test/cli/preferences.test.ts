@@ -11,11 +11,11 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import type { CliDriverOptions, ClusterTarget } from '../../src/commands/terminal/io.ts';
+import { readUserSettings } from '../../src/commands/terminal/settings-file.ts';
 import { LessonProgressStore } from '../../src/lab/commands/lesson-progress-store.ts';
 import { findLesson } from '../../src/lab/lesson/lessons.ts';
 import { INITIAL_LESSON_PROGRESS } from '../../src/lab/lesson/progress.ts';
-import type { CliDriverOptions, ClusterTarget } from '../../src/ops/terminal/io.ts';
-import { readUserSettings } from '../../src/ops/terminal/settings-file.ts';
 import { cli } from './fake-io.ts';
 
 let folder = '';

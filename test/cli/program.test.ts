@@ -7,12 +7,12 @@ import { ClusterError } from '../../src/base/cluster-error.ts';
 import { RpcError } from '../../src/base/errors.ts';
 import { GLOBAL_FLAGS } from '../../src/cli/global-flags.ts';
 import { flagHelp } from '../../src/cli/help.ts';
-import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
-import { argvName } from '../../src/ops/commands/command.ts';
-import { listFlags } from '../../src/ops/commands/flag.ts';
-import { listAvailableCommands } from '../../src/ops/commands/registry.ts';
-import type { CliDriverOptions, ClusterTarget } from '../../src/ops/terminal/io.ts';
-import { clusterStatusOf, fakeCluster, faultOf } from '../ops/commands/fake-cluster.ts';
+import { argvName } from '../../src/commands/command.ts';
+import { listFlags } from '../../src/commands/flag.ts';
+import { listAvailableCommands } from '../../src/commands/registry.ts';
+import type { CliDriverOptions, ClusterTarget } from '../../src/commands/terminal/io.ts';
+import { findCluster } from '../../src/hosting/local/processes/find-cluster.ts';
+import { clusterStatusOf, fakeCluster, faultOf } from '../commands/fake-cluster.ts';
 import { cli, type Run } from './fake-io.ts';
 
 const visible = [
@@ -137,9 +137,7 @@ describe('start-up', () => {
 
     // Commands use these small modules, which open no socket and start no process.
     const allowed = /\/(?:connect-problem|client-name|etcd-data-lost|active-fault)\.ts$/;
-    const ofCluster = ['launch', 'processes', 'faults', 'watch'].map(
-      (name) => `ops/cluster/${name}`,
-    );
+    const ofCluster = ['launch', 'processes', 'faults', 'watch'].map((name) => `cluster/${name}`);
 
     for (const name of [
       'console',

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { limitUnwinding } from '../../src/cli/run-process.ts';
-import { installInterruptHandler, onHandledSignal } from '../../src/ops/terminal/interrupt.ts';
-import { createProcessIo } from '../../src/ops/terminal/io.ts';
+import { installInterruptHandler, onHandledSignal } from '../../src/commands/terminal/interrupt.ts';
+import { createProcessIo } from '../../src/commands/terminal/io.ts';
 
 /** Signals a command that never ends, and lets two seconds pass. */
 function signalStuckCommand(finishing?: string) {

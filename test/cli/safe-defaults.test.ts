@@ -1,6 +1,6 @@
 /** A slip under default settings changes nothing, and its refusal names a line that works. */
 import { describe, expect, it } from 'vitest';
-import { fakeCluster } from '../ops/commands/fake-cluster.ts';
+import { fakeCluster } from '../commands/fake-cluster.ts';
 import { driverWithHistory } from '../support/driver-with-history.ts';
 import { connect } from '../support/one-node-client.ts';
 import { cli } from './fake-io.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { fakeCluster } from '../ops/commands/fake-cluster.ts';
+import { fakeCluster } from '../commands/fake-cluster.ts';
 import { cli } from './fake-io.ts';
 
 describe('input of a script', () => {

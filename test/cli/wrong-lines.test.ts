@@ -10,27 +10,27 @@ import { splitCommandLine } from '../../src/base/text/command-line-words.ts';
 import { flagsOf } from '../../src/cli/argv-position.ts';
 import { argvExamples } from '../../src/cli/help.ts';
 import { parseArgv } from '../../src/cli/program.ts';
-import { formatCommand } from '../../src/ops/commands/advised-command.ts';
-import { argvName, type CommandSpec } from '../../src/ops/commands/command.ts';
-import { listFlags } from '../../src/ops/commands/flag.ts';
+import { formatCommand } from '../../src/commands/advised-command.ts';
+import { argvName, type CommandSpec } from '../../src/commands/command.ts';
+import { listFlags } from '../../src/commands/flag.ts';
 import {
   bindArguments,
   findMissingArgument,
   parseCommandArguments,
-} from '../../src/ops/commands/parse-arguments.ts';
+} from '../../src/commands/parse-arguments.ts';
 import {
   COMMAND_REGISTRY,
   findCommand,
   listAvailableCommands,
-} from '../../src/ops/commands/registry.ts';
-import { ARGUMENT_GUESSES, COMMAND_GUESSES } from '../../src/ops/shell/guesses.ts';
-import { parseShellLineToCommand, runShellLine } from '../../src/ops/shell/run-line.ts';
+} from '../../src/commands/registry.ts';
+import { ARGUMENT_GUESSES, COMMAND_GUESSES } from '../../src/shell/guesses.ts';
+import { parseShellLineToCommand, runShellLine } from '../../src/shell/run-line.ts';
 import {
   clusterStatusOf,
   contextOf,
   type FakeCluster,
   fakeCluster,
-} from '../ops/commands/fake-cluster.ts';
+} from '../commands/fake-cluster.ts';
 import { searchSample } from '../support/search-size.ts';
 import { cli } from './fake-io.ts';
 

@@ -6,7 +6,7 @@ import { LIMITS } from '../../src/base/limits.ts';
 import { pause } from '../../src/base/wait.ts';
 import { ClusterClient } from '../../src/client/cluster-client.ts';
 import type { NodeDialer } from '../../src/client/connection/connection.ts';
-import { type Deed, type FakeNode, fakeCluster, lead } from '../ops/cluster/fake-nodes.ts';
+import { type Deed, type FakeNode, fakeCluster, lead } from '../drivers/native/fake-nodes.ts';
 import { itInFakeTime } from '../support/fake-time.ts';
 
 const clients: ClusterClient[] = [];

@@ -3,10 +3,10 @@ import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import { RpcError } from '../../src/base/errors.ts';
 import { ClusterClient } from '../../src/client/cluster-client.ts';
-import { EventFormatter } from '../../src/ops/cluster/watch/event-formatter.ts';
+import { EventFormatter } from '../../src/cluster/status/event-formatter.ts';
 import { parseNotificationParams, parseRpcResult } from '../../src/protocol/calls/check.ts';
 import type { RaftEvent } from '../../src/protocol/raft/status.ts';
-import { fakeCluster } from '../ops/cluster/fake-nodes.ts';
+import { fakeCluster } from '../drivers/native/fake-nodes.ts';
 import { fakeStatus } from '../support/fake-status.ts';
 
 const status = (changes: object): unknown =>

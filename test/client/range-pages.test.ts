@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatTsvRow, parseTsvRow } from '../../src/base/text/tsv.ts';
 import { readRangePages, toKeyBounds } from '../../src/client/range-pages.ts';
-import { fakeCluster } from '../ops/commands/fake-cluster.ts';
+import { fakeCluster } from '../commands/fake-cluster.ts';
 
 describe('rangePages', () => {
   it('gives every key once, whatever the page size, in both directions', async () => {

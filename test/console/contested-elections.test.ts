@@ -5,11 +5,11 @@
 
 import { describe, expect, it } from 'vitest';
 import type { NodeId } from '../../src/base/brand.ts';
+import type { ClusterStatus } from '../../src/cluster/driver.ts';
 import { groupNodes, isCut } from '../../src/console/state/node-groups.ts';
 import { whyWritesStop } from '../../src/console/state/outage.ts';
 import { type Moment, RecordingNavigator } from '../../src/console/state/recording-navigator.ts';
 import { toShownStatus } from '../../src/console/state/shown-status.ts';
-import type { ClusterStatus } from '../../src/ops/cluster/driver.ts';
 import { findContradictions, isTrueClaim } from '../support/claim-rules.ts';
 import { ConsoleSession } from '../support/console-session.ts';
 import { checkLanes } from '../support/lane-rules.ts';

@@ -1,11 +1,11 @@
 /** A time that is not from today has its date, also outside the views. */
 
 import { describe, expect, it } from 'vitest';
+import { COMMAND_REGISTRY } from '../../src/commands/registry.ts';
 import { formatEventLine } from '../../src/console/launch/event-stream.ts';
 import { clientAt, markAsPast } from '../../src/console/state/key-moment.ts';
 import type { Moment } from '../../src/console/state/recording-navigator.ts';
 import { formatCrashReport } from '../../src/console/terminal/crash-card.ts';
-import { COMMAND_REGISTRY } from '../../src/ops/commands/registry.ts';
 import { consoleState } from '../support/console-state.ts';
 import { FakeDriver } from '../support/fake-driver.ts';
 import { fakeClusterStatus, fakeEvent } from '../support/fake-picture.ts';

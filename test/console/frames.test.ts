@@ -5,10 +5,10 @@
 
 import { expect, it } from 'vitest';
 import { readRangePages } from '../../src/client/range-pages.ts';
-import { computeConnectivity } from '../../src/ops/explain/connectivity.ts';
-import { observeConnectivity } from '../../src/ops/explain/diagnosis/reports.ts';
-import { countSpareNodes } from '../../src/ops/explain/diagnosis/summary.ts';
-import { alignStatuses } from '../../src/ops/explain/one-moment.ts';
+import { computeConnectivity } from '../../src/explain/connectivity.ts';
+import { observeConnectivity } from '../../src/explain/diagnosis/reports.ts';
+import { countSpareNodes } from '../../src/explain/diagnosis/summary.ts';
+import { alignStatuses } from '../../src/explain/one-moment.ts';
 import type { KeyValue } from '../../src/protocol/keys/key-value.ts';
 import { ConsoleSession } from '../support/console-session.ts';
 import { findFalseClaims, findFalseEvents, findFalseKeyClaims } from '../support/frame-rules.ts';

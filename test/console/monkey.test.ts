@@ -6,6 +6,8 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId, asWallClockTime } from '../../src/base/brand.ts';
 import { createSeededRandom, type RandomSource } from '../../src/base/random.ts';
+import type { ClusterEvent, ClusterStatus } from '../../src/cluster/driver.ts';
+import { ClusterRecording } from '../../src/cluster/recording/recording.ts';
 import { plainText, rowWidth } from '../../src/console/drawing/rows.ts';
 import { ASCII_GLYPHS, UTF8_GLYPHS } from '../../src/console/drawing/theme.ts';
 import { renderFrame } from '../../src/console/frame/frame.ts';
@@ -13,8 +15,6 @@ import { update } from '../../src/console/frame/update.ts';
 import type { Effect, Message } from '../../src/console/state/messages.ts';
 import { RecordingNavigator } from '../../src/console/state/recording-navigator.ts';
 import type { State } from '../../src/console/state/state.ts';
-import type { ClusterEvent, ClusterStatus } from '../../src/ops/cluster/driver.ts';
-import { ClusterRecording } from '../../src/ops/cluster/recording/recording.ts';
 import { withMembers } from '../support/any-members.ts';
 import { ConsoleBench } from '../support/console-bench.ts';
 import { consoleState, keys } from '../support/console-state.ts';

@@ -2,6 +2,7 @@
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { asNodeId, asTerm } from '../../src/base/brand.ts';
+import { recordedDriver } from '../../src/cluster/recording/past-driver.ts';
 import { nextRedrawDelayMs } from '../../src/console/frame/clock.ts';
 import { describeLastElection } from '../../src/console/launch/spoken-election.ts';
 import { listTraceLines } from '../../src/console/panes/messages/lines.ts';
@@ -9,7 +10,6 @@ import { recentKeys } from '../../src/console/state/recent-keys.ts';
 import { RecordingNavigator } from '../../src/console/state/recording-navigator.ts';
 import type { State } from '../../src/console/state/state.ts';
 import { buildKeymap } from '../../src/console/terminal/key-preferences.ts';
-import { recordedDriver } from '../../src/ops/cluster/recording/past-driver.ts';
 import { ConsoleBench, has } from '../support/console-bench.ts';
 import type { ConsoleSession } from '../support/console-session.ts';
 import { consoleState, keys, press, promptOf, screenText } from '../support/console-state.ts';

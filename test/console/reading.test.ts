@@ -10,7 +10,7 @@ import { update } from '../../src/console/frame/update.ts';
 import type { Effect, Message } from '../../src/console/state/messages.ts';
 import type { State } from '../../src/console/state/state.ts';
 import { buildKeymap } from '../../src/console/terminal/key-preferences.ts';
-import type { LineEditorInputEvent as Key } from '../../src/ops/shell/line-editor.ts';
+import type { LineEditorInputEvent as Key } from '../../src/shell/line-editor.ts';
 import { ConsoleSession } from '../support/console-session.ts';
 import { fakeClusterStatus, fakeFault } from '../support/fake-picture.ts';
 

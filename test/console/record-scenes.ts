@@ -5,12 +5,12 @@
 import { writeFileSync } from 'node:fs';
 import { brotliCompressSync, constants } from 'node:zlib';
 import { asLogIndex, asNodeId, asWallClockTime, type NodeId } from '../../src/base/brand.ts';
+import type { ObservedNode } from '../../src/cluster/driver.ts';
 import { classifyStatusChange } from '../../src/console/frame/status-change.ts';
 import { groupNodes } from '../../src/console/state/node-groups.ts';
+import { findLeaderNode } from '../../src/explain/log-cells.ts';
 import { findLesson } from '../../src/lab/lesson/lessons.ts';
 import type { LessonLanguage } from '../../src/lab/lesson/text.ts';
-import type { ObservedNode } from '../../src/ops/cluster/driver.ts';
-import { findLeaderNode } from '../../src/ops/explain/log-cells.ts';
 import { CLUSTER_INVARIANTS } from '../../src/protocol/raft/invariant-list.ts';
 import { NO_TRAFFIC } from '../support/fake-checks.ts';
 import { choosing, learn } from '../support/learner.ts';

@@ -5,14 +5,14 @@
 
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asRevision } from '../../src/base/brand.ts';
+import type { ClusterStatus } from '../../src/cluster/driver.ts';
 import { plainText, span, truncateRow } from '../../src/console/drawing/rows.ts';
 import { UTF8_GLYPHS } from '../../src/console/drawing/theme.ts';
 import { renderFrame } from '../../src/console/frame/frame.ts';
 import { addMetricsSample, NO_METRICS } from '../../src/console/state/metrics.ts';
 import { updateRate } from '../../src/console/state/rate.ts';
-import type { ClusterStatus } from '../../src/ops/cluster/driver.ts';
-import { listFindings } from '../../src/ops/explain/findings.ts';
-import { explainNodeState } from '../../src/ops/explain/why-node.ts';
+import { listFindings } from '../../src/explain/findings.ts';
+import { explainNodeState } from '../../src/explain/why-node.ts';
 import { consoleState, press } from '../support/console-state.ts';
 import {
   FAKE_NOW,

@@ -7,13 +7,13 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { RecordedOperation } from '../../src/check/history.ts';
 import { checkInWindows } from '../../src/check/windows.ts';
 import type { ReadOptions } from '../../src/client/kv-client.ts';
+import type { LinearizabilityStatus } from '../../src/cluster/safety-checks.ts';
 import type { ConsoleOptions } from '../../src/console/terminal/options.ts';
 import type {
   TortureProgress,
   TortureRunOutcome,
   TortureRunState,
 } from '../../src/lab/torture/progress.ts';
-import type { LinearizabilityStatus } from '../../src/ops/cluster/safety-checks.ts';
 import { ConsoleBench, has } from '../support/console-bench.ts';
 import { fakeChecks, NO_TRAFFIC } from '../support/fake-checks.ts';
 import { FakeDriver } from '../support/fake-driver.ts';

@@ -4,12 +4,12 @@
  */
 
 import { describe, expect, it } from 'vitest';
+import type { CommandResult } from '../../src/commands/command.ts';
 import { plainText } from '../../src/console/drawing/rows.ts';
 import { UTF8_GLYPHS } from '../../src/console/drawing/theme.ts';
 import { renderFrame } from '../../src/console/frame/frame.ts';
 import { shell } from '../../src/console/panes/shell/shell.ts';
 import type { State, TranscriptEntry } from '../../src/console/state/state.ts';
-import type { CommandResult } from '../../src/ops/commands/command.ts';
 import { consoleState, press, send } from '../support/console-state.ts';
 
 /** Without the sides of the frame. */

@@ -6,12 +6,12 @@
 import { expect, it } from 'vitest';
 import { asLogIndex, asTerm, type NodeId } from '../../src/base/brand.ts';
 import { createSeededRandom } from '../../src/base/random.ts';
+import type { ClusterAction } from '../../src/cluster/actions.ts';
+import type { ClusterStatus, ObservedNode } from '../../src/cluster/driver.ts';
 import { UTF8_GLYPHS } from '../../src/console/drawing/theme.ts';
 import { drawLogBlocks } from '../../src/console/widgets/log-blocks.ts';
+import { logMatrixCellAt } from '../../src/explain/log-cells.ts';
 import { VirtualEnvironment } from '../../src/lab/scenario/virtual-environment.ts';
-import type { ClusterAction } from '../../src/ops/cluster/actions.ts';
-import type { ClusterStatus, ObservedNode } from '../../src/ops/cluster/driver.ts';
-import { logMatrixCellAt } from '../../src/ops/explain/log-cells.ts';
 import type { LogRow } from '../../src/protocol/status/status.ts';
 import { consoleState, screenText } from '../support/console-state.ts';
 import { searchCases } from '../support/search-size.ts';

@@ -2,9 +2,9 @@
 import { GLOBAL_FLAGS } from '../../src/cli/global-flags.ts';
 import { argvExamples, flagHelp } from '../../src/cli/help.ts';
 import { paramHelp } from '../../src/cli/program.ts';
-import { argvName, type CommandSpec } from '../../src/ops/commands/command.ts';
-import { type Flags, listFlags } from '../../src/ops/commands/flag.ts';
-import { COMMAND_REGISTRY } from '../../src/ops/commands/registry.ts';
+import { argvName, type CommandSpec } from '../../src/commands/command.ts';
+import { type Flags, listFlags } from '../../src/commands/flag.ts';
+import { COMMAND_REGISTRY } from '../../src/commands/registry.ts';
 import { anchorOf, code, plain, table } from './markdown.ts';
 
 const GROUPS = Map.groupBy(

@@ -5,10 +5,10 @@ import { expect, it } from 'vitest';
 import { RaftKvClient } from '../../src/cli/client-library.ts';
 import { GLOBAL_FLAGS } from '../../src/cli/global-flags.ts';
 import { CLIENT_SIGNATURES } from '../../src/client/arguments/signatures.ts';
+import { argvName } from '../../src/commands/command.ts';
+import { listFlags } from '../../src/commands/flag.ts';
+import { COMMAND_REGISTRY } from '../../src/commands/registry.ts';
 import { DEFAULT_KEYMAP } from '../../src/console/panes/all.ts';
-import { argvName } from '../../src/ops/commands/command.ts';
-import { listFlags } from '../../src/ops/commands/flag.ts';
-import { COMMAND_REGISTRY } from '../../src/ops/commands/registry.ts';
 import {
   CLIENT_ENTRY,
   hasCalls,

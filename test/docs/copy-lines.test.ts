@@ -3,8 +3,8 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import type { Deployment } from '../../src/ops/cluster/deployment/platform.ts';
-import { platformCommands, SYSTEMD } from '../../src/ops/cluster/deployment/platform-commands.ts';
+import type { Deployment } from '../../src/cluster/platform/platform.ts';
+import { platformCommands, SYSTEMD } from '../../src/cluster/platform/platform-commands.ts';
 import { readPage } from './pages.ts';
 
 const NODES: readonly (readonly [Deployment, string])[] = [

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
-import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';
+import { findFreePorts } from '../../src/hosting/system/ports.ts';
 import { ROOT } from '../docs/pages.ts';
 import { freshHome, until } from '../process/in-home.ts';
 import { runCommand } from '../process/run-command.ts';

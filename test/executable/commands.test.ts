@@ -15,7 +15,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, it, onTestFinished } from 'vitest';
-import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';
+import { findFreePorts } from '../../src/hosting/system/ports.ts';
 import { readPage } from '../docs/pages.ts';
 import { README_TOURS } from '../docs/readme-tours.ts';
 import { freshHome } from '../process/in-home.ts';

@@ -6,7 +6,7 @@ import { expect, it } from 'vitest';
 import { RpcError } from '../../src/base/errors.ts';
 import { LIMITS } from '../../src/base/limits.ts';
 import { createSeededRandom } from '../../src/base/random.ts';
-import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
+import { findCluster } from '../../src/hosting/local/processes/find-cluster.ts';
 import { RPC_METHODS, type RpcMethodName } from '../../src/protocol/calls/methods.ts';
 import { EdgeValues } from '../support/edge-values.ts';
 import { RawCluster } from '../support/raw-cluster.ts';

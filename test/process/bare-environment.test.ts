@@ -21,7 +21,7 @@ import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
 import { asRevision, asWallClockTime } from '../../src/base/brand.ts';
 import { createTestHome } from '../../src/cli/testing/test-home.ts';
-import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
+import { findCluster } from '../../src/hosting/local/processes/find-cluster.ts';
 import { BackupEncoder } from '../../src/store/storage/snapshots/backup-format.ts';
 import { needsRoot } from '../support/programs.ts';
 import { embeddedCluster } from './embedded-cluster.ts';

@@ -7,7 +7,7 @@ import { execFile, execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
-import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';
+import { findFreePorts } from '../../src/hosting/system/ports.ts';
 import { PtyScreen } from '../support/pty-screen.ts';
 import { DESK, Network } from './network.ts';
 import { runCommand } from './run-command.ts';

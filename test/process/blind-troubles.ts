@@ -18,8 +18,8 @@ import { expect } from 'vitest';
 import {
   createCertificateAuthority,
   issueNodeCertificate,
-} from '../../src/ops/cluster/files/certificates.ts';
-import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';
+} from '../../src/hosting/system/certificates.ts';
+import { findFreePorts } from '../../src/hosting/system/ports.ts';
 import { removeLiveFolder } from '../support/live-folder.ts';
 import { IDS, type Site } from './blind-site.ts';
 
@@ -183,7 +183,7 @@ function writeToken(site: Site, id: string, role: string): string {
 async function expire(site: Site, id: string): Promise<string> {
   const script = `
     const { readFileSync, writeFileSync } = await import('node:fs');
-    const { issueNodeCertificate } = await import(${JSON.stringify(resolve(import.meta.dirname, '../../src/ops/cluster/files/certificates.ts'))});
+    const { issueNodeCertificate } = await import(${JSON.stringify(resolve(import.meta.dirname, '../../src/hosting/system/certificates.ts'))});
     const [prod, folder, id, host] = process.argv.slice(1);
     const then = Date.now() - 20 * 365 * 86_400_000;
     Date.now = () => then;

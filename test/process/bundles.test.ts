@@ -18,9 +18,9 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
-import { writeNodeConfigs } from '../../src/ops/cluster/files/directory.ts';
-import { completeEtcdApi } from '../../src/ops/cluster/files/etcd-api.ts';
-import { createClusterFolder } from '../../src/ops/cluster/launch/lifecycle.ts';
+import { writeNodeConfigs } from '../../src/hosting/local/folder/directory.ts';
+import { completeEtcdApi } from '../../src/hosting/local/folder/etcd-api.ts';
+import { createClusterFolder } from '../../src/hosting/local/launch/lifecycle.ts';
 import { needsBuild } from '../support/needs-build.ts';
 import { until } from './in-home.ts';
 

@@ -6,7 +6,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { findEtcdAccess } from '../../src/ops/cluster/etcd-access.ts';
+import { findEtcdAccess } from '../../src/hosting/deploy/etcd-access.ts';
 import { embeddedCluster } from './embedded-cluster.ts';
 import { restartAll } from './embedded-nodes.ts';
 import { testCluster } from './in-home.ts';

@@ -20,7 +20,7 @@ import type { Readable } from 'node:stream';
 import { json } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { expect, vi } from 'vitest';
-import { STATE_DIR } from '../../src/ops/cluster/deployment/layout.ts';
+import { STATE_DIR } from '../../src/cluster/platform/layout.ts';
 import { ROOT } from '../docs/pages.ts';
 import { DESK, Network } from './network.ts';
 import { createSystem, PACKAGE_DIR, SYSTEM_PATH } from './sandbox.ts';

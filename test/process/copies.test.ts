@@ -4,16 +4,19 @@ import { rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
-import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
-import { findCluster, findMemberProcesses } from '../../src/ops/cluster/files/find-cluster.ts';
+import { openLocalCluster } from '../../src/drivers/native/open-driver.ts';
+import { clusterFilePaths } from '../../src/hosting/local/folder/directory.ts';
 import {
   listClusters,
   removeCluster,
   startCluster,
   stopCluster,
-} from '../../src/ops/cluster/launch/lifecycle.ts';
-import { assignNewClusterIdentity } from '../../src/ops/cluster/launch/separate.ts';
-import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
+} from '../../src/hosting/local/launch/lifecycle.ts';
+import { assignNewClusterIdentity } from '../../src/hosting/local/launch/separate.ts';
+import {
+  findCluster,
+  findMemberProcesses,
+} from '../../src/hosting/local/processes/find-cluster.ts';
 import { searchCases } from '../support/search-size.ts';
 import { clientOf } from './backups.ts';
 import { embeddedCluster } from './embedded-cluster.ts';

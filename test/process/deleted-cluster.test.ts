@@ -2,10 +2,10 @@
 import { rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
-import { createClusterFolder, startCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
-import { inspectOsProcess, trySignal } from '../../src/ops/cluster/processes/process-table.ts';
-import { findNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
+import { clusterFilePaths } from '../../src/hosting/local/folder/directory.ts';
+import { createClusterFolder, startCluster } from '../../src/hosting/local/launch/lifecycle.ts';
+import { findNodeProcess } from '../../src/hosting/local/processes/processes.ts';
+import { inspectOsProcess, trySignal } from '../../src/hosting/system/process-table.ts';
 import { freshHome, until } from './in-home.ts';
 
 const home = freshHome();

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import { RaftKvClient } from '../../src/cli/client-library.ts';
-import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
+import { clusterFilePaths } from '../../src/hosting/local/folder/directory.ts';
 import { copyLiveFolder, removeLiveFolder } from '../support/live-folder.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { embeddedCluster } from './embedded-cluster.ts';

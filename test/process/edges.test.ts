@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { errorKindFromRpcCode, RpcError } from '../../src/base/errors.ts';
 import { LIMITS } from '../../src/base/limits.ts';
 import { createSeededRandom } from '../../src/base/random.ts';
-import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
+import { findCluster } from '../../src/hosting/local/processes/find-cluster.ts';
 import { BATCHED_METHODS } from '../../src/protocol/calls/batch-methods.ts';
 import { RPC_METHODS, type RpcMethodName } from '../../src/protocol/calls/methods.ts';
 import type { KeyValue } from '../../src/protocol/keys/key-value.ts';

@@ -12,25 +12,25 @@ import { onTestFinished } from 'vitest';
 import { RaftKvClient } from '../../src/cli/client-library.ts';
 import { createTestHome, type TestHome } from '../../src/cli/testing/test-home.ts';
 import type { CommandOutput, TestClientOptions } from '../../src/cli/testing/testing-library.ts';
-import {
-  findNodeBehind,
-  findUnheardNode,
-  highestNodeCommitIndex,
-} from '../../src/lab/torture/convergence.ts';
-import type { ClusterDriver } from '../../src/ops/cluster/driver.ts';
+import type { ClusterDriver } from '../../src/cluster/driver.ts';
+import { openAnyLocalCluster } from '../../src/commands/terminal/open-local.ts';
 import {
   clusterFilePaths,
   readAccessToken,
   writeClusterConfig,
   writeNodeConfigs,
-} from '../../src/ops/cluster/files/directory.ts';
-import { completeEtcdApi } from '../../src/ops/cluster/files/etcd-api.ts';
+} from '../../src/hosting/local/folder/directory.ts';
+import { completeEtcdApi } from '../../src/hosting/local/folder/etcd-api.ts';
 import {
   createClusterFolder,
   type StartClusterOptions,
-} from '../../src/ops/cluster/launch/lifecycle.ts';
-import { runShellLine } from '../../src/ops/shell/run-line.ts';
-import { openAnyLocalCluster } from '../../src/ops/terminal/open-local.ts';
+} from '../../src/hosting/local/launch/lifecycle.ts';
+import {
+  findNodeBehind,
+  findUnheardNode,
+  highestNodeCommitIndex,
+} from '../../src/lab/torture/convergence.ts';
+import { runShellLine } from '../../src/shell/run-line.ts';
 import { NodeGroup } from '../support/node-group.ts';
 import { shareBetweenTests, until } from './in-home.ts';
 

@@ -5,12 +5,12 @@
 import { writeFile } from 'node:fs/promises';
 import { onTestFinished } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
-import { clusterFilePaths, writeNodeConfigs } from '../../src/ops/cluster/files/directory.ts';
-import type { NodeProcessRecord } from '../../src/ops/cluster/files/file-schemas.ts';
-import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
-import { createClusterFolder } from '../../src/ops/cluster/launch/lifecycle.ts';
-import { createLocalClusterClient } from '../../src/ops/cluster/local-client.ts';
-import { spawnNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
+import { clusterFilePaths, writeNodeConfigs } from '../../src/hosting/local/folder/directory.ts';
+import type { NodeProcessRecord } from '../../src/hosting/local/folder/file-schemas.ts';
+import { createClusterFolder } from '../../src/hosting/local/launch/lifecycle.ts';
+import { findCluster } from '../../src/hosting/local/processes/find-cluster.ts';
+import { createLocalClusterClient } from '../../src/hosting/local/processes/local-client.ts';
+import { spawnNodeProcess } from '../../src/hosting/local/processes/processes.ts';
 import { startEmbeddedNode } from '../support/node-group.ts';
 import type { EmbeddedCluster } from './embedded-cluster.ts';
 

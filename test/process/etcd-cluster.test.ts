@@ -6,9 +6,9 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { asNodeId, type NodeId } from '../../src/base/brand.ts';
 import { pause, poll } from '../../src/base/wait.ts';
-import type { ClusterDriver } from '../../src/ops/cluster/driver.ts';
-import { openEtcdCluster } from '../../src/ops/etcd/open-etcd.ts';
-import { listFindings } from '../../src/ops/explain/findings.ts';
+import type { ClusterDriver } from '../../src/cluster/driver.ts';
+import { openEtcdCluster } from '../../src/drivers/etcd/open-etcd.ts';
+import { listFindings } from '../../src/explain/findings.ts';
 import { type EtcdMembers, startEtcdMembers } from '../support/etcd-members.ts';
 import { needs } from '../support/programs.ts';
 

@@ -1,6 +1,6 @@
 import { describe } from 'vitest';
 import { poll } from '../../src/base/wait.ts';
-import { openEtcdCluster } from '../../src/ops/etcd/open-etcd.ts';
+import { openEtcdCluster } from '../../src/drivers/etcd/open-etcd.ts';
 import { type DriverUnderTest, describeDriverContract } from '../support/driver-contract.ts';
 import { startEtcdMembers } from '../support/etcd-members.ts';
 import { startEtcdUnderTest } from '../support/etcd-under-test.ts';

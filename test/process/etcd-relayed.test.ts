@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { poll } from '../../src/base/wait.ts';
-import type { ClusterDriver } from '../../src/ops/cluster/driver.ts';
-import { openEtcdCluster } from '../../src/ops/etcd/open-etcd.ts';
-import { NO_CREDENTIALS } from '../../src/ops/etcd/transport/transport.ts';
-import { runShellLine } from '../../src/ops/shell/run-line.ts';
+import type { ClusterDriver } from '../../src/cluster/driver.ts';
+import { openEtcdCluster } from '../../src/drivers/etcd/open-etcd.ts';
+import { NO_CREDENTIALS } from '../../src/drivers/etcd/transport/transport.ts';
+import { runShellLine } from '../../src/shell/run-line.ts';
 import { type DriverUnderTest, describeDriverContract } from '../support/driver-contract.ts';
 import { portServingOnly, startEtcdMembers } from '../support/etcd-members.ts';
 import { imitateNewerEtcd } from '../support/newer-etcd.ts';

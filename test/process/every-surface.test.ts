@@ -7,6 +7,10 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { splitCommandLine } from '../../src/base/text/command-line-words.ts';
 import { startCluster, type TestCluster } from '../../src/cli/testing/testing-library.ts';
+import type { ClusterDriver } from '../../src/cluster/driver.ts';
+import { createWriteProtection, withWriteGate } from '../../src/cluster/write-gate.ts';
+import type { PartialCommandResult } from '../../src/commands/command.ts';
+import { openLocalCluster } from '../../src/drivers/native/open-driver.ts';
 import type { ScenarioEnvironmentFactory } from '../../src/lab/scenario/environment.ts';
 import {
   adoptClusterForScenario,
@@ -15,11 +19,7 @@ import {
 import { runScenarioScript } from '../../src/lab/scenario/run.ts';
 import { parseScenarioScript } from '../../src/lab/scenario/script.ts';
 import { VirtualEnvironment } from '../../src/lab/scenario/virtual-environment.ts';
-import type { ClusterDriver } from '../../src/ops/cluster/driver.ts';
-import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
-import { createWriteProtection, withWriteGate } from '../../src/ops/cluster/write-gate.ts';
-import type { PartialCommandResult } from '../../src/ops/commands/command.ts';
-import { parseShellLineToCommand, runShellLine } from '../../src/ops/shell/run-line.ts';
+import { parseShellLineToCommand, runShellLine } from '../../src/shell/run-line.ts';
 import { RUNS_FULL_SEARCHES, searchSample } from '../support/search-size.ts';
 import { TABLE } from '../support/surface-table.ts';
 import { EmbeddedCluster, embeddedCluster } from './embedded-cluster.ts';

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { rootCertificates } from 'node:tls';
 import { expect, it, onTestFinished } from 'vitest';
-import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
+import { findCluster } from '../../src/hosting/local/processes/find-cluster.ts';
 import { GUIDE_PAGES, readPage } from '../docs/pages.ts';
 import { needsBuild } from '../support/needs-build.ts';
 import { needs } from '../support/programs.ts';

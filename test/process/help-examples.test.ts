@@ -6,8 +6,8 @@
 
 import { expect, it } from 'vitest';
 import { argvExamples } from '../../src/cli/help.ts';
-import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';
-import { listAvailableCommands } from '../../src/ops/commands/registry.ts';
+import { listAvailableCommands } from '../../src/commands/registry.ts';
+import { findFreePorts } from '../../src/hosting/system/ports.ts';
 import { parseExamples, splitAtShellBlocks } from '../docs/examples.ts';
 import { GUIDE_PAGES, MANUAL_PAGES, OPERATOR_PAGES, ROOT, readPage } from '../docs/pages.ts';
 import { needs } from '../support/programs.ts';

@@ -13,8 +13,8 @@ import {
   type TestClusterOptions,
 } from '../../src/cli/testing/testing-library.ts';
 import { ClusterClient } from '../../src/client/cluster-client.ts';
-import { readAccessToken } from '../../src/ops/cluster/files/directory.ts';
-import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
+import { readAccessToken } from '../../src/hosting/local/folder/directory.ts';
+import { findCluster } from '../../src/hosting/local/processes/find-cluster.ts';
 
 /** A cluster that is closed at the end of the test. */
 export async function testCluster(options: TestClusterOptions = {}): Promise<TestCluster> {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { estimateJsonUnits } from '../../src/base/json-size.ts';
-import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
+import { findCluster } from '../../src/hosting/local/processes/find-cluster.ts';
 import { RawCluster } from '../support/raw-cluster.ts';
 import { searchSample } from '../support/search-size.ts';
 import { embeddedCluster, sharedEmbeddedCluster } from './embedded-cluster.ts';

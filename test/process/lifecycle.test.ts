@@ -1,16 +1,23 @@
 import { chmod, cp, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer, type Server } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
-import { findCluster, findMemberProcesses } from '../../src/ops/cluster/files/find-cluster.ts';
+import { openLocalCluster } from '../../src/drivers/native/open-driver.ts';
+import { clusterFilePaths } from '../../src/hosting/local/folder/directory.ts';
 import {
   createClusterFolder,
   removeCluster,
   startCluster,
   stopCluster,
-} from '../../src/ops/cluster/launch/lifecycle.ts';
-import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
-import { findNodeProcess, killNode, stopNode } from '../../src/ops/cluster/processes/processes.ts';
+} from '../../src/hosting/local/launch/lifecycle.ts';
+import {
+  findCluster,
+  findMemberProcesses,
+} from '../../src/hosting/local/processes/find-cluster.ts';
+import {
+  findNodeProcess,
+  killNode,
+  stopNode,
+} from '../../src/hosting/local/processes/processes.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { embeddedCluster } from './embedded-cluster.ts';
 import { freshHome, ids, leaderOf, until } from './in-home.ts';

@@ -6,7 +6,10 @@ import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import { pause } from '../../src/base/wait.ts';
-import { findCluster, findMemberProcesses } from '../../src/ops/cluster/files/find-cluster.ts';
+import {
+  findCluster,
+  findMemberProcesses,
+} from '../../src/hosting/local/processes/find-cluster.ts';
 import { needsBuild } from '../support/needs-build.ts';
 import { freshHome, until } from './in-home.ts';
 

@@ -2,7 +2,7 @@
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
+import { clusterFilePaths } from '../../src/hosting/local/folder/directory.ts';
 import { embeddedCluster } from './embedded-cluster.ts';
 import { runCommand } from './run-command.ts';
 

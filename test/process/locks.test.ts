@@ -11,7 +11,7 @@ import { createInterface } from 'node:readline';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { RaftKvClient } from '../../src/cli/client-library.ts';
-import { inspectOsProcess, trySignal } from '../../src/ops/cluster/processes/process-table.ts';
+import { inspectOsProcess, trySignal } from '../../src/hosting/system/process-table.ts';
 import { EtcdNodes, tokenOf } from '../store/net/etcd-api/nodes.ts';
 import { PtyScreen } from '../support/pty-screen.ts';
 import { EmbeddedCluster } from './embedded-cluster.ts';

@@ -4,8 +4,8 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { openSync } from 'node:fs';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
-import { programFile } from '../../src/ops/cluster/processes/program.ts';
+import { clusterFilePaths } from '../../src/hosting/local/folder/directory.ts';
+import { programFile } from '../../src/hosting/system/program.ts';
 import { createStoppedCluster } from './embedded-nodes.ts';
 import { freshHome, until } from './in-home.ts';
 

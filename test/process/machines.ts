@@ -9,15 +9,15 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { NodeId } from '../../src/base/brand.ts';
 import { ClusterClient } from '../../src/client/cluster-client.ts';
-import type { Site } from '../../src/lab/torture/operator/site.ts';
+import type { NativeDriver } from '../../src/drivers/native/native-driver.ts';
+import { connectByFolder } from '../../src/drivers/native/open-driver.ts';
+import { listVoters } from '../../src/explain/connectivity.ts';
 import {
   operatorFolderPaths,
   readConnectionConfig,
-} from '../../src/ops/cluster/files/operator-folder.ts';
-import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';
-import type { NativeDriver } from '../../src/ops/cluster/native-driver.ts';
-import { connectByFolder } from '../../src/ops/cluster/open-driver.ts';
-import { listVoters } from '../../src/ops/explain/connectivity.ts';
+} from '../../src/hosting/deploy/operator-folder.ts';
+import { findFreePorts } from '../../src/hosting/system/ports.ts';
+import type { Site } from '../../src/lab/torture/operator/site.ts';
 import { parseFirstAccessToken } from '../../src/store/node/config/access-tokens.ts';
 import type { RunningNode } from '../../src/store/node/start-node.ts';
 import { startEmbeddedNode } from '../support/node-group.ts';

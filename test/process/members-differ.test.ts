@@ -3,8 +3,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { asNodeId, type NodeId } from '../../src/base/brand.ts';
-import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
-import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
+import { openLocalCluster } from '../../src/drivers/native/open-driver.ts';
+import { clusterFilePaths } from '../../src/hosting/local/folder/directory.ts';
 import type { NodeConfig } from '../../src/store/node/config/config.ts';
 import { closedDoor } from '../support/closed-door.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';

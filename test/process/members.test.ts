@@ -6,8 +6,8 @@
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
-import type { ClusterAction } from '../../src/ops/cluster/actions.ts';
-import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
+import type { ClusterAction } from '../../src/cluster/actions.ts';
+import { openLocalCluster } from '../../src/drivers/native/open-driver.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { embeddedCluster } from './embedded-cluster.ts';
 import { freshHome, ids, until } from './in-home.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';
+import { findFreePorts } from '../../src/hosting/system/ports.ts';
 import { runCommand } from './run-command.ts';
 
 it.each([

@@ -3,15 +3,15 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { asNodeId, type NodeId } from '../../src/base/brand.ts';
 import { RpcError } from '../../src/base/errors.ts';
 import type { ClusterClient } from '../../src/client/cluster-client.ts';
-import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
-import type { NativeDriver } from '../../src/ops/cluster/native-driver.ts';
-import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
-import { readLastLogFileLines } from '../../src/ops/cluster/processes/node-log-file.ts';
+import type { NativeDriver } from '../../src/drivers/native/native-driver.ts';
+import { openLocalCluster } from '../../src/drivers/native/open-driver.ts';
+import { clusterFilePaths } from '../../src/hosting/local/folder/directory.ts';
+import { readLastLogFileLines } from '../../src/hosting/local/processes/node-log-file.ts';
 import {
   findNodeProcess,
   pauseNode,
   resumeNode,
-} from '../../src/ops/cluster/processes/processes.ts';
+} from '../../src/hosting/local/processes/processes.ts';
 import type { DiskFaultEffect } from '../../src/protocol/fault/plan.ts';
 import { RUNS_FULL_SEARCHES, searchSample } from '../support/search-size.ts';
 import { ids, leaderOf, sharedCluster, until } from './in-home.ts';

@@ -6,8 +6,8 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { LIMITS } from '../../src/base/limits.ts';
 import { pause } from '../../src/base/wait.ts';
+import { openLocalCluster } from '../../src/drivers/native/open-driver.ts';
 import { DiagnosisCheck } from '../../src/lab/torture/diagnosis-check.ts';
-import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { searchCases } from '../support/search-size.ts';
 import { sharedEmbeddedCluster } from './embedded-cluster.ts';
 import { sharedCluster } from './in-home.ts';

@@ -10,7 +10,7 @@ import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
-import { startCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
+import { startCluster } from '../../src/hosting/local/launch/lifecycle.ts';
 import { needsBuild } from '../support/needs-build.ts';
 import { freshHome } from './in-home.ts';
 

@@ -1,6 +1,6 @@
 /**
  * Running nodes meet accidents while programs write. An operator then types what `doctor` and
- * `stop` print, and every acknowledged write must be there afterwards. test/ops/damage has the
+ * `stop` print, and every acknowledged write must be there afterwards. test/hosting/recovery/damage has the
  * accidents of stopped nodes.
  */
 import {
@@ -20,8 +20,8 @@ import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { NodeId } from '../../src/base/brand.ts';
 import { RaftKvClient } from '../../src/cli/client-library.ts';
-import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
-import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';
+import { clusterFilePaths } from '../../src/hosting/local/folder/directory.ts';
+import { findFreePorts } from '../../src/hosting/system/ports.ts';
 import { copyLiveFolder, removeLiveFolder } from '../support/live-folder.ts';
 import { NodeGroup } from '../support/node-group.ts';
 import { RUNS_LONG_SEARCHES } from '../support/search-size.ts';

@@ -4,7 +4,7 @@
  */
 import { PassThrough } from 'node:stream';
 import { runCli } from '../../src/cli/program.ts';
-import { createProcessIo, type TextSink } from '../../src/ops/terminal/io.ts';
+import { createProcessIo, type TextSink } from '../../src/commands/terminal/io.ts';
 
 export interface CommandRun {
   readonly exit: number;

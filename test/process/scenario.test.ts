@@ -2,13 +2,13 @@
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { openLocalCluster } from '../../src/drivers/native/open-driver.ts';
+import { clusterFilePaths } from '../../src/hosting/local/folder/directory.ts';
 import type { ScenarioClusterSpec } from '../../src/lab/scenario/environment.ts';
 import { startScenarioCluster } from '../../src/lab/scenario/live-cluster.ts';
 import { LiveEnvironment } from '../../src/lab/scenario/live-environment.ts';
 import { runScenarioScript } from '../../src/lab/scenario/run.ts';
 import { parseScenarioScript } from '../../src/lab/scenario/script.ts';
-import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
-import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { searchCases } from '../support/search-size.ts';
 import { ELECTION_MS, embeddedCluster } from './embedded-cluster.ts';
 import { moveToProcess } from './embedded-nodes.ts';

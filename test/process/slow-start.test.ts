@@ -1,10 +1,10 @@
 /** A process belongs to its node before it has locked the data, and etcd never takes that lock. */
 
 import { afterEach, expect, it, vi } from 'vitest';
-import { findMemberProcesses } from '../../src/ops/cluster/files/find-cluster.ts';
-import { startCluster, stopCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
-import { inspectOsProcess } from '../../src/ops/cluster/processes/process-table.ts';
-import { LOCAL_ETCD_CLUSTER_ENGINE } from '../../src/ops/etcd/local-etcd.ts';
+import { LOCAL_ETCD_CLUSTER_ENGINE } from '../../src/drivers/etcd/local-etcd.ts';
+import { startCluster, stopCluster } from '../../src/hosting/local/launch/lifecycle.ts';
+import { findMemberProcesses } from '../../src/hosting/local/processes/find-cluster.ts';
+import { inspectOsProcess } from '../../src/hosting/system/process-table.ts';
 import { needs } from '../support/programs.ts';
 import { freshHome } from './in-home.ts';
 

@@ -3,9 +3,12 @@ import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
-import { findCluster, findMemberProcesses } from '../../src/ops/cluster/files/find-cluster.ts';
-import { programFile } from '../../src/ops/cluster/processes/program.ts';
+import { clusterFilePaths } from '../../src/hosting/local/folder/directory.ts';
+import {
+  findCluster,
+  findMemberProcesses,
+} from '../../src/hosting/local/processes/find-cluster.ts';
+import { programFile } from '../../src/hosting/system/program.ts';
 import { searchCases } from '../support/search-size.ts';
 import { embeddedCluster } from './embedded-cluster.ts';
 import { freshHome } from './in-home.ts';

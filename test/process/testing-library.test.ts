@@ -5,7 +5,7 @@ import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
-import { commandLineOf, listProcesses } from '../../src/ops/cluster/processes/process-table.ts';
+import { commandLineOf, listProcesses } from '../../src/hosting/system/process-table.ts';
 import { needsBuild } from '../support/needs-build.ts';
 import { testCluster, until } from './in-home.ts';
 import { runCommand } from './run-command.ts';

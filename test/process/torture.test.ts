@@ -9,13 +9,16 @@ import { poll } from '../../src/base/wait.ts';
 import { checkLinearizability } from '../../src/check/linearizability-checker.ts';
 import { dispatch } from '../../src/client/call.ts';
 import type { KvClient } from '../../src/client/kv-client.ts';
+import {
+  findCluster,
+  findMemberProcesses,
+} from '../../src/hosting/local/processes/find-cluster.ts';
+import { killNode } from '../../src/hosting/local/processes/processes.ts';
 import { MAX_LEASE_EXPIRY_MS } from '../../src/lab/torture/lease-holder.ts';
 import { startTortureCluster } from '../../src/lab/torture/own-cluster.ts';
 import { createTortureReport } from '../../src/lab/torture/report.ts';
 import { TortureResultWriter } from '../../src/lab/torture/result-writer.ts';
 import { TortureRun } from '../../src/lab/torture/run.ts';
-import { findCluster, findMemberProcesses } from '../../src/ops/cluster/files/find-cluster.ts';
-import { killNode } from '../../src/ops/cluster/processes/processes.ts';
 import { parseOperationHistory } from '../support/parse-history.ts';
 import { startRotten } from '../support/rotten-node.ts';
 import { RUNS_FULL_SEARCHES, searchSize } from '../support/search-size.ts';

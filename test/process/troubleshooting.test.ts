@@ -13,9 +13,9 @@ import { type ErrorData, type ErrorKind, RpcError } from '../../src/base/errors.
 import { acquireDirectoryLock } from '../../src/store/storage/lock.ts';
 import { createStoppedClusters } from '../cli/completion-home.ts';
 import { cli } from '../cli/fake-io.ts';
+import { fakeCluster } from '../commands/fake-cluster.ts';
 import { linePattern } from '../docs/examples.ts';
 import { ROOT, readPage } from '../docs/pages.ts';
-import { fakeCluster } from '../ops/commands/fake-cluster.ts';
 import { runCommand } from './run-command.ts';
 
 const PAGE = readPage('docs/start/troubleshooting.md');

@@ -6,8 +6,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { argvName } from '../../src/ops/commands/command.ts';
-import { listAvailableCommands } from '../../src/ops/commands/registry.ts';
+import { argvName } from '../../src/commands/command.ts';
+import { listAvailableCommands } from '../../src/commands/registry.ts';
 import {
   findLostFields,
   listFieldsOf,

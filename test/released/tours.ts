@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { globSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestHome } from '../../src/cli/testing/test-home.ts';
-import { reservePorts } from '../../src/ops/cluster/files/ports.ts';
+import { reservePorts } from '../../src/hosting/system/ports.ts';
 import { EmbeddedCluster } from '../process/embedded-cluster.ts';
 import { runCommand } from '../process/run-command.ts';
 import { startEmbeddedNode } from '../support/node-group.ts';

@@ -3,8 +3,8 @@ import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatByteSize } from '../../src/base/text/byte-size.ts';
 import { pause } from '../../src/base/wait.ts';
+import { diskBytesFor, memoryBytesFor } from '../../src/cluster/platform/node-sizes.ts';
 import type { Operator } from '../../src/lab/torture/operator/operator.ts';
-import { diskBytesFor, memoryBytesFor } from '../../src/ops/cluster/deployment/node-sizes.ts';
 
 const SAMPLE_MS = 250;
 

@@ -13,10 +13,10 @@ import { createSeededRandom } from '../../src/base/random.ts';
 import { pause } from '../../src/base/wait.ts';
 import type { ClusterClient } from '../../src/client/cluster-client.ts';
 import { readRangePages } from '../../src/client/range-pages.ts';
+import { installInterruptHandler } from '../../src/commands/terminal/interrupt.ts';
 import { ACKED_PREFIX } from '../../src/lab/torture/operator/acked-writes.ts';
 import { Operator } from '../../src/lab/torture/operator/operator.ts';
 import { Site } from '../../src/lab/torture/operator/site.ts';
-import { installInterruptHandler } from '../../src/ops/terminal/interrupt.ts';
 import { describeNodeUnreadiness } from '../../src/protocol/status/readiness.ts';
 import { Peaks } from './peaks.ts';
 

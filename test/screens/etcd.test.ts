@@ -4,8 +4,8 @@
  */
 
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import type { ClusterDriver } from '../../src/ops/cluster/driver.ts';
-import { openEtcdCluster } from '../../src/ops/etcd/open-etcd.ts';
+import type { ClusterDriver } from '../../src/cluster/driver.ts';
+import { openEtcdCluster } from '../../src/drivers/etcd/open-etcd.ts';
 import { type EtcdMembers, startEtcdMembers } from '../support/etcd-members.ts';
 import { needs } from '../support/programs.ts';
 import { answer, PtyScreen } from '../support/pty-screen.ts';

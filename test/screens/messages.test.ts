@@ -1,7 +1,7 @@
 /** The Messages view on real nodes, and the debugger as a program. */
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { readClusterConfig } from '../../src/ops/cluster/files/directory.ts';
+import { readClusterConfig } from '../../src/hosting/local/folder/directory.ts';
 import { freshHome } from '../process/in-home.ts';
 import { has } from '../support/console-bench.ts';
 import { answer, PtyScreen } from '../support/pty-screen.ts';

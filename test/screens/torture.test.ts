@@ -3,7 +3,10 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { findCluster, findMemberProcesses } from '../../src/ops/cluster/files/find-cluster.ts';
+import {
+  findCluster,
+  findMemberProcesses,
+} from '../../src/hosting/local/processes/find-cluster.ts';
 import { answer, PtyScreen } from '../support/pty-screen.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 

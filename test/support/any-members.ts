@@ -1,6 +1,6 @@
 /** Clusters whose members are not simply n1 to n5. */
 import { asNodeId } from '../../src/base/brand.ts';
-import type { ClusterStatus } from '../../src/ops/cluster/driver.ts';
+import type { ClusterStatus } from '../../src/cluster/driver.ts';
 import { fakeClusterStatus } from './fake-picture.ts';
 
 /**

@@ -1,6 +1,6 @@
 import type { KvClient } from '../../src/client/kv-client.ts';
 import type { KvMachine } from '../../src/store/kv/machine.ts';
-import { type FakeCluster, fakeCluster } from '../ops/commands/fake-cluster.ts';
+import { type FakeCluster, fakeCluster } from '../commands/fake-cluster.ts';
 import { FakeStore, withMethods } from './fake-kv.ts';
 
 /** A null value deletes the key. */

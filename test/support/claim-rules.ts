@@ -5,9 +5,9 @@
 
 import { asTerm, type NodeId } from '../../src/base/brand.ts';
 import { majority } from '../../src/base/majority.ts';
-import type { ClusterStatus } from '../../src/ops/cluster/driver.ts';
-import type { Claim, ClaimKind, Tally } from '../../src/ops/explain/election-claim.ts';
-import type { ElectionStep } from '../../src/ops/explain/election-steps.ts';
+import type { ClusterStatus } from '../../src/cluster/driver.ts';
+import type { Claim, ClaimKind, Tally } from '../../src/explain/election-claim.ts';
+import type { ElectionStep } from '../../src/explain/election-steps.ts';
 import type { MemberStatus } from '../../src/protocol/status/status.ts';
 import type { WatchedSimulation } from './watched-simulation.ts';
 

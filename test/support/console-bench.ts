@@ -1,10 +1,10 @@
 /** The whole console on a terminal without a window: keys in as bytes, screens out as text. */
 
+import type { ClusterDriver } from '../../src/cluster/driver.ts';
 import { QUESTION_DEAD_MS } from '../../src/console/input/key-input.ts';
 import type { Timers } from '../../src/console/state/pane.ts';
 import type { ConsoleExitResult, ConsoleOptions } from '../../src/console/terminal/options.ts';
 import { runConsole } from '../../src/console/terminal/run.tsx';
-import type { ClusterDriver } from '../../src/ops/cluster/driver.ts';
 import { FAKE_NOW } from './fake-picture.ts';
 import { FakeInput, FakeOutput } from './screen.ts';
 

@@ -1,6 +1,10 @@
 /** The reducer with its real effects on a fake driver, without a terminal. */
 
 import { KvClient } from '../../src/client/kv-client.ts';
+import type { ClusterDriver, ClusterStatus } from '../../src/cluster/driver.ts';
+import { ClusterRecording } from '../../src/cluster/recording/recording.ts';
+import { createWriteProtection, withWriteGate } from '../../src/cluster/write-gate.ts';
+import type { EditorOutcome } from '../../src/commands/keys/value-edit.ts';
 import { EffectRunner } from '../../src/console/frame/effect-runner.ts';
 import { NO_PARTS } from '../../src/console/frame/parts.ts';
 import { Store } from '../../src/console/frame/store.ts';
@@ -8,11 +12,7 @@ import { typingDueAt } from '../../src/console/frame/typing.ts';
 import type { Effect, Message } from '../../src/console/state/messages.ts';
 import { RecordingNavigator } from '../../src/console/state/recording-navigator.ts';
 import type { State } from '../../src/console/state/state.ts';
-import type { ClusterDriver, ClusterStatus } from '../../src/ops/cluster/driver.ts';
-import { ClusterRecording } from '../../src/ops/cluster/recording/recording.ts';
-import { createWriteProtection, withWriteGate } from '../../src/ops/cluster/write-gate.ts';
-import type { EditorOutcome } from '../../src/ops/commands/keys/value-edit.ts';
-import { LineHistory } from '../../src/ops/shell/line-history.ts';
+import { LineHistory } from '../../src/shell/line-history.ts';
 import { consoleState, keys, screenText } from './console-state.ts';
 import { FakeDriver } from './fake-driver.ts';
 import { FakeStore, fakeBackend } from './fake-kv.ts';

@@ -2,6 +2,7 @@
  * States of the console for tests of reducers and views: a scene, a size, and keys pressed in it.
  */
 
+import type { ClusterStatus } from '../../src/cluster/driver.ts';
 import type { Size } from '../../src/console/drawing/layout.ts';
 import { plainText } from '../../src/console/drawing/rows.ts';
 import { UTF8_GLYPHS } from '../../src/console/drawing/theme.ts';
@@ -14,8 +15,7 @@ import { commandLine } from '../../src/console/panes/command/command.ts';
 import type { Effect, Message, Task } from '../../src/console/state/messages.ts';
 import { ownState } from '../../src/console/state/pane.ts';
 import type { State } from '../../src/console/state/state.ts';
-import type { ClusterStatus } from '../../src/ops/cluster/driver.ts';
-import type { LineEditorInputEvent } from '../../src/ops/shell/line-editor.ts';
+import type { LineEditorInputEvent } from '../../src/shell/line-editor.ts';
 import { ALL_CAPABILITIES } from './fake-driver.ts';
 import { FAKE_NOW } from './fake-picture.ts';
 import { sceneStatus } from './fake-scene.ts';

@@ -6,14 +6,10 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, type NodeId } from '../../src/base/brand.ts';
 import { Locks } from '../../src/client/lock/locks.ts';
-import type { ClusterAction } from '../../src/ops/cluster/actions.ts';
-import type {
-  ClusterDriver,
-  ClusterEvent,
-  DriverCapability,
-} from '../../src/ops/cluster/driver.ts';
-import { capabilitiesOf } from '../../src/ops/cluster/driver.ts';
-import { withNodeFaultDefaults } from '../../src/protocol/fault/node-fault-effect.ts';
+import type { ClusterAction } from '../../src/cluster/actions.ts';
+import type { ClusterDriver, ClusterEvent, DriverCapability } from '../../src/cluster/driver.ts';
+import { capabilitiesOf } from '../../src/cluster/driver.ts';
+import { withNodeFaultDefaults } from '../../src/cluster/faults/node-fault-effect.ts';
 
 /** An open cluster of three nodes, and how its time passes. */
 export interface DriverUnderTest {

@@ -1,5 +1,5 @@
 import type { KvClient } from '../../src/client/kv-client.ts';
-import type { ClusterDriver } from '../../src/ops/cluster/driver.ts';
+import type { ClusterDriver } from '../../src/cluster/driver.ts';
 import { FakeDriver } from './fake-driver.ts';
 
 /** A driver for `kv`, whose nodes report that they keep this many changes. */

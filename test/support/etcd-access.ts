@@ -1,4 +1,4 @@
-import { etcdEnvironment, findEtcdAccess } from '../../src/ops/cluster/etcd-access.ts';
+import { etcdEnvironment, findEtcdAccess } from '../../src/hosting/deploy/etcd-access.ts';
 
 interface LocalCluster {
   readonly home: string;

@@ -13,11 +13,14 @@ import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { poll } from '../../src/base/wait.ts';
 import {
+  type EtcdCredentials,
+  NO_CREDENTIALS,
+} from '../../src/drivers/etcd/transport/transport.ts';
+import {
   createCertificateAuthority,
   issueNodeCertificate,
-} from '../../src/ops/cluster/files/certificates.ts';
-import { reservePorts } from '../../src/ops/cluster/files/ports.ts';
-import { type EtcdCredentials, NO_CREDENTIALS } from '../../src/ops/etcd/transport/transport.ts';
+} from '../../src/hosting/system/certificates.ts';
+import { reservePorts } from '../../src/hosting/system/ports.ts';
 
 const run = promisify(execFile);
 /**

@@ -2,9 +2,12 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { StartClusterOptions } from '../../src/ops/cluster/launch/launch.ts';
-import { startCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
-import { LOCAL_ETCD_CLUSTER_ENGINE, openLocalEtcdCluster } from '../../src/ops/etcd/local-etcd.ts';
+import {
+  LOCAL_ETCD_CLUSTER_ENGINE,
+  openLocalEtcdCluster,
+} from '../../src/drivers/etcd/local-etcd.ts';
+import type { StartClusterOptions } from '../../src/hosting/local/launch/launch.ts';
+import { startCluster } from '../../src/hosting/local/launch/lifecycle.ts';
 import type { DriverUnderTest } from './driver-contract.ts';
 
 export async function startEtcdUnderTest(

@@ -3,7 +3,7 @@ import type {
   InvariantCheckResult,
   LinearizabilityStatus,
   SafetyChecks,
-} from '../../src/ops/cluster/safety-checks.ts';
+} from '../../src/cluster/safety-checks.ts';
 import {
   CLUSTER_INVARIANTS,
   type ClusterInvariantId,

@@ -3,7 +3,7 @@
  * as an attached console sees etcd.
  */
 import { asLogIndex, asNodeId, asRevision, asTerm } from '../../src/base/brand.ts';
-import type { ClusterStatus, DatabaseSize, ObservedNode } from '../../src/ops/cluster/driver.ts';
+import type { ClusterStatus, DatabaseSize, ObservedNode } from '../../src/cluster/driver.ts';
 import type { MemberStatus } from '../../src/protocol/status/status.ts';
 import { fakeClusterStatus, fakeIds, fakePeer, withNode } from './fake-picture.ts';
 

@@ -4,20 +4,16 @@
  */
 
 import type { NodeId } from '../../src/base/brand.ts';
-import type {
-  ActionGroup,
-  ClusterAction,
-  ClusterActionResult,
-} from '../../src/ops/cluster/actions.ts';
+import type { ActionGroup, ClusterAction, ClusterActionResult } from '../../src/cluster/actions.ts';
 import type {
   ClusterDriver,
   ClusterEvent,
   ClusterStatus,
   Dialect,
   DriverCapability,
-} from '../../src/ops/cluster/driver.ts';
-import type { DriverChecks, SafetyChecks } from '../../src/ops/cluster/safety-checks.ts';
-import { ETCD_FAULT_LIMITS } from '../../src/ops/etcd/unsupported-faults.ts';
+} from '../../src/cluster/driver.ts';
+import type { DriverChecks, SafetyChecks } from '../../src/cluster/safety-checks.ts';
+import { ETCD_FAULT_LIMITS } from '../../src/drivers/etcd/unsupported-faults.ts';
 import type { LogRow } from '../../src/protocol/status/status.ts';
 import { FakeKv } from './fake-kv.ts';
 import { FAKE_NOW, fakeClusterStatus, fakeFault } from './fake-picture.ts';

@@ -13,14 +13,14 @@ import {
   type NodeId,
   type Term,
 } from '../../src/base/brand.ts';
-import { addEventFacts, addNodeFacts, addStatusFacts } from '../../src/ops/cluster/add-facts.ts';
 import type {
   ActiveFault,
   ClusterEvent,
   ClusterStatus,
   ObservedNode,
-} from '../../src/ops/cluster/driver.ts';
-import { parseStoredFault } from '../../src/ops/cluster/faults/active-fault.ts';
+} from '../../src/cluster/driver.ts';
+import { parseStoredFault } from '../../src/cluster/faults/active-fault.ts';
+import { addEventFacts, addNodeFacts, addStatusFacts } from '../../src/cluster/status/add-facts.ts';
 import type { PeerReplicationStatus } from '../../src/protocol/raft/status.ts';
 import type { LogRow, MemberStatus } from '../../src/protocol/status/status.ts';
 

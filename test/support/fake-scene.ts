@@ -3,7 +3,7 @@
  * Golden screens do not use them.
  */
 import { asMillis, asNodeId } from '../../src/base/brand.ts';
-import type { ClusterStatus } from '../../src/ops/cluster/driver.ts';
+import type { ClusterStatus } from '../../src/cluster/driver.ts';
 import { FakeDriver } from './fake-driver.ts';
 import {
   FAKE_NOW,

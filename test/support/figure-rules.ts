@@ -5,7 +5,7 @@
 
 import { majority } from '../../src/base/majority.ts';
 import { problemsOf } from '../../src/console/state/diagnosis.ts';
-import type { Finding } from '../../src/ops/explain/finding.ts';
+import type { Finding } from '../../src/explain/finding.ts';
 import { FRAME_MS, type LocalConsole } from './local-console.ts';
 import { readView, readWhy } from './view-rules.ts';
 

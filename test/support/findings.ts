@@ -1,9 +1,9 @@
 /** The findings of a fake cluster, with each remedy as it is printed at a prompt. */
-import type { ClusterAudit } from '../../src/ops/cluster/audit-report.ts';
-import type { ClusterEvent, ClusterStatus } from '../../src/ops/cluster/driver.ts';
-import { COMMAND_REGISTRY } from '../../src/ops/commands/registry.ts';
-import { formatRemedy } from '../../src/ops/commands/remedy.ts';
-import { listFindings } from '../../src/ops/explain/findings.ts';
+import type { ClusterAudit } from '../../src/cluster/audit-report.ts';
+import type { ClusterEvent, ClusterStatus } from '../../src/cluster/driver.ts';
+import { COMMAND_REGISTRY } from '../../src/commands/registry.ts';
+import { formatRemedy } from '../../src/commands/remedy.ts';
+import { listFindings } from '../../src/explain/findings.ts';
 import { FAKE_NOW } from './fake-picture.ts';
 
 export const examine = (

@@ -4,6 +4,7 @@
  */
 
 import { majority } from '../../src/base/majority.ts';
+import type { ClusterEvent } from '../../src/cluster/driver.ts';
 import { plainText, type Row, rowWidth } from '../../src/console/drawing/rows.ts';
 import { UTF8_GLYPHS } from '../../src/console/drawing/theme.ts';
 import { renderHeader } from '../../src/console/frame/header.ts';
@@ -12,17 +13,13 @@ import { whyWritesStop } from '../../src/console/state/outage.ts';
 import type { State } from '../../src/console/state/state.ts';
 import { drawTimePanel, SHORT_TIMELINE_ROWS } from '../../src/console/widgets/history-panels.ts';
 import { drawLogs } from '../../src/console/widgets/log-panel.ts';
-import type { ClusterEvent } from '../../src/ops/cluster/driver.ts';
-import {
-  computeConnectivity,
-  maxVotersReachableByLeader,
-} from '../../src/ops/explain/connectivity.ts';
-import { isReporting } from '../../src/ops/explain/diagnosis/reports.ts';
+import { computeConnectivity, maxVotersReachableByLeader } from '../../src/explain/connectivity.ts';
+import { isReporting } from '../../src/explain/diagnosis/reports.ts';
 import {
   doesClusterReportLogEntries,
   findLeaderNode,
   followsLeader,
-} from '../../src/ops/explain/log-cells.ts';
+} from '../../src/explain/log-cells.ts';
 import type { KeyValue } from '../../src/protocol/keys/key-value.ts';
 import { screenText } from './console-state.ts';
 

@@ -5,7 +5,7 @@ import type { Size } from '../../src/console/drawing/layout.ts';
 import { electionTrace } from '../../src/console/panes/cluster/election-view.ts';
 import type { Moment } from '../../src/console/state/recording-navigator.ts';
 import type { State } from '../../src/console/state/state.ts';
-import { termAt } from '../../src/ops/explain/causal-order.ts';
+import { termAt } from '../../src/explain/causal-order.ts';
 import { consoleState, screenText } from './console-state.ts';
 import type { WatchedSimulation } from './watched-simulation.ts';
 

@@ -3,7 +3,7 @@
  * the statuses.
  */
 import { asMillis, asNodeId, asTerm } from '../../src/base/brand.ts';
-import type { ClusterStatus } from '../../src/ops/cluster/driver.ts';
+import type { ClusterStatus } from '../../src/cluster/driver.ts';
 import { fakeClusterStatus, fakeFault, fakeLog, fakePeer, withNode } from './fake-picture.ts';
 
 const run = (term: number, count: number): number[] => Array.from({ length: count }, () => term);

@@ -7,22 +7,22 @@
 import { vi } from 'vitest';
 import { asMillis, type NodeId } from '../../src/base/brand.ts';
 import { NO_ANSWER } from '../../src/base/errors.ts';
-import { QUESTION_DEAD_MS } from '../../src/console/input/key-input.ts';
-import { VirtualEnvironment } from '../../src/lab/scenario/virtual-environment.ts';
-import { VirtualFaultHost } from '../../src/lab/scenario/virtual-fault-host.ts';
 import {
   type ClusterDriver,
   type ClusterEvent,
   type ClusterStatus,
   capabilitiesOf,
   type ObservedNode,
-} from '../../src/ops/cluster/driver.ts';
-import { FaultController } from '../../src/ops/cluster/faults/fault-controller.ts';
-import { dateHeal, describeRunChange } from '../../src/ops/cluster/watch/change-events.ts';
-import { EventFormatter } from '../../src/ops/cluster/watch/event-formatter.ts';
-import { judgeSilentNode } from '../../src/ops/cluster/watch/silent-nodes.ts';
-import { ClusterStatusStore } from '../../src/ops/cluster/watch/status-store.ts';
-import { isClientFaultAction } from '../../src/protocol/fault/client-faults.ts';
+} from '../../src/cluster/driver.ts';
+import { isClientFaultAction } from '../../src/cluster/faults/client-faults.ts';
+import { FaultController } from '../../src/cluster/faults/fault-controller.ts';
+import { dateHeal, describeRunChange } from '../../src/cluster/status/change-events.ts';
+import { EventFormatter } from '../../src/cluster/status/event-formatter.ts';
+import { judgeSilentNode } from '../../src/cluster/status/silent-nodes.ts';
+import { ClusterStatusStore } from '../../src/cluster/status/status-store.ts';
+import { QUESTION_DEAD_MS } from '../../src/console/input/key-input.ts';
+import { VirtualEnvironment } from '../../src/lab/scenario/virtual-environment.ts';
+import { VirtualFaultHost } from '../../src/lab/scenario/virtual-fault-host.ts';
 import { ConsoleSession } from './console-session.ts';
 
 export const FRAME_MS = 200;

@@ -3,8 +3,8 @@
  * never written.
  */
 import { asNodeId } from '../../src/base/brand.ts';
-import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
-import type { ClusterConfig } from '../../src/ops/cluster/files/file-schemas.ts';
+import { clusterFilePaths } from '../../src/hosting/local/folder/directory.ts';
+import type { ClusterConfig } from '../../src/hosting/local/folder/file-schemas.ts';
 import { decodeKvCommand, encodeKvCommand } from '../../src/store/kv/command-text.ts';
 import { KvMachine } from '../../src/store/kv/machine.ts';
 import { createSnapshotChunkSource } from '../../src/store/kv/snapshot.ts';

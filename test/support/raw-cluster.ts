@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { WebSocket } from 'ws';
 import { realClock } from '../../src/base/clock.ts';
 import { poll } from '../../src/base/wait.ts';
-import { readAccessToken } from '../../src/ops/cluster/files/directory.ts';
+import { readAccessToken } from '../../src/hosting/local/folder/directory.ts';
 import { parseNotificationParams, parseRpcResult } from '../../src/protocol/calls/check.ts';
 import type {
   RpcMethodName,

@@ -7,8 +7,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { brotliDecompressSync } from 'node:zlib';
+import { ClusterRecording } from '../../src/cluster/recording/recording.ts';
 import type { State } from '../../src/console/state/state.ts';
-import { ClusterRecording } from '../../src/ops/cluster/recording/recording.ts';
 import { ConsoleSession } from './console-session.ts';
 
 const [, ...LINES] = brotliDecompressSync(

@@ -2,7 +2,7 @@
  * Starts a node whose store is not true to its log: it keeps another value for the key `canary`.
  */
 import { pathToFileURL } from 'node:url';
-import { spawnNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
+import { spawnNodeProcess } from '../../src/hosting/local/processes/processes.ts';
 
 const ROTTEN = pathToFileURL(`${import.meta.dirname}/rotten-store.mjs`).href;
 

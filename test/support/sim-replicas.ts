@@ -1,10 +1,10 @@
 import { expect } from 'vitest';
 import type { Millis, NodeId } from '../../src/base/brand.ts';
 import { createSeededRandom } from '../../src/base/random.ts';
+import { createNodeIsolationFaults } from '../../src/cluster/faults/presets.ts';
 import type { SimCluster, SimClusterOptions } from '../../src/lab/sim/machine/cluster.ts';
 import { type SimNode, simDeadlineFromNow } from '../../src/lab/sim/machine/node.ts';
 import type { LinkFault } from '../../src/protocol/fault/plan.ts';
-import { createNodeIsolationFaults } from '../../src/protocol/fault/presets.ts';
 import type { RaftMessage } from '../../src/protocol/raft/messages.ts';
 import type { RaftEvent } from '../../src/protocol/raft/status.ts';
 import type { LinearizableReadMode } from '../../src/store/raft/effects.ts';

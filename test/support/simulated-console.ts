@@ -4,13 +4,13 @@
  */
 
 import type { NodeId } from '../../src/base/brand.ts';
+import type { ClusterDriver, ClusterEvent } from '../../src/cluster/driver.ts';
+import { EventFormatter } from '../../src/cluster/status/event-formatter.ts';
+import { ClusterStatusStore } from '../../src/cluster/status/status-store.ts';
+import { MessageLog } from '../../src/cluster/trace/message-log.ts';
 import type { Size } from '../../src/console/drawing/layout.ts';
 import { QUESTION_DEAD_MS } from '../../src/console/input/key-input.ts';
 import { VirtualEnvironment } from '../../src/lab/scenario/virtual-environment.ts';
-import type { ClusterDriver, ClusterEvent } from '../../src/ops/cluster/driver.ts';
-import { MessageLog } from '../../src/ops/cluster/trace/message-log.ts';
-import { EventFormatter } from '../../src/ops/cluster/watch/event-formatter.ts';
-import { ClusterStatusStore } from '../../src/ops/cluster/watch/status-store.ts';
 import { ConsoleSession } from './console-session.ts';
 import { fakeChecks } from './fake-checks.ts';
 

@@ -4,14 +4,14 @@
  */
 
 import type { NodeId } from '../../src/base/brand.ts';
+import { listLinksCutByFault } from '../../src/cluster/faults/cluster-faults.ts';
+import { listLinks } from '../../src/cluster/faults/link-faults.ts';
+import { answerWhyQuestion } from '../../src/commands/cluster/why-question.ts';
+import { formatRemedy, listProblems } from '../../src/commands/remedy.ts';
 import { VIEWS } from '../../src/console/panes/all.ts';
 import { problemsOf, remedyTarget } from '../../src/console/state/diagnosis.ts';
 import type { State } from '../../src/console/state/state.ts';
-import { answerWhyQuestion } from '../../src/ops/commands/cluster/why-question.ts';
-import { formatRemedy, listProblems } from '../../src/ops/commands/remedy.ts';
-import type { Finding } from '../../src/ops/explain/finding.ts';
-import { listLinksCutByFault } from '../../src/protocol/fault/cluster-faults.ts';
-import { listLinks } from '../../src/protocol/fault/link-faults.ts';
+import type { Finding } from '../../src/explain/finding.ts';
 import { screenText } from './console-state.ts';
 import { findFalseClaims } from './frame-rules.ts';
 import type { LocalConsole } from './local-console.ts';

@@ -4,17 +4,17 @@
  */
 
 import type { NodeId } from '../../src/base/brand.ts';
+import type { ClusterEvent, ClusterStatus } from '../../src/cluster/driver.ts';
+import { ClusterRecording } from '../../src/cluster/recording/recording.ts';
+import { addEventFacts } from '../../src/cluster/status/add-facts.ts';
+import { EventFormatter } from '../../src/cluster/status/event-formatter.ts';
+import { MessageLog } from '../../src/cluster/trace/message-log.ts';
 import type {
   Moment,
   RecordingNavigator,
   TimeStep,
 } from '../../src/console/state/recording-navigator.ts';
 import { VirtualEnvironment } from '../../src/lab/scenario/virtual-environment.ts';
-import { addEventFacts } from '../../src/ops/cluster/add-facts.ts';
-import type { ClusterEvent, ClusterStatus } from '../../src/ops/cluster/driver.ts';
-import { ClusterRecording } from '../../src/ops/cluster/recording/recording.ts';
-import { MessageLog } from '../../src/ops/cluster/trace/message-log.ts';
-import { EventFormatter } from '../../src/ops/cluster/watch/event-formatter.ts';
 import type { RaftEvent } from '../../src/protocol/raft/status.ts';
 import { fakeFault } from './fake-picture.ts';
 

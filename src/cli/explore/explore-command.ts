@@ -6,12 +6,12 @@
 import { assertUnix } from '../../base/platform.ts';
 import { textPrefixOfWidth } from '../../base/text/cell-width.ts';
 import { UsageError } from '../../base/usage-error.ts';
+import { parseChoice } from '../../commands/flag.ts';
+import { installInterruptHandler } from '../../commands/terminal/interrupt.ts';
+import type { CliCommandInvocation } from '../../commands/terminal/io.ts';
+import { printLinesOrJson } from '../../commands/terminal/print.ts';
+import { StatusLine } from '../../commands/terminal/status-line.ts';
 import { type Fault, type FaultKind, kindsOf, parseFaults } from '../../lab/explore/faults.ts';
-import { parseChoice } from '../../ops/commands/flag.ts';
-import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
-import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
-import { printLinesOrJson } from '../../ops/terminal/print.ts';
-import { StatusLine } from '../../ops/terminal/status-line.ts';
 import { CommandSearch, type CommandSearchOptions, type Finding } from './command-search.ts';
 import { DEFAULT_TIMEOUT_MS, formatCoverage } from './report.ts';
 import { ANY_WRITE } from './request-injector.ts';

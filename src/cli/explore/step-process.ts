@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { errorMessageOf, systemErrorCodeOf } from '../../base/cluster-error.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { pause, poll } from '../../base/wait.ts';
-import { trySignal } from '../../ops/cluster/processes/process-table.ts';
-import { ProcessTree } from '../../ops/cluster/processes/process-tree.ts';
+import { trySignal } from '../../hosting/system/process-table.ts';
+import { ProcessTree } from '../../hosting/system/process-tree.ts';
 
 /** A process that has left the command's group may keep the pipes open. */
 const DRAIN_MS = 500;

@@ -1,10 +1,10 @@
 /** One run of a command on a new cluster of real processes. */
 import { asNodeId } from '../../base/brand.ts';
 import { pause } from '../../base/wait.ts';
+import { findCluster } from '../../hosting/local/processes/find-cluster.ts';
+import { createLocalClusterClient } from '../../hosting/local/processes/local-client.ts';
 import type { FaultSchedule } from '../../lab/explore/fault-schedule.ts';
 import type { Fault } from '../../lab/explore/faults.ts';
-import { findCluster } from '../../ops/cluster/files/find-cluster.ts';
-import { createLocalClusterClient } from '../../ops/cluster/local-client.ts';
 import { startCluster } from '../testing/testing-library.ts';
 import { type DriverEndpoint, openDriverEndpoint } from './driver-endpoint.ts';
 import {

@@ -3,7 +3,7 @@
  * without doing so.
  */
 import { text } from 'node:stream/consumers';
-import { GUARD_RELEASE } from '../../ops/cluster/faults/guard-messages.ts';
+import { GUARD_RELEASE } from '../../hosting/local/processes/guard-messages.ts';
 
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => {});
 const [home] = process.argv.slice(2);

@@ -1,11 +1,11 @@
 /** Typing a command, with completion and a preview: in the shell and at the prompt. */
 
-import { splitCommands } from '../../ops/shell/command-reader.ts';
+import { splitCommands } from '../../shell/command-reader.ts';
 import {
   type CompletionCandidate,
   completedWord,
   suggestFromHistory,
-} from '../../ops/shell/completion.ts';
+} from '../../shell/completion.ts';
 import {
   applyCommandInput,
   EMPTY_LINE_EDITOR_STATE,
@@ -14,7 +14,7 @@ import {
   type LineEditorState,
   OPEN_VALUE_HINT,
   replaceEditorText,
-} from '../../ops/shell/line-editor.ts';
+} from '../../shell/line-editor.ts';
 import { keyName } from '../input/key-input.ts';
 import { emit, type Message } from '../state/messages.ts';
 import type { Hint } from '../state/pane.ts';

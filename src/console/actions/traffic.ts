@@ -4,7 +4,7 @@
  */
 
 import type { KvClient } from '../../client/kv-client.ts';
-import { MAX_TRAFFIC_RATE } from '../../ops/commands/console-commands.ts';
+import { MAX_TRAFFIC_RATE } from '../../commands/console-commands.ts';
 import { keyFor } from '../input/keymap.ts';
 import { READ_DEADLINE_MS } from '../state/load.ts';
 import { startTask } from '../state/messages.ts';

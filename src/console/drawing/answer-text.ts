@@ -4,7 +4,7 @@ import { findChangeStyle } from '../../base/text/change-marks.ts';
 import { looksLikeJson } from '../../base/text/json-escapes.ts';
 import { escapeLines, type PagedText } from '../../base/text/paged-text.ts';
 import { layOutValue } from '../../base/text/value-text.ts';
-import type { CommandResult } from '../../ops/commands/command.ts';
+import type { CommandResult } from '../../commands/command.ts';
 import type { Style } from './rows.ts';
 
 /** An answer with more lines is a list or a table, unless it is prose or a value. */

@@ -9,7 +9,7 @@ import {
   type Stretch,
 } from '../../base/text/paged-text.ts';
 import { keepRecentResults } from '../../base/text/recent-results.ts';
-import { escapeRegExp } from '../../ops/commands/keys/key-search.ts';
+import { escapeRegExp } from '../../commands/keys/key-search.ts';
 
 /** The matches in their order. A search with `\uXXXX` also finds the character. */
 export const findMatches: (text: PagedText, search: string) => readonly Stretch[] =

@@ -4,9 +4,9 @@
  * wait for seconds for the cluster's lock, so the user is told of a longer wait, and can end it.
  */
 
-import type { ClusterAction } from '../../ops/cluster/actions.ts';
-import { isLastingFaultAction } from '../../protocol/fault/cluster-faults.ts';
-import { formatFaultLabel } from '../../protocol/fault/fault-label.ts';
+import type { ClusterAction } from '../../cluster/actions.ts';
+import { isLastingFaultAction } from '../../cluster/faults/cluster-faults.ts';
+import { formatFaultLabel } from '../../cluster/faults/fault-label.ts';
 import type { Timers } from '../state/pane.ts';
 import type { CommandStage } from '../state/state.ts';
 

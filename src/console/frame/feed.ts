@@ -5,8 +5,8 @@
 
 import { LIMITS } from '../../base/limits.ts';
 import { clamp } from '../../base/numbers.ts';
-import type { ClusterDriver, ClusterEvent, ClusterStatus } from '../../ops/cluster/driver.ts';
-import type { SafetyChecks } from '../../ops/cluster/safety-checks.ts';
+import type { ClusterDriver, ClusterEvent, ClusterStatus } from '../../cluster/driver.ts';
+import type { SafetyChecks } from '../../cluster/safety-checks.ts';
 import type { Timers } from '../state/pane.ts';
 import { isUnderSteadyLoad } from '../state/rate.ts';
 import { isTimeDependent, nextRedrawDelayMs } from './clock.ts';

@@ -15,7 +15,7 @@
  *    if take-back.ts has held it in case a command was being typed.
  */
 
-import type { LineEditorInputEvent as Key } from '../../ops/shell/line-editor.ts';
+import type { LineEditorInputEvent as Key } from '../../shell/line-editor.ts';
 import { isMoveKey } from '../actions/list.ts';
 import { keyName, QUESTION_DEAD_MS } from '../input/key-input.ts';
 import { isLoadable } from '../state/load.ts';

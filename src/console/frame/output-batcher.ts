@@ -3,7 +3,7 @@
  * that many lines do not cause many frames of the console. Of a flood, it passes on only the newest
  * lines, since the console keeps no others.
  */
-import type { PartialCommandResult } from '../../ops/commands/command.ts';
+import type { PartialCommandResult } from '../../commands/command.ts';
 import { MAX_RUNNING_LINES } from '../actions/commands.ts';
 
 const EVERY_MS = 50;

@@ -1,15 +1,15 @@
 /**
  * Keeps the rest of a refused value from acting as commands or shortcuts. The rule is in
- * ops/shell/unbracketed-paste.ts.
+ * shell/unbracketed-paste.ts.
  */
 
-import type { LineEditorInputEvent as Key } from '../../ops/shell/line-editor.ts';
+import type { LineEditorInputEvent as Key } from '../../shell/line-editor.ts';
 import {
   describeDropped,
   dropKey,
   mayBePasted,
   PASTE_PAUSE_MS,
-} from '../../ops/shell/unbracketed-paste.ts';
+} from '../../shell/unbracketed-paste.ts';
 import { hasLastLineFailed } from '../actions/entered-lines.ts';
 import { doubtfulEnd } from '../state/doubtful-end.ts';
 import { notify, type State } from '../state/state.ts';

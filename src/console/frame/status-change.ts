@@ -2,7 +2,7 @@
  * Classifies a change of status, to decide how soon the console redraws. Small fluctuations are
  * ignored.
  */
-import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
+import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import {
   type MemberStatus,
   problemSignature,

@@ -1,8 +1,8 @@
 /** The header and footer in virtual time. */
 
 import { formatWithCommas } from '../../base/text/wording.ts';
-import type { ClusterEvent } from '../../ops/cluster/driver.ts';
-import type { DebuggerStatus } from '../../ops/cluster/trace/debugger.ts';
+import type { ClusterEvent } from '../../cluster/driver.ts';
+import type { DebuggerStatus } from '../../cluster/trace/debugger.ts';
 import { type Row, textRow } from '../drawing/rows.ts';
 import { type KeyBinding, type Keymap, keyFor } from '../input/keymap.ts';
 import { keyDetail } from '../state/key-detail.ts';

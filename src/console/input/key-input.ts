@@ -1,6 +1,6 @@
 /** Converts Ink's input events to key names. */
 
-import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
+import type { LineEditorInputEvent } from '../../shell/line-editor.ts';
 
 /**
  * Special keys that Ink reports as flags, each with its name in the key map. The first flag that is

@@ -1,5 +1,5 @@
 /** The keys of all actions as data, with the user's changes applied, and the names of keys. */
-import type { DriverCapability } from '../../ops/cluster/driver.ts';
+import type { DriverCapability } from '../../cluster/driver.ts';
 
 export interface KeyBinding {
   readonly action: string;

@@ -1,6 +1,6 @@
 /** Explains a key that has no function: what it is, and where all keys are listed. */
-import { FULL_WIDTH } from '../../ops/commands/full-width.ts';
-import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
+import { FULL_WIDTH } from '../../commands/full-width.ts';
+import type { LineEditorInputEvent } from '../../shell/line-editor.ts';
 import { keyLabel } from './keymap.ts';
 
 /** Characters of another keyboard layout or an input method. */

@@ -1,6 +1,6 @@
 import { UsageError } from '../../base/usage-error.ts';
-import { isClusterUrl } from '../../ops/terminal/etcd-target.ts';
-import type { CliCommandInvocation, GlobalCliOptions } from '../../ops/terminal/io.ts';
+import { isClusterUrl } from '../../commands/terminal/etcd-target.ts';
+import type { CliCommandInvocation, GlobalCliOptions } from '../../commands/terminal/io.ts';
 import {
   explainMissingScreen,
   preloadConsole,
@@ -14,7 +14,7 @@ export async function runAttachCommand(
   const { io, args, flags } = invocation;
   const target = targetOf(invocation, args);
   if (flags.diagnose) {
-    return (await import('../../ops/manage/diagnose.ts')).runConnectionDiagnosis(
+    return (await import('../../commands/manage/diagnose.ts')).runConnectionDiagnosis(
       invocation,
       target,
     );

@@ -2,13 +2,13 @@
 
 import { LIMITS } from '../../base/limits.ts';
 import { UsageError } from '../../base/usage-error.ts';
+import { parseIntegerInRange } from '../../commands/flag.ts';
+import type { CliCommandInvocation } from '../../commands/terminal/io.ts';
 import { EXERCISES, readScenarioScript } from '../../lab/commands/scenario-files.ts';
 import { DebugDriver } from '../../lab/debug/debug-driver.ts';
 import { exerciseOf, loadScenario, resumeExercise } from '../../lab/debug/load-scenario.ts';
 import { DebugSession } from '../../lab/debug/session.ts';
 import { Timeline } from '../../lab/debug/timeline.ts';
-import { parseIntegerInRange } from '../../ops/commands/flag.ts';
-import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { SYSTEM_TIMERS } from '../frame/feed.ts';
 import { hasInteractiveTerminal, preloadConsole, runFullScreenConsole } from './open-console.ts';
 

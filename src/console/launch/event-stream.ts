@@ -1,16 +1,16 @@
 /** Prints the events of a cluster as lines until it is interrupted. */
 
 import { escapeForTerminal } from '../../base/safe.ts';
-import type { ClusterDriver, ClusterEvent } from '../../ops/cluster/driver.ts';
-import { toPublishedEvent } from '../../ops/cluster/driver.ts';
-import { stringifyTerminalSafeJson } from '../../ops/commands/render-result.ts';
-import { clusterStatusJson, formatClusterStatus } from '../../ops/commands/status-report.ts';
+import type { ClusterDriver, ClusterEvent } from '../../cluster/driver.ts';
+import { toPublishedEvent } from '../../cluster/driver.ts';
+import { stringifyTerminalSafeJson } from '../../commands/render-result.ts';
+import { clusterStatusJson, formatClusterStatus } from '../../commands/status-report.ts';
 import {
   describeClosing,
   exitCodeOfSignal,
   installInterruptHandler,
-} from '../../ops/terminal/interrupt.ts';
-import type { CliIo } from '../../ops/terminal/io.ts';
+} from '../../commands/terminal/interrupt.ts';
+import type { CliIo } from '../../commands/terminal/io.ts';
 
 /**
  * Prints the state of the cluster, then its events. Resolves with the exit code, which is 0 after

@@ -1,8 +1,9 @@
 /** Runs a lesson in the console, on a cluster that was started for it. */
+
+import type { CliCommandInvocation } from '../../commands/terminal/io.ts';
 import type { Lesson } from '../../lab/lesson/lesson.ts';
 import { bilingual, type LessonLanguage } from '../../lab/lesson/text.ts';
 import type { LiveEnvironment } from '../../lab/scenario/live-environment.ts';
-import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { ConsoleLessonController } from './lesson-controller.ts';
 import { runFullScreenConsole } from './open-console.ts';
 import { withoutDetach } from './own-cluster.ts';

@@ -3,6 +3,10 @@
 import { escapeForTerminal } from '../../base/safe.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
+import { canPromptUser, promptForLine } from '../../commands/terminal/ask.ts';
+import { installInterruptHandler } from '../../commands/terminal/interrupt.ts';
+import type { CliCommandInvocation } from '../../commands/terminal/io.ts';
+import { printLinesOrJson } from '../../commands/terminal/print.ts';
 import {
   findExercise,
   formatLessonList,
@@ -16,10 +20,6 @@ import type { Lesson } from '../../lab/lesson/lesson.ts';
 import { findLesson } from '../../lab/lesson/lessons.ts';
 import { bilingual, type LessonLanguage } from '../../lab/lesson/text.ts';
 import type { LiveEnvironment } from '../../lab/scenario/live-environment.ts';
-import { canPromptUser, promptForLine } from '../../ops/terminal/ask.ts';
-import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
-import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
-import { printLinesOrJson } from '../../ops/terminal/print.ts';
 import { resolveLessonLanguage } from './lesson-controller.ts';
 import { hasInteractiveTerminal } from './open-console.ts';
 

@@ -5,16 +5,16 @@
 
 import { toError } from '../../base/cluster-error.ts';
 import { UsageError } from '../../base/usage-error.ts';
+import type { ClusterDriver } from '../../cluster/driver.ts';
+import type { ProgramFlags } from '../../commands/program-commands.ts';
+import type { CliCommandInvocation } from '../../commands/terminal/io.ts';
+import { readUserSettings } from '../../commands/terminal/settings-file.ts';
+import { listVoters } from '../../explain/connectivity.ts';
 import type { Lesson } from '../../lab/lesson/lesson.ts';
 import type { LessonRun } from '../../lab/lesson/run.ts';
 import type { LessonPage, LessonUserInput } from '../../lab/lesson/shown.ts';
 import { detectUserLanguage, type LessonLanguage } from '../../lab/lesson/text.ts';
 import { assertClusterSize, assertVoterCount } from '../../lab/scenario/cast.ts';
-import type { ClusterDriver } from '../../ops/cluster/driver.ts';
-import type { ProgramFlags } from '../../ops/commands/program-commands.ts';
-import { listVoters } from '../../ops/explain/connectivity.ts';
-import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
-import { readUserSettings } from '../../ops/terminal/settings-file.ts';
 import type { LessonController } from '../terminal/options.ts';
 import { assertPlayable, assertSuitable, environmentOf } from './own-cluster.ts';
 import type { ConsoleScenarioPlayer } from './scenario-player.ts';

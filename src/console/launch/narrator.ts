@@ -1,9 +1,9 @@
 /** Shows a scenario's sentences in the console, below the view and among the events. */
 
+import type { ClusterDriver, ClusterEvent } from '../../cluster/driver.ts';
 import { createReadingPacer } from '../../lab/commands/scenario-pace.ts';
 import type { ScenarioCallbacks } from '../../lab/scenario/run.ts';
 import type { ScenarioLine } from '../../lab/scenario/script.ts';
-import type { ClusterDriver, ClusterEvent } from '../../ops/cluster/driver.ts';
 
 type Show = (text: string | null) => void;
 type Listener = (event: ClusterEvent) => void;

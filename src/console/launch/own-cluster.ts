@@ -1,9 +1,9 @@
 /** What a lesson and a scenario both need to run on the console's cluster. */
 
 import { UsageError } from '../../base/usage-error.ts';
+import type { ClusterDriver } from '../../cluster/driver.ts';
 import type { ScenarioEnvironment } from '../../lab/scenario/environment.ts';
 import { explainUnsuitableCluster } from '../../lab/scenario/suitable-cluster.ts';
-import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 
 /** `next` says how to get a suitable cluster. */
 export function assertSuitable(
@@ -33,7 +33,7 @@ export async function environmentOf(
   driver: ClusterDriver,
   signal: AbortSignal,
 ): Promise<ScenarioEnvironment> {
-  const { readAccessToken } = await import('../../ops/cluster/files/directory.ts');
+  const { readAccessToken } = await import('../../hosting/local/folder/directory.ts');
   const { LiveEnvironment } = await import('../../lab/scenario/live-environment.ts');
   const token = await readAccessToken(driver.status().dir ?? '', 'client');
   return new LiveEnvironment({ driver, token, signal, close: () => Promise.resolve() });

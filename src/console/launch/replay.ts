@@ -4,15 +4,15 @@
  */
 
 import { UsageError } from '../../base/usage-error.ts';
-import type { ClusterEvent } from '../../ops/cluster/driver.ts';
-import { recordedDriver } from '../../ops/cluster/recording/past-driver.ts';
-import type { ClusterRecording } from '../../ops/cluster/recording/recording.ts';
+import type { ClusterEvent } from '../../cluster/driver.ts';
+import { recordedDriver } from '../../cluster/recording/past-driver.ts';
+import type { ClusterRecording } from '../../cluster/recording/recording.ts';
 import {
   InvalidRecordingError,
   loadClusterRecording,
   type OnStatus,
-} from '../../ops/cluster/recording/recording-file.ts';
-import { type CliCommandInvocation, writeWithBackpressure } from '../../ops/terminal/io.ts';
+} from '../../cluster/recording/recording-file.ts';
+import { type CliCommandInvocation, writeWithBackpressure } from '../../commands/terminal/io.ts';
 import { addEvents } from '../state/events.ts';
 import { addMetricsSample, NO_METRICS } from '../state/metrics.ts';
 import { NO_PREDICTIONS, updatePredictions } from '../state/predictions.ts';

@@ -5,10 +5,10 @@
 
 import { toError } from '../../base/cluster-error.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
+import type { CliCommandInvocation } from '../../commands/terminal/io.ts';
 import type { ScenarioEnvironmentFactory } from '../../lab/scenario/environment.ts';
 import { runScenarioScript, type ScenarioResult } from '../../lab/scenario/run.ts';
 import type { ScenarioScript } from '../../lab/scenario/script.ts';
-import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { Narrator } from './narrator.ts';
 import { runFullScreenConsole } from './open-console.ts';
 import { withoutDetach } from './own-cluster.ts';

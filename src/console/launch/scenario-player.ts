@@ -5,10 +5,10 @@
 
 import { toError } from '../../base/cluster-error.ts';
 import { UsageError } from '../../base/usage-error.ts';
+import type { ClusterDriver } from '../../cluster/driver.ts';
+import { listVoters } from '../../explain/connectivity.ts';
 import { assertVoterCount, Cast } from '../../lab/scenario/cast.ts';
 import type { ScenarioScript } from '../../lab/scenario/script.ts';
-import type { ClusterDriver } from '../../ops/cluster/driver.ts';
-import { listVoters } from '../../ops/explain/connectivity.ts';
 import { Narrator } from './narrator.ts';
 import { assertPlayable, assertSuitable, environmentOf } from './own-cluster.ts';
 

@@ -2,15 +2,15 @@
 
 import type { TypedFlags } from '../../base/text/advised-line.ts';
 import { formatClockTime } from '../../base/text/wording.ts';
-import type { ClusterDriver, ClusterEvent } from '../../ops/cluster/driver.ts';
-import { isVictory } from '../../ops/explain/explanation-context.ts';
-import { describeFinding, isOutage } from '../../ops/explain/finding.ts';
-import { listLiveFindings } from '../../ops/explain/findings.ts';
-import { doesClusterReportLogEntries } from '../../ops/explain/log-cells.ts';
-import { applyRecentFaults } from '../../ops/explain/recent-faults.ts';
-import { ShellSession } from '../../ops/shell/shell-session.ts';
-import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
-import { shellHistoryPath } from '../../ops/terminal/settings-file.ts';
+import type { ClusterDriver, ClusterEvent } from '../../cluster/driver.ts';
+import type { CliCommandInvocation } from '../../commands/terminal/io.ts';
+import { shellHistoryPath } from '../../commands/terminal/settings-file.ts';
+import { isVictory } from '../../explain/explanation-context.ts';
+import { describeFinding, isOutage } from '../../explain/finding.ts';
+import { listLiveFindings } from '../../explain/findings.ts';
+import { doesClusterReportLogEntries } from '../../explain/log-cells.ts';
+import { applyRecentFaults } from '../../explain/recent-faults.ts';
+import { ShellSession } from '../../shell/shell-session.ts';
 import { SYSTEM_TIMERS } from '../frame/feed.ts';
 import { healthOf, listCauses, nextStepOf } from '../state/diagnosis.ts';
 import { describeLastElection, ELECTION_OFFER } from './spoken-election.ts';

@@ -2,12 +2,12 @@
  * For screen readers: the steps of the last election, which the screen plays one after the other.
  */
 
-import type { ClusterDriver, ClusterEvent } from '../../ops/cluster/driver.ts';
-import { sortByCause } from '../../ops/explain/causal-order.ts';
-import { listVoters } from '../../ops/explain/connectivity.ts';
-import { listLastElectionSteps } from '../../ops/explain/election-steps.ts';
-import { doesClusterReportLogEntries } from '../../ops/explain/log-cells.ts';
-import { findCommittedTerm } from '../../ops/explain/status-at-step.ts';
+import type { ClusterDriver, ClusterEvent } from '../../cluster/driver.ts';
+import { sortByCause } from '../../explain/causal-order.ts';
+import { listVoters } from '../../explain/connectivity.ts';
+import { listLastElectionSteps } from '../../explain/election-steps.ts';
+import { doesClusterReportLogEntries } from '../../explain/log-cells.ts';
+import { findCommittedTerm } from '../../explain/status-at-step.ts';
 import { NO_VOTES } from '../state/playback.ts';
 
 export const ELECTION_OFFER = 'To hear the election step by step, type P and press Enter.';

@@ -1,8 +1,8 @@
 import { formatPreciseTime } from '../../base/text/measured-time.ts';
-import type { ClusterDriver, MessageFeed } from '../../ops/cluster/driver.ts';
-import { isJourney, type Journey, type NoJourney } from '../../ops/explain/journey/journey.ts';
-import { describeJourney, NO_JOURNEY_TEXTS } from '../../ops/explain/journey/sentences.ts';
-import type { ObservedCommand } from '../../ops/shell/shell-session.ts';
+import type { ClusterDriver, MessageFeed } from '../../cluster/driver.ts';
+import { isJourney, type Journey, type NoJourney } from '../../explain/journey/journey.ts';
+import { describeJourney, NO_JOURNEY_TEXTS } from '../../explain/journey/sentences.ts';
+import type { ObservedCommand } from '../../shell/shell-session.ts';
 import { JourneyRecorder } from '../state/journey-recorder.ts';
 import type { Timers } from '../state/pane.ts';
 

@@ -6,7 +6,7 @@
 import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
 import { summarizeValue } from '../../base/text/value-text.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';
-import type { ClusterDriver } from '../../ops/cluster/driver.ts';
+import type { ClusterDriver } from '../../cluster/driver.ts';
 import type { KeyValue } from '../../protocol/keys/key-value.ts';
 import {
   compareKeys,

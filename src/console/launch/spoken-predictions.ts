@@ -3,8 +3,8 @@
  * is known.
  */
 
-import type { ClusterEvent, ClusterStatus } from '../../ops/cluster/driver.ts';
-import { formatFaultForecast } from '../../ops/explain/forecast.ts';
+import type { ClusterEvent, ClusterStatus } from '../../cluster/driver.ts';
+import { formatFaultForecast } from '../../explain/forecast.ts';
 import { evaluatePrediction, formatOutcome } from '../state/outcome.ts';
 import { addPhase, type Phase } from '../state/phases.ts';
 import { canOutcomeChange, markReported, unreportedOutcomes } from '../state/prediction-reports.ts';

@@ -4,14 +4,14 @@
  */
 
 import { errorMessageOf } from '../../base/cluster-error.ts';
+import type { ClusterDriver } from '../../cluster/driver.ts';
+import type { CliCommandInvocation } from '../../commands/terminal/io.ts';
 import type {
   TortureProgress,
   TortureRunOutcome,
   TortureRunState,
 } from '../../lab/torture/progress.ts';
 import { TORTURE_VERDICT_TEXTS, type TortureReport } from '../../lab/torture/report.ts';
-import type { ClusterDriver } from '../../ops/cluster/driver.ts';
-import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { runFullScreenConsole } from './open-console.ts';
 
 export interface CompletedTortureRun {

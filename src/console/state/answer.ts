@@ -8,7 +8,7 @@ import {
   sanitizeUntrustedText,
   wrapTextByWord,
 } from '../../base/text/cell-width.ts';
-import { ERROR_MARK } from '../../ops/commands/failure.ts';
+import { ERROR_MARK } from '../../commands/failure.ts';
 import { overlayOf } from './pane.ts';
 import { slot } from './slot.ts';
 import type { State, TranscriptEntry } from './state.ts';

@@ -1,15 +1,15 @@
 /** The findings of the cluster that the console shows. */
 import { joinWithConjunction } from '../../base/text/wording.ts';
-import type { AdviceTarget } from '../../ops/commands/advised-command.ts';
-import { COMMAND_REGISTRY } from '../../ops/commands/registry.ts';
-import { formatRemedy } from '../../ops/commands/remedy.ts';
+import type { AdviceTarget } from '../../commands/advised-command.ts';
+import { COMMAND_REGISTRY } from '../../commands/registry.ts';
+import { formatRemedy } from '../../commands/remedy.ts';
 import {
   describeNextStep,
   type HealthSummary,
   summarizeHealth,
-} from '../../ops/explain/diagnosis/summary.ts';
-import { describeFinding, type Finding, isOutage } from '../../ops/explain/finding.ts';
-import { listLiveFindings } from '../../ops/explain/findings.ts';
+} from '../../explain/diagnosis/summary.ts';
+import { describeFinding, type Finding, isOutage } from '../../explain/finding.ts';
+import { listLiveFindings } from '../../explain/findings.ts';
 import { memoize } from './memoize.ts';
 import { whyWritesStop } from './outage.ts';
 import type { State } from './state.ts';

@@ -1,7 +1,7 @@
 /** The keys after a command whose value may continue. frame/rest-of-value.ts decides on them. */
 
-import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
-import { type DroppedLines, NO_DROPPED_LINES } from '../../ops/shell/unbracketed-paste.ts';
+import type { LineEditorInputEvent } from '../../shell/line-editor.ts';
+import { type DroppedLines, NO_DROPPED_LINES } from '../../shell/unbracketed-paste.ts';
 import { slot } from './slot.ts';
 
 export const doubtfulEnd = slot<{

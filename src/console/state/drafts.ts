@@ -4,7 +4,7 @@
  */
 
 import { formatCountWithNoun } from '../../base/text/wording.ts';
-import type { Draft } from '../../ops/commands/keys/value-edit.ts';
+import type { Draft } from '../../commands/keys/value-edit.ts';
 import { slot } from './slot.ts';
 import type { State } from './state.ts';
 

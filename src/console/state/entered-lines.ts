@@ -1,6 +1,6 @@
 /** The commands that wait for an earlier one. actions/entered-lines.ts runs them. */
 
-import { isComment } from '../../ops/shell/command-reader.ts';
+import { isComment } from '../../shell/command-reader.ts';
 import type { Origin } from './messages.ts';
 import { slot } from './slot.ts';
 import type { State } from './state.ts';

@@ -5,7 +5,7 @@
 
 import type { NodeId } from '../../base/brand.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';
-import type { ClusterEvent } from '../../ops/cluster/driver.ts';
+import type { ClusterEvent } from '../../cluster/driver.ts';
 
 /** Consecutive pre-votes of one node, and the nodes that answered them. */
 interface ElectionRun {

@@ -4,7 +4,7 @@
  */
 
 import { LIMITS } from '../../base/limits.ts';
-import type { ClusterEvent } from '../../ops/cluster/driver.ts';
+import type { ClusterEvent } from '../../cluster/driver.ts';
 import {
   collapsePreVotes,
   type EventRow,

@@ -1,7 +1,7 @@
 /** Filters of lists, and the selection of nodes. */
 
 import type { NodeId } from '../../base/brand.ts';
-import type { ObservedNode } from '../../ops/cluster/driver.ts';
+import type { ObservedNode } from '../../cluster/driver.ts';
 import type { Filter, List } from './pane.ts';
 import type { State } from './state.ts';
 

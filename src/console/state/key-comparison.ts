@@ -3,7 +3,7 @@
  */
 
 import type { KvClient } from '../../client/kv-client.ts';
-import { findLeaderNode, lacksMetrics } from '../../ops/explain/log-cells.ts';
+import { findLeaderNode, lacksMetrics } from '../../explain/log-cells.ts';
 import type { KeyValue } from '../../protocol/keys/key-value.ts';
 import { groupNodes } from './node-groups.ts';
 import {

@@ -8,8 +8,8 @@ import type {
   KvClient,
   ReadOptions,
 } from '../../client/kv-client.ts';
-import type { ClusterDriver, NodeProcessState } from '../../ops/cluster/driver.ts';
-import { readWriterNames, type WriterNames } from '../../ops/commands/keys/writer-names.ts';
+import type { ClusterDriver, NodeProcessState } from '../../cluster/driver.ts';
+import { readWriterNames, type WriterNames } from '../../commands/keys/writer-names.ts';
 import type { KeyValue } from '../../protocol/keys/key-value.ts';
 import { canReadKeys, type Revisions, shownRevisions } from './key-moment.ts';
 import { isStoreNewer, type Loading, load, NOT_LOADED, readOrStale, reloadMs } from './load.ts';

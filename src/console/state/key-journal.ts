@@ -4,7 +4,7 @@ import {
   type Journal,
   type JournalUpdate,
   updateJournal,
-} from '../../ops/commands/keys/change/journal.ts';
+} from '../../commands/keys/change/journal.ts';
 import { slot } from './slot.ts';
 import type { State } from './state.ts';
 

@@ -6,10 +6,10 @@
 import type { NodeId } from '../../base/brand.ts';
 import { formatPastTime } from '../../base/text/wording.ts';
 import type { KvClient } from '../../client/kv-client.ts';
-import type { NodeProcessState } from '../../ops/cluster/driver.ts';
-import { atRevision, pastClient } from '../../ops/cluster/recording/past-keys.ts';
-import type { CommandResult, CommandSpec } from '../../ops/commands/command.ts';
-import { isFailedCommandResult } from '../../ops/commands/failure.ts';
+import type { NodeProcessState } from '../../cluster/driver.ts';
+import { atRevision, pastClient } from '../../cluster/recording/past-keys.ts';
+import type { CommandResult, CommandSpec } from '../../commands/command.ts';
+import { isFailedCommandResult } from '../../commands/failure.ts';
 import type { Moment } from './recording-navigator.ts';
 import type { State } from './state.ts';
 

@@ -1,6 +1,6 @@
 /** The last typed write, and whether its answer offers its journey. */
 
-import { isJourney } from '../../ops/explain/journey/journey.ts';
+import { isJourney } from '../../explain/journey/journey.ts';
 import { keyFor } from '../input/keymap.ts';
 import type { TypedWrite } from './messages.ts';
 import { slot } from './slot.ts';

@@ -2,13 +2,13 @@
  * The leases, and the locks and elections that use them, loaded while a pane shows their remaining
  * times.
  */
-import type { ClusterDriver } from '../../ops/cluster/driver.ts';
+import type { ClusterDriver } from '../../cluster/driver.ts';
 import {
   fetchClusterLeases,
   type LeaseList,
   type LockOrElectionClaims,
   readHeldLocksAndElections,
-} from '../../ops/commands/keys/read-leases.ts';
+} from '../../commands/keys/read-leases.ts';
 import {
   describeReadError,
   type Loading,

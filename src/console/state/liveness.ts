@@ -2,7 +2,7 @@
 
 import { LIMITS } from '../../base/limits.ts';
 import { clamp } from '../../base/numbers.ts';
-import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
+import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 
 /**
  * Milliseconds after which a running node's last status response counts as late, so that the

@@ -2,8 +2,8 @@
 
 import { RpcError } from '../../base/errors.ts';
 import type { KvClient, ReadOptions } from '../../client/kv-client.ts';
-import { atRevision } from '../../ops/cluster/recording/past-keys.ts';
-import { commandResultFromError } from '../../ops/commands/failure.ts';
+import { atRevision } from '../../cluster/recording/past-keys.ts';
+import { commandResultFromError } from '../../commands/failure.ts';
 import { startTask, type Task } from './messages.ts';
 import type { Slot } from './slot.ts';
 import type { State } from './state.ts';

@@ -1,7 +1,7 @@
 /** Log entries that the statuses do not contain. */
 
 import { asLogIndex, type LogIndex, type NodeId } from '../../base/brand.ts';
-import type { ClusterDriver, ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
+import type { ClusterDriver, ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import {
   type ClusterStatusWithLogEntries,
   doesClusterReportLogEntries,
@@ -9,7 +9,7 @@ import {
   findLeaderNode,
   followsLeader,
   newestVisibleLogIndex,
-} from '../../ops/explain/log-cells.ts';
+} from '../../explain/log-cells.ts';
 import type { LogRow, MemberStatus } from '../../protocol/status/status.ts';
 import { type Loading, load, NOT_LOADED } from './load.ts';
 import { slot } from './slot.ts';

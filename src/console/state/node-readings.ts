@@ -1,12 +1,12 @@
 /** The figures that the plots show for each node, taken from its status. */
 
-import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
-import { isReporting, type ReportingNode } from '../../ops/explain/diagnosis/reports.ts';
+import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
+import { isReporting, type ReportingNode } from '../../explain/diagnosis/reports.ts';
 import {
   countLaggingEntries,
   doesClusterReportLogEntries,
   findLeaderNode,
-} from '../../ops/explain/log-cells.ts';
+} from '../../explain/log-cells.ts';
 import type { MemberStatus } from '../../protocol/status/status.ts';
 import { LATE_WHEN_POLLED_MS, lateAfterMs } from './liveness.ts';
 

@@ -3,7 +3,7 @@
  * events.
  */
 
-import { findCommittedTerm } from '../../ops/explain/status-at-step.ts';
+import { findCommittedTerm } from '../../explain/status-at-step.ts';
 import { addOwnEvent } from './events.ts';
 import { memoize } from './memoize.ts';
 import { whyWritesStop } from './outage.ts';

@@ -5,13 +5,13 @@
 
 import type { NodeId } from '../../base/brand.ts';
 import { findLeaderLoss } from '../../base/text/election-reason.ts';
-import type { ActiveFault, ClusterEvent, ClusterStatus } from '../../ops/cluster/driver.ts';
-import { findOutage } from '../../ops/explain/diagnosis/availability.ts';
-import { findHungMajority, hangsDisk } from '../../ops/explain/diagnosis/hung-disks.ts';
-import { isReporting, MAX_WAIT_MS } from '../../ops/explain/diagnosis/reports.ts';
-import { findObservedNode } from '../../ops/explain/explanation-context.ts';
-import { electionMsOf } from '../../ops/explain/forecast.ts';
-import { findLeaderNode } from '../../ops/explain/log-cells.ts';
+import type { ActiveFault, ClusterEvent, ClusterStatus } from '../../cluster/driver.ts';
+import { findOutage } from '../../explain/diagnosis/availability.ts';
+import { findHungMajority, hangsDisk } from '../../explain/diagnosis/hung-disks.ts';
+import { isReporting, MAX_WAIT_MS } from '../../explain/diagnosis/reports.ts';
+import { findObservedNode } from '../../explain/explanation-context.ts';
+import { electionMsOf } from '../../explain/forecast.ts';
+import { findLeaderNode } from '../../explain/log-cells.ts';
 
 export interface OutageStart {
   readonly at: number;

@@ -4,8 +4,8 @@
  */
 
 import { namesNewLeader } from '../../base/text/election-reason.ts';
-import type { ClusterEvent } from '../../ops/cluster/driver.ts';
-import { rowsAt, type TraceRow } from '../../ops/cluster/trace/message-log.ts';
+import type { ClusterEvent } from '../../cluster/driver.ts';
+import { rowsAt, type TraceRow } from '../../cluster/trace/message-log.ts';
 import { awaitsFirstCommit } from './outage.ts';
 import { NEAR_EVENTS } from './recorded-past.ts';
 import type { Moment } from './recording-navigator.ts';

@@ -1,8 +1,8 @@
 /** The playing of an election: `frame/effect-runner.ts` goes to its next step every two seconds. */
 
-import { sortByCause } from '../../ops/explain/causal-order.ts';
-import { listElections } from '../../ops/explain/elections.ts';
-import { doesClusterReportLogEntries } from '../../ops/explain/log-cells.ts';
+import { sortByCause } from '../../explain/causal-order.ts';
+import { listElections } from '../../explain/elections.ts';
+import { doesClusterReportLogEntries } from '../../explain/log-cells.ts';
 import { keyFor } from '../input/keymap.ts';
 import { memoize } from './memoize.ts';
 import type { Moment } from './recording-navigator.ts';

@@ -1,10 +1,10 @@
 /**
  * Observes the effects of each injected fault, to compare them with the forecast made before it.
  */
-import type { ActiveFault, ClusterStatus } from '../../ops/cluster/driver.ts';
-import { commitTimeOf } from '../../ops/explain/diagnosis/slow-commits.ts';
-import { canForecastWith, type FaultForecast, forecastFault } from '../../ops/explain/forecast.ts';
-import { doesClusterReportLogEntries, findLeaderNode } from '../../ops/explain/log-cells.ts';
+import type { ActiveFault, ClusterStatus } from '../../cluster/driver.ts';
+import { commitTimeOf } from '../../explain/diagnosis/slow-commits.ts';
+import { canForecastWith, type FaultForecast, forecastFault } from '../../explain/forecast.ts';
+import { doesClusterReportLogEntries, findLeaderNode } from '../../explain/log-cells.ts';
 
 /**
  * Milliseconds for which the effects of an injected fault are observed: later events have other

@@ -1,6 +1,6 @@
 /** Computes the cluster's commits per second from the commit indexes in the received statuses. */
 
-import { findLeaderNode } from '../../ops/explain/log-cells.ts';
+import { findLeaderNode } from '../../explain/log-cells.ts';
 import type { State } from './state.ts';
 
 /**

@@ -4,7 +4,7 @@ import type { NodeId } from '../../base/brand.ts';
 import { ClusterError } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import type { KvClient } from '../../client/kv-client.ts';
-import { atRevision } from '../../ops/cluster/recording/past-keys.ts';
+import { atRevision } from '../../cluster/recording/past-keys.ts';
 import type { KeyValue } from '../../protocol/keys/key-value.ts';
 import { describeReadError, READ_DEADLINE_MS } from './load.ts';
 import { SMALL_STORE_KEYS } from './stale-keys.ts';

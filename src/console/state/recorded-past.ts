@@ -3,22 +3,19 @@
  * forward by the events up to it.
  */
 
-import type { ClusterEvent, ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
-import type {
-  ClusterRecording,
-  RecordedClusterEvent,
-} from '../../ops/cluster/recording/recording.ts';
-import { orderByCause, type TimedEvent } from '../../ops/explain/causal-order.ts';
-import { type Election, listElections } from '../../ops/explain/elections.ts';
-import { isHealEvent, isVictory } from '../../ops/explain/explanation-context.ts';
-import { findLeaderNode } from '../../ops/explain/log-cells.ts';
+import type { ClusterEvent, ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
+import type { ClusterRecording, RecordedClusterEvent } from '../../cluster/recording/recording.ts';
+import { orderByCause, type TimedEvent } from '../../explain/causal-order.ts';
+import { type Election, listElections } from '../../explain/elections.ts';
+import { isHealEvent, isVictory } from '../../explain/explanation-context.ts';
+import { findLeaderNode } from '../../explain/log-cells.ts';
 import {
   afterRestart,
   applyRaftEvents,
   beforeFirstElection,
   showsEvent,
   withFirstEntry,
-} from '../../ops/explain/status-at-step.ts';
+} from '../../explain/status-at-step.ts';
 import { isFirstElection, type RecordingStart } from './recording-start.ts';
 
 export interface Point {

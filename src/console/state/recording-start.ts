@@ -4,9 +4,9 @@
  * for the hints that offer it.
  */
 
-import type { ClusterStatus } from '../../ops/cluster/driver.ts';
-import { CLOCK_TOLERANCE_MS, termAt } from '../../ops/explain/causal-order.ts';
-import { type Election, findResult } from '../../ops/explain/elections.ts';
+import type { ClusterStatus } from '../../cluster/driver.ts';
+import { CLOCK_TOLERANCE_MS, termAt } from '../../explain/causal-order.ts';
+import { type Election, findResult } from '../../explain/elections.ts';
 
 /** The oldest frame of a recording. */
 export interface RecordingStart {

@@ -4,7 +4,7 @@ import {
   applyLineEditorInput,
   type LineEditorInputEvent,
   type LineEditorState,
-} from '../../ops/shell/line-editor.ts';
+} from '../../shell/line-editor.ts';
 import { slot } from './slot.ts';
 
 /**

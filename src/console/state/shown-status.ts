@@ -1,9 +1,9 @@
 /** Turns a driver's status into the one that the console draws. */
 
-import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
-import { findLeaderNode } from '../../ops/explain/log-cells.ts';
-import { alignStatuses } from '../../ops/explain/one-moment.ts';
-import { applyRecentFaults } from '../../ops/explain/recent-faults.ts';
+import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
+import { findLeaderNode } from '../../explain/log-cells.ts';
+import { alignStatuses } from '../../explain/one-moment.ts';
+import { applyRecentFaults } from '../../explain/recent-faults.ts';
 
 export const toShownStatus = (cluster: ClusterStatus, wall: number): ClusterStatus =>
   alignStatuses(applyRecentFaults(withoutRemovedNodes(cluster), wall));

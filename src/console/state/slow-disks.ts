@@ -4,7 +4,7 @@
  */
 
 import type { NodeId } from '../../base/brand.ts';
-import type { ClusterStatus } from '../../ops/cluster/driver.ts';
+import type { ClusterStatus } from '../../cluster/driver.ts';
 import type { MetricsSample } from './metrics.ts';
 import type { NodeReadings } from './node-readings.ts';
 import type { State } from './state.ts';

@@ -3,7 +3,7 @@
  * both up to date.
  */
 
-import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
+import type { LineEditorInputEvent } from '../../shell/line-editor.ts';
 import { keyName, QUESTION_DEAD_MS } from '../input/key-input.ts';
 import { isInField } from './pane.ts';
 import { slot } from './slot.ts';

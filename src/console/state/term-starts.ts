@@ -2,7 +2,7 @@
  * Finds where the newest terms begin in a committed log, by binary search. A status has only the
  * last 64 entries.
  */
-import type { EntryId } from '../../ops/explain/log-cells.ts';
+import type { EntryId } from '../../explain/log-cells.ts';
 
 /** More blocks do not fit on a screen. */
 const MAX_TERMS = 8;

@@ -2,7 +2,7 @@
 
 import { type ReactElement, useEffect, useSyncExternalStore } from 'react';
 import { UNUSED_TERMINAL_ROWS } from '../../base/platform.ts';
-import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
+import type { LineEditorInputEvent } from '../../shell/line-editor.ts';
 import type { Size } from '../drawing/layout.ts';
 import type { Store } from '../frame/store.ts';
 import { parseKeyPresses } from '../input/key-input.ts';

@@ -4,7 +4,7 @@ import { PLATFORM } from '../../base/platform.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { formatLine } from '../../base/text/advised-line.ts';
 import { formatPastTime } from '../../base/text/wording.ts';
-import { clusterFlagsOf } from '../../ops/commands/advised-command.ts';
+import { clusterFlagsOf } from '../../commands/advised-command.ts';
 import type { State } from '../state/state.ts';
 
 const LAST_EVENTS = 10;

@@ -1,10 +1,10 @@
 /** The options with which a console is started, and the result with which it ends. */
 
 import type { TypedFlags } from '../../base/text/advised-line.ts';
+import type { ClusterRecording } from '../../cluster/recording/recording.ts';
+import type { ThemeName } from '../../commands/command.ts';
 import type { LessonPage, LessonUserInput } from '../../lab/lesson/shown.ts';
 import type { TortureRunState } from '../../lab/torture/progress.ts';
-import type { ClusterRecording } from '../../ops/cluster/recording/recording.ts';
-import type { ThemeName } from '../../ops/commands/command.ts';
 import type { Keymap } from '../input/keymap.ts';
 import type { MetricsHistory } from '../state/metrics.ts';
 import type { Timers } from '../state/pane.ts';

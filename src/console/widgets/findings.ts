@@ -9,9 +9,9 @@ import {
   truncateTextToWidth,
   wrapTextByWord,
 } from '../../base/text/cell-width.ts';
-import { formatRemedy, formatRemedySteps, markOf } from '../../ops/commands/remedy.ts';
-import { isAdvice } from '../../ops/explain/diagnosis/summary.ts';
-import { describeFinding, type Finding, isOutage } from '../../ops/explain/finding.ts';
+import { formatRemedy, formatRemedySteps, markOf } from '../../commands/remedy.ts';
+import { isAdvice } from '../../explain/diagnosis/summary.ts';
+import { describeFinding, type Finding, isOutage } from '../../explain/finding.ts';
 import { drawPressOffer } from '../actions/offers.ts';
 import type { Area } from '../drawing/layout.ts';
 import { panelTitle } from '../drawing/panel.ts';

@@ -4,8 +4,8 @@ import { clamp } from '../../base/numbers.ts';
 import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
 import { summarizeValue } from '../../base/text/value-text.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
+import { isReporting } from '../../explain/diagnosis/reports.ts';
 import { LESSON_KEY_PREFIX } from '../../lab/lesson/shown.ts';
-import { isReporting } from '../../ops/explain/diagnosis/reports.ts';
 import type { Area } from '../drawing/layout.ts';
 import { panelTitle } from '../drawing/panel.ts';
 import {

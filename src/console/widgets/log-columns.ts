@@ -2,7 +2,7 @@
  * Divides the logs into columns: stretches in which no node's log changes, and single entries at
  * the end or the cursor.
  */
-import type { ObservedNode } from '../../ops/cluster/driver.ts';
+import type { ObservedNode } from '../../cluster/driver.ts';
 import {
   type ClusterStatusWithLogEntries,
   findLeaderNode,
@@ -11,7 +11,7 @@ import {
   listLogBorders,
   logMatrixCellAt,
   newestVisibleLogIndex,
-} from '../../ops/explain/log-cells.ts';
+} from '../../explain/log-cells.ts';
 
 export interface LogColumn {
   readonly first: number;

@@ -1,8 +1,8 @@
 /** Decides whether the logs of all nodes can share one row. */
 
-import type { ObservedNode } from '../../ops/cluster/driver.ts';
-import { isReporting } from '../../ops/explain/diagnosis/reports.ts';
-import { countLaggingEntries, findLeaderNode, followsLeader } from '../../ops/explain/log-cells.ts';
+import type { ObservedNode } from '../../cluster/driver.ts';
+import { isReporting } from '../../explain/diagnosis/reports.ts';
+import { countLaggingEntries, findLeaderNode, followsLeader } from '../../explain/log-cells.ts';
 import { visibleNodes } from '../state/filter.ts';
 import { isCut } from '../state/node-groups.ts';
 import { normalLagOf } from '../state/rate.ts';

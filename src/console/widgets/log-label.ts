@@ -5,7 +5,7 @@
 
 import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
-import { listLoggedCommands } from '../../ops/explain/node-facts.ts';
+import { listLoggedCommands } from '../../explain/node-facts.ts';
 import type { LoggedCommand, LogRow } from '../../protocol/status/status.ts';
 import { isTrafficKey, TRAFFIC_FOLDER } from '../state/traffic-generator.ts';
 

@@ -6,7 +6,7 @@
 import { asLogIndex } from '../../base/brand.ts';
 import { clamp } from '../../base/numbers.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
-import type { ObservedNode } from '../../ops/cluster/driver.ts';
+import type { ObservedNode } from '../../cluster/driver.ts';
 import type { Area } from '../drawing/layout.ts';
 import { clickable, dim, fitRow, plainText, type Row, rowWidth, span } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';

@@ -1,7 +1,7 @@
 import { majority } from '../../base/majority.ts';
-import type { ActiveFault, ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
-import { verbOf } from '../../ops/explain/recent-faults.ts';
-import { cutCommandOf } from '../../protocol/fault/fault-label.ts';
+import type { ActiveFault, ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
+import { cutCommandOf } from '../../cluster/faults/fault-label.ts';
+import { verbOf } from '../../explain/recent-faults.ts';
 import { hasWithdrawn, whyNotServing } from '../../protocol/status/status.ts';
 import type { Style } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';

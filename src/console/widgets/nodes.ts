@@ -1,7 +1,7 @@
 /** How a node is named and marked. */
 
 import { shortenName } from '../../base/text/short-names.ts';
-import type { ObservedNode } from '../../ops/cluster/driver.ts';
+import type { ObservedNode } from '../../cluster/driver.ts';
 import { type Row, type Style, span } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 import type { State } from '../state/state.ts';

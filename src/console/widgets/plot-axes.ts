@@ -1,8 +1,8 @@
 /** Places a plot's values on its two axes, and marks the faults and elections on the time axis. */
 
 import { chooseChartMaximum } from '../../base/text/braille.ts';
-import type { ClusterEvent } from '../../ops/cluster/driver.ts';
-import { isRaftEventOfType } from '../../ops/explain/explanation-context.ts';
+import type { ClusterEvent } from '../../cluster/driver.ts';
+import { isRaftEventOfType } from '../../explain/explanation-context.ts';
 import { dim, type Row, type Span, type Style, span } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 import { type MetricsSample, metricSeries } from '../state/metrics.ts';

@@ -13,7 +13,7 @@ import type {
   WriteOptions,
 } from '../../client/kv-client.ts';
 import type { TransactionRequest } from '../../client/transaction.ts';
-import type { BENCH_MIXES } from '../../ops/commands/programs/lab.ts';
+import type { BENCH_MIXES } from '../../commands/programs/lab.ts';
 import { type BenchmarkMeasurements, BenchmarkRecorder } from './benchmark-recorder.ts';
 import { createClosedLoopPacer, createOpenLoopPacer } from './pace.ts';
 

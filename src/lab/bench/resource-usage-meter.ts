@@ -1,6 +1,6 @@
 /** Measures the processor time and memory of the nodes and of this program during a benchmark. */
 import type { NodeId } from '../../base/brand.ts';
-import type { ClusterDriver, ObservedNode } from '../../ops/cluster/driver.ts';
+import type { ClusterDriver, ObservedNode } from '../../cluster/driver.ts';
 
 /**
  * Resource usage of one node, or of the benchmark program itself, during the measured period.

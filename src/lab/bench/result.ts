@@ -2,7 +2,7 @@
 
 import { cpus } from 'node:os';
 import { z } from 'zod';
-import { BENCH_MIXES } from '../../ops/commands/programs/lab.ts';
+import { BENCH_MIXES } from '../../commands/programs/lab.ts';
 
 const amount = z.number().min(0);
 

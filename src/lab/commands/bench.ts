@@ -5,12 +5,12 @@ import { dirname } from 'node:path';
 import { LIMITS } from '../../base/limits.ts';
 import { isUtf8Locale } from '../../base/platform.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import type { ClusterDriver } from '../../ops/cluster/driver.ts';
-import { stringifyTerminalSafeJson } from '../../ops/commands/render-result.ts';
-import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
-import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
-import { printLinesOrJson } from '../../ops/terminal/print.ts';
-import { ProgressBar } from '../../ops/terminal/progress-bar.ts';
+import type { ClusterDriver } from '../../cluster/driver.ts';
+import { stringifyTerminalSafeJson } from '../../commands/render-result.ts';
+import { installInterruptHandler } from '../../commands/terminal/interrupt.ts';
+import type { CliCommandInvocation } from '../../commands/terminal/io.ts';
+import { printLinesOrJson } from '../../commands/terminal/print.ts';
+import { ProgressBar } from '../../commands/terminal/progress-bar.ts';
 import type { BenchmarkMeasurements } from '../bench/benchmark-recorder.ts';
 import {
   assertSameBenchmarkLoad,

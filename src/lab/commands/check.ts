@@ -21,9 +21,9 @@ import { HistoryParser } from '../../check/parse-history.ts';
 import { renderTimelineText } from '../../check/timeline.ts';
 import { renderTimelineHtml } from '../../check/timeline-html.ts';
 import { keysTouchedByOperation } from '../../check/transactions.ts';
-import type { CliCommandInvocation, CliIo } from '../../ops/terminal/io.ts';
-import { printLinesOrJson } from '../../ops/terminal/print.ts';
-import { ProgressBar } from '../../ops/terminal/progress-bar.ts';
+import type { CliCommandInvocation, CliIo } from '../../commands/terminal/io.ts';
+import { printLinesOrJson } from '../../commands/terminal/print.ts';
+import { ProgressBar } from '../../commands/terminal/progress-bar.ts';
 
 const PLAIN_WIDTH = 100;
 const MAX_NAMED = 5;

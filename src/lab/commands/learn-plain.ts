@@ -3,8 +3,8 @@
  * document at the end.
  */
 import { createInterface, type Interface } from 'node:readline';
-import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
-import { printLinesOrJson } from '../../ops/terminal/print.ts';
+import type { CliCommandInvocation } from '../../commands/terminal/io.ts';
+import { printLinesOrJson } from '../../commands/terminal/print.ts';
 import type { Lesson } from '../lesson/lesson.ts';
 import { restoreClusterAfterLesson } from '../lesson/part-runner.ts';
 import { INITIAL_LESSON_PROGRESS } from '../lesson/progress.ts';

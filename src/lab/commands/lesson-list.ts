@@ -6,7 +6,7 @@ import {
   wrapMultilingualText,
 } from '../../base/text/cell-width.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
-import { LESSON_FAQ_ENTRIES } from '../../ops/explain/lesson-topics.ts';
+import { LESSON_FAQ_ENTRIES } from '../../explain/lesson-topics.ts';
 import type { Lesson } from '../lesson/lesson.ts';
 import { EXERCISE_NUMBERS, LESSONS, lessonNumber } from '../lesson/lessons.ts';
 import { isLessonStarted } from '../lesson/progress.ts';

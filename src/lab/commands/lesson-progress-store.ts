@@ -5,7 +5,7 @@ import {
   findJsonFileProblem,
   readPreferenceFile,
   userConfigDir,
-} from '../../ops/terminal/settings-file.ts';
+} from '../../commands/terminal/settings-file.ts';
 import type { Lesson, LessonName } from '../lesson/lesson.ts';
 import { type LessonProgressState, parseLessonProgress } from '../lesson/progress.ts';
 

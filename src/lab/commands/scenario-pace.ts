@@ -1,7 +1,7 @@
 /** Pauses between the lines of a scenario, so that a person can read them. */
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { CliIo } from '../../ops/terminal/io.ts';
+import type { CliIo } from '../../commands/terminal/io.ts';
 
 /**
  * Waits after a scenario's text until the reader has read it; longer when the text asks something.

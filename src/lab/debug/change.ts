@@ -1,7 +1,7 @@
 import { majority } from '../../base/majority.ts';
 import { formatElectionReason } from '../../base/text/election-reason.ts';
-import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
-import type { MessageLog } from '../../ops/cluster/trace/message-log.ts';
+import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
+import type { MessageLog } from '../../cluster/trace/message-log.ts';
 
 /**
  * Says which roles, terms and commit indexes differ between two moments, and which entries were

@@ -10,15 +10,15 @@ import {
   type ClusterAction,
   type ClusterActionResult,
   isMembershipChangeAction,
-} from '../../ops/cluster/actions.ts';
+} from '../../cluster/actions.ts';
 import type {
   ClusterDriver,
   ClusterEvent,
   ClusterStatus,
   KeyStorageUsageByPrefix,
   MessageFeed,
-} from '../../ops/cluster/driver.ts';
-import type { SafetyChecks } from '../../ops/cluster/safety-checks.ts';
+} from '../../cluster/driver.ts';
+import type { SafetyChecks } from '../../cluster/safety-checks.ts';
 import {
   CLUSTER_INVARIANTS,
   ClusterInvariantViolation,

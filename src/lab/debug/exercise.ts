@@ -5,7 +5,7 @@
  */
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import type { GoalStatus } from '../../ops/cluster/trace/debugger.ts';
+import type { GoalStatus } from '../../cluster/trace/debugger.ts';
 import type { ScenarioCondition } from '../scenario/condition.ts';
 import type { ScenarioLine } from '../scenario/script.ts';
 import type { DebugRun } from './debug-run.ts';

@@ -1,9 +1,9 @@
 /** The moves of a debugging session, and their text as a scenario. */
 
 import { UsageError } from '../../base/usage-error.ts';
-import type { ClusterAction } from '../../ops/cluster/actions.ts';
-import { formatFaultCommand } from '../../protocol/fault/cluster-faults.ts';
-import { cutCommandOf } from '../../protocol/fault/fault-label.ts';
+import type { ClusterAction } from '../../cluster/actions.ts';
+import { formatFaultCommand } from '../../cluster/faults/cluster-faults.ts';
+import { cutCommandOf } from '../../cluster/faults/fault-label.ts';
 
 export const STEP = 'step';
 

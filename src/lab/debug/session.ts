@@ -11,10 +11,10 @@ import type {
   DebuggerRequest,
   DebuggerStatus,
   SentCommandResult,
-} from '../../ops/cluster/trace/debugger.ts';
-import { describeSplitVote } from '../../ops/cluster/trace/split-vote.ts';
-import type { CommandResult } from '../../ops/commands/command.ts';
-import { describeWriteError, expandHome } from '../../ops/commands/typed-path.ts';
+} from '../../cluster/trace/debugger.ts';
+import { describeSplitVote } from '../../cluster/trace/split-vote.ts';
+import type { CommandResult } from '../../commands/command.ts';
+import { describeWriteError, expandHome } from '../../commands/typed-path.ts';
 import type { LogRow } from '../../protocol/status/status.ts';
 import { parseScenarioCondition } from '../scenario/condition.ts';
 import { SCENARIO_TIMEOUT_MS } from '../scenario/interpreter.ts';

@@ -5,7 +5,7 @@
 import { basename } from 'node:path';
 import { setImmediate as otherWork } from 'node:timers/promises';
 import { UsageError } from '../../base/usage-error.ts';
-import type { MessageLog } from '../../ops/cluster/trace/message-log.ts';
+import type { MessageLog } from '../../cluster/trace/message-log.ts';
 import { DebugRun } from './debug-run.ts';
 import type { Exercise } from './exercise.ts';
 import { formatMoves, formatWait, type Move, STEP, type StatementMove } from './moves.ts';

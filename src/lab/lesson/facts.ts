@@ -3,7 +3,7 @@
  * times, and the node for each name that the lesson uses.
  */
 import type { NodeId } from '../../base/brand.ts';
-import type { ClusterEvent, ClusterStatus } from '../../ops/cluster/driver.ts';
+import type { ClusterEvent, ClusterStatus } from '../../cluster/driver.ts';
 import type { RaftEvent } from '../../protocol/raft/status.ts';
 import type { TappedFrame } from '../../store/net/frame-tap.ts';
 

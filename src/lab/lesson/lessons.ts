@@ -2,7 +2,7 @@
 
 import { didYouMean } from '../../base/text/suggest.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { findLessonFaqEntries } from '../../ops/explain/lesson-topics.ts';
+import { findLessonFaqEntries } from '../../explain/lesson-topics.ts';
 import type { Lesson } from './lesson.ts';
 import { CAP_LESSON } from './lessons/cap.ts';
 import { FENCING_TOKEN_LESSON } from './lessons/fencing-token.ts';

@@ -5,7 +5,7 @@
 import { asLogIndex, type NodeId } from '../../base/brand.ts';
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { newestVisibleLogIndex } from '../../ops/explain/log-cells.ts';
+import { newestVisibleLogIndex } from '../../explain/log-cells.ts';
 import { ScenarioContext } from '../scenario/context.ts';
 import type { ScenarioEnvironment } from '../scenario/environment.ts';
 import { ScenarioInterpreter, type ScenarioStatementResult } from '../scenario/interpreter.ts';

@@ -1,7 +1,7 @@
 /** Texts in English and Chinese for lessons. The type of such a text requires both languages. */
 
 import { userLocale } from '../../base/platform.ts';
-import { LESSON_LANGUAGES } from '../../ops/commands/command.ts';
+import { LESSON_LANGUAGES } from '../../commands/command.ts';
 import { FAILURE_LINES } from '../scenario/outcome.ts';
 
 export type LessonLanguage = (typeof LESSON_LANGUAGES)[number];

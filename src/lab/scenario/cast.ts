@@ -4,9 +4,9 @@
  */
 import { asNodeId, type NodeId } from '../../base/brand.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import type { ClusterAction } from '../../ops/cluster/actions.ts';
-import type { ClusterStatus } from '../../ops/cluster/driver.ts';
-import { listVoters } from '../../ops/explain/connectivity.ts';
+import type { ClusterAction } from '../../cluster/actions.ts';
+import type { ClusterStatus } from '../../cluster/driver.ts';
+import { listVoters } from '../../explain/connectivity.ts';
 import type { ScenarioEnvironment } from './environment.ts';
 
 const NODE_NAME = /\bn\d+\b/g;

@@ -2,7 +2,7 @@
 import { citeManualPage } from '../../base/text/package-paths.ts';
 import { didYouMean } from '../../base/text/suggest.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { parseIntegerInRange } from '../../ops/commands/flag.ts';
+import { parseIntegerInRange } from '../../commands/flag.ts';
 
 const SCENARIO_NODE_STATES = [
   'up',

@@ -6,9 +6,9 @@
 import type { Term } from '../../base/brand.ts';
 import { asLogIndex, type LogIndex, logIndexAfter, type NodeId } from '../../base/brand.ts';
 import type { KvClient } from '../../client/kv-client.ts';
-import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
-import { parseNodeSet, parseSingleNodeId } from '../../ops/commands/node-set.ts';
-import { listLoggedCommands } from '../../ops/explain/node-facts.ts';
+import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
+import { parseNodeSet, parseSingleNodeId } from '../../commands/node-set.ts';
+import { listLoggedCommands } from '../../explain/node-facts.ts';
 import type { LogRow } from '../../protocol/status/status.ts';
 import type { FrameListener } from '../../store/net/frame-tap.ts';
 import type { ScenarioEnvironment } from './environment.ts';

@@ -5,8 +5,8 @@
 
 import type { NodeId } from '../../base/brand.ts';
 import type { Call } from '../../client/call.ts';
-import type { ClusterDriver } from '../../ops/cluster/driver.ts';
-import type { FlightVerb, InFlightMessage } from '../../ops/cluster/trace/debugger.ts';
+import type { ClusterDriver } from '../../cluster/driver.ts';
+import type { FlightVerb, InFlightMessage } from '../../cluster/trace/debugger.ts';
 import type { FrameListener } from '../../store/net/frame-tap.ts';
 import type { FlightGate } from '../sim/machine/flights.ts';
 

@@ -2,9 +2,9 @@
 import { assertUnreachable } from '../../base/assert.ts';
 import { asLogIndex, asTerm, type NodeId } from '../../base/brand.ts';
 import { majority } from '../../base/majority.ts';
-import type { ObservedNode } from '../../ops/cluster/driver.ts';
-import { describeSplitVote } from '../../ops/cluster/trace/split-vote.ts';
-import { listVoters } from '../../ops/explain/connectivity.ts';
+import type { ObservedNode } from '../../cluster/driver.ts';
+import { describeSplitVote } from '../../cluster/trace/split-vote.ts';
+import { listVoters } from '../../explain/connectivity.ts';
 import type { LogRow } from '../../protocol/status/status.ts';
 import { isLogAtLeastAsUpToDate } from '../../store/raft/log/log.ts';
 import type { ScenarioCondition, ScenarioNodeState } from './condition.ts';

@@ -5,12 +5,12 @@
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { assert } from '../../base/assert.ts';
-import type { ClusterDriver } from '../../ops/cluster/driver.ts';
-import { readAccessToken } from '../../ops/cluster/files/directory.ts';
-import { createTemporaryFolder } from '../../ops/cluster/files/temporary.ts';
-import { startCluster } from '../../ops/cluster/launch/lifecycle.ts';
-import { openLocalCluster } from '../../ops/cluster/open-driver.ts';
-import { listVoters } from '../../ops/explain/connectivity.ts';
+import type { ClusterDriver } from '../../cluster/driver.ts';
+import { openLocalCluster } from '../../drivers/native/open-driver.ts';
+import { listVoters } from '../../explain/connectivity.ts';
+import { readAccessToken } from '../../hosting/local/folder/directory.ts';
+import { startCluster } from '../../hosting/local/launch/lifecycle.ts';
+import { createTemporaryFolder } from '../../hosting/system/temporary.ts';
 import type { ScenarioClusterSpec } from './environment.ts';
 import { LiveEnvironment } from './live-environment.ts';
 import { explainUnsuitableCluster } from './suitable-cluster.ts';

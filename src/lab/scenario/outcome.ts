@@ -4,8 +4,8 @@
  */
 
 import { alignTextColumns } from '../../base/text/columns.ts';
-import type { CommandResult } from '../../ops/commands/command.ts';
-import { failureOf } from '../../ops/commands/failure.ts';
+import type { CommandResult } from '../../commands/command.ts';
+import { failureOf } from '../../commands/failure.ts';
 
 /** What a failed read or write prints. Scenario files expect these lines, so they cannot change. */
 export const FAILURE_LINES = {

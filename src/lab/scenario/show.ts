@@ -4,7 +4,7 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import { quoteConsoleShellWord } from '../../base/text/quote.ts';
-import type { ObservedNode } from '../../ops/cluster/driver.ts';
+import type { ObservedNode } from '../../cluster/driver.ts';
 import type { LogRow } from '../../protocol/status/status.ts';
 import { describeEntry, type ScenarioContext } from './context.ts';
 import { isNodeInScenarioState } from './judge.ts';

@@ -9,17 +9,17 @@ import { parseDuration } from '../../base/text/duration.ts';
 import { citeManualPage } from '../../base/text/package-paths.ts';
 import { didYouMean } from '../../base/text/suggest.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import type { CommandSpec } from '../../ops/commands/command.ts';
-import { parseIntegerInRange } from '../../ops/commands/flag.ts';
-import { assertSendableToNode } from '../../ops/commands/keys/send-to-node.ts';
-import { splitArguments } from '../../ops/commands/parse-arguments.ts';
+import type { CommandSpec } from '../../commands/command.ts';
+import { parseIntegerInRange } from '../../commands/flag.ts';
+import { assertSendableToNode } from '../../commands/keys/send-to-node.ts';
+import { splitArguments } from '../../commands/parse-arguments.ts';
 import {
   commandNamesAndAliases,
   findCommand,
   listAvailableCommands,
   rejectCliOnlyCommand,
-} from '../../ops/commands/registry.ts';
-import { translateRedisEtcdSyntax } from '../../ops/shell/spellings.ts';
+} from '../../commands/registry.ts';
+import { translateRedisEtcdSyntax } from '../../shell/spellings.ts';
 import { parseScenarioCondition, type ScenarioCondition } from './condition.ts';
 import type { ScenarioClusterSpec } from './environment.ts';
 import { VIRTUAL_VERBS, type VirtualStatement } from './virtual-statement.ts';

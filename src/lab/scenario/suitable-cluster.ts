@@ -1,4 +1,4 @@
-import type { ClusterDriver } from '../../ops/cluster/driver.ts';
+import type { ClusterDriver } from '../../cluster/driver.ts';
 
 /**
  * Why no lesson or scenario can run on this cluster, even while it is healthy. Null if they can.

@@ -14,14 +14,14 @@ import { isTransient, RpcError } from '../../base/errors.ts';
 import type { MembershipRpcMethod } from '../../client/admin-results.ts';
 import type { RouteOptions } from '../../client/call.ts';
 import type { KvClient } from '../../client/kv-client.ts';
-import { type ActionHandlers, groupsOf, runHandler } from '../../ops/cluster/action-handlers.ts';
+import { type ActionHandlers, groupsOf, runHandler } from '../../cluster/action-handlers.ts';
 import type {
   ActionGroup,
   ClusterAction,
   ClusterActionResult,
   MembershipChangeAction,
   RepairAction,
-} from '../../ops/cluster/actions.ts';
+} from '../../cluster/actions.ts';
 import type {
   ClusterDriver,
   ClusterEvent,
@@ -29,18 +29,18 @@ import type {
   ClusterStatus,
   KeyStorageUsageByPrefix,
   ObservedNode,
-} from '../../ops/cluster/driver.ts';
-import { createBriefFault } from '../../ops/cluster/faults/ended-faults.ts';
-import { FaultController } from '../../ops/cluster/faults/fault-controller.ts';
-import { toActiveFault } from '../../ops/cluster/faults/ledger.ts';
-import { listVoters } from '../../ops/cluster/voters.ts';
-import { describeExpiries } from '../../ops/cluster/watch/expiry-event.ts';
-import type { RpcMethodParamsInput } from '../../protocol/calls/methods.ts';
+} from '../../cluster/driver.ts';
 import {
   type FaultAction,
   isLastingFaultAction,
   type LastingFaultAction,
-} from '../../protocol/fault/cluster-faults.ts';
+} from '../../cluster/faults/cluster-faults.ts';
+import { createBriefFault } from '../../cluster/faults/ended-faults.ts';
+import { FaultController } from '../../cluster/faults/fault-controller.ts';
+import { toActiveFault } from '../../cluster/faults/ledger.ts';
+import { describeExpiries } from '../../cluster/status/expiry-event.ts';
+import { listVoters } from '../../cluster/voters.ts';
+import type { RpcMethodParamsInput } from '../../protocol/calls/methods.ts';
 import type { RaftEvent, RaftStatus } from '../../protocol/raft/status.ts';
 import type { LeaseExpiry } from '../../protocol/status/lease-expiry.ts';
 import type { LogRow, MemberStatus } from '../../protocol/status/status.ts';

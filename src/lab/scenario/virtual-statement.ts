@@ -4,8 +4,8 @@ import {
   FLIGHT_VERBS,
   type FlightVerb,
   type InFlightMessage,
-} from '../../ops/cluster/trace/debugger.ts';
-import { parseIntegerInRange } from '../../ops/commands/flag.ts';
+} from '../../cluster/trace/debugger.ts';
+import { parseIntegerInRange } from '../../commands/flag.ts';
 import { MESSAGE_KINDS } from '../../protocol/status/trace.ts';
 
 interface FlightStatement {

@@ -3,7 +3,7 @@
  * final check.
  */
 import type { NodeId } from '../../base/brand.ts';
-import type { ClusterDriver, ClusterStatus } from '../../ops/cluster/driver.ts';
+import type { ClusterDriver, ClusterStatus } from '../../cluster/driver.ts';
 
 /**
  * The first node that is down, has different data or has not applied `index`. Null if all have

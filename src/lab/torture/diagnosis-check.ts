@@ -2,10 +2,10 @@
  * Checks the diagnosis against what clients experience. The fault ledger is hidden from it, as on a
  * real machine.
  */
-import type { ClusterDriver } from '../../ops/cluster/driver.ts';
-import { isAdvice } from '../../ops/explain/diagnosis/summary.ts';
-import type { Finding } from '../../ops/explain/finding.ts';
-import { listFindings } from '../../ops/explain/findings.ts';
+import type { ClusterDriver } from '../../cluster/driver.ts';
+import { isAdvice } from '../../explain/diagnosis/summary.ts';
+import type { Finding } from '../../explain/finding.ts';
+import { listFindings } from '../../explain/findings.ts';
 
 const SAMPLE_MS = 100;
 /** 3 s. Samples are counted instead of time, so that a stall of this process is not an outage. */

@@ -1,8 +1,8 @@
 /** Clients for a torture run that reach the nodes through etcd's API. */
 import type { KvClient } from '../../client/kv-client.ts';
-import { EtcdCaller } from '../../ops/etcd/caller.ts';
-import { etcdClient } from '../../ops/etcd/keys/etcd-kv.ts';
-import { EtcdTransport, NO_CREDENTIALS } from '../../ops/etcd/transport/transport.ts';
+import { EtcdCaller } from '../../drivers/etcd/caller.ts';
+import { etcdClient } from '../../drivers/etcd/keys/etcd-kv.ts';
+import { EtcdTransport, NO_CREDENTIALS } from '../../drivers/etcd/transport/transport.ts';
 
 /**
  * Each client begins at another node, so that most writes are forwarded. Members of etcd need no

@@ -6,18 +6,18 @@
 import type { NodeId } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { createSeededRandom } from '../../base/random.ts';
-import type { ClusterAction } from '../../ops/cluster/actions.ts';
-import type { ClusterStatus } from '../../ops/cluster/driver.ts';
-import { CLIENT_FAULTS } from '../../protocol/fault/client-faults.ts';
+import type { ClusterAction } from '../../cluster/actions.ts';
+import type { ClusterStatus } from '../../cluster/driver.ts';
+import { CLIENT_FAULTS } from '../../cluster/faults/client-faults.ts';
 import {
   type NodeFaultAction,
   PROCESS_AND_LINK_FAULTS,
-} from '../../protocol/fault/cluster-faults.ts';
+} from '../../cluster/faults/cluster-faults.ts';
 import {
   pickTortureFaultTarget,
   type TortureFaultTargets,
-} from '../../protocol/fault/descriptor.ts';
-import { withNodeFaultDefaults } from '../../protocol/fault/node-fault-effect.ts';
+} from '../../cluster/faults/descriptor.ts';
+import { withNodeFaultDefaults } from '../../cluster/faults/node-fault-effect.ts';
 import {
   NODE_FAULT_KINDS,
   NODE_FAULTS,

@@ -1,7 +1,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { pause } from '../../base/wait.ts';
-import { type ClusterAction, isMembershipChangeAction } from '../../ops/cluster/actions.ts';
+import { type ClusterAction, isMembershipChangeAction } from '../../cluster/actions.ts';
 import { findConvergenceObstacle, highestNodeCommitIndex } from './convergence.ts';
 import { resolvePlannedFault } from './fault-actions.ts';
 import type { TortureFindings } from './findings.ts';

@@ -1,6 +1,6 @@
 import type { RecordedOperation } from '../../check/history.ts';
-import type { HistoryVerdict } from '../../ops/cluster/watch/check-thread.ts';
-import { CheckWorker } from '../../ops/cluster/watch/check-worker.ts';
+import type { HistoryVerdict } from '../../cluster/checks/check-thread.ts';
+import { CheckWorker } from '../../cluster/checks/check-worker.ts';
 import type { TortureFindings } from './findings.ts';
 import type { TortureEpochReport } from './progress.ts';
 

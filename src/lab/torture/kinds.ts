@@ -1,8 +1,8 @@
 /** The kinds of faults that a torture run draws from, and the names of their groups. */
 
 import { splitTypedList } from '../../base/text/typed-list.ts';
-import { CLIENT_FAULTS } from '../../protocol/fault/client-faults.ts';
-import { PROCESS_AND_LINK_FAULTS } from '../../protocol/fault/cluster-faults.ts';
+import { CLIENT_FAULTS } from '../../cluster/faults/client-faults.ts';
+import { PROCESS_AND_LINK_FAULTS } from '../../cluster/faults/cluster-faults.ts';
 import { NODE_FAULTS } from '../../protocol/fault/node-faults.ts';
 
 const FAULTS = { ...PROCESS_AND_LINK_FAULTS, ...NODE_FAULTS, ...CLIENT_FAULTS };

@@ -1,5 +1,5 @@
-import { createAccessToken } from '../../ops/cluster/files/directory.ts';
-import { loadTokenFile, saveTokenFile } from '../../ops/cluster/files/token-files.ts';
+import { createAccessToken } from '../../hosting/local/folder/directory.ts';
+import { loadTokenFile, saveTokenFile } from '../../hosting/system/token-files.ts';
 import { TORTURE_PREFIX } from './load.ts';
 
 /** Adds a token for the keys of the load to a cluster's folder, and returns it. */

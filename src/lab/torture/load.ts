@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { RandomSource } from '../../base/random.ts';
 import type { OperationRecorder } from '../../check/operation-recorder.ts';
 import type { KvClient, Written } from '../../client/kv-client.ts';
-import { type CallLog, record } from '../../ops/cluster/watch/record-calls.ts';
+import { type CallLog, record } from '../../cluster/checks/record-calls.ts';
 import { LeaseHolder } from './lease-holder.ts';
 import type { OperationRateMeter } from './operation-rate-meter.ts';
 import { historyLog, recordedClient } from './recorded-kv.ts';

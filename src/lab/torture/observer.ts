@@ -3,8 +3,8 @@
  * blocked event loops, snapshots.
  */
 import type { NodeId } from '../../base/brand.ts';
-import type { ClusterDriver, ClusterEvent } from '../../ops/cluster/driver.ts';
-import type { InvariantCheckResult } from '../../ops/cluster/safety-checks.ts';
+import type { ClusterDriver, ClusterEvent } from '../../cluster/driver.ts';
+import type { InvariantCheckResult } from '../../cluster/safety-checks.ts';
 
 const MAX_EVENTS = 4_096;
 /**

@@ -8,11 +8,11 @@ import { ClusterError } from '../../base/cluster-error.ts';
 import { removeFolder } from '../../base/file-system.ts';
 import { ClusterClient } from '../../client/cluster-client.ts';
 import type { KvClient } from '../../client/kv-client.ts';
-import type { ClusterDriver } from '../../ops/cluster/driver.ts';
-import { readAccessToken } from '../../ops/cluster/files/directory.ts';
-import { type StartClusterOptions, startCluster } from '../../ops/cluster/launch/lifecycle.ts';
-import { deliverNewToken } from '../../ops/manage/token.ts';
-import { openAnyLocalCluster } from '../../ops/terminal/open-local.ts';
+import type { ClusterDriver } from '../../cluster/driver.ts';
+import { deliverNewToken } from '../../commands/manage/token.ts';
+import { openAnyLocalCluster } from '../../commands/terminal/open-local.ts';
+import { readAccessToken } from '../../hosting/local/folder/directory.ts';
+import { type StartClusterOptions, startCluster } from '../../hosting/local/launch/lifecycle.ts';
 import { addLimitedToken } from './limited-token.ts';
 
 export interface TortureCluster {
@@ -104,7 +104,7 @@ async function optionsFor(target: TortureTarget): Promise<StartClusterOptions> {
   }
 
   const { assertEtcdInstalled, LOCAL_ETCD_CLUSTER_ENGINE } = await import(
-    '../../ops/etcd/local-etcd.ts'
+    '../../drivers/etcd/local-etcd.ts'
   );
 
   assertEtcdInstalled();

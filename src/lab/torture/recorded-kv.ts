@@ -1,6 +1,6 @@
 import type { OperationRecorder } from '../../check/operation-recorder.ts';
 import type { CallOptions, KvClient } from '../../client/kv-client.ts';
-import { type CallLog, recordCalls } from '../../ops/cluster/watch/record-calls.ts';
+import { type CallLog, recordCalls } from '../../cluster/checks/record-calls.ts';
 import type { OperationRateMeter } from './operation-rate-meter.ts';
 
 /**

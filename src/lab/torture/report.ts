@@ -1,5 +1,5 @@
 /** Builds the report of a torture run: requirements, measurements and verdict. */
-import type { InvariantCheckResult } from '../../ops/cluster/safety-checks.ts';
+import type { InvariantCheckResult } from '../../cluster/safety-checks.ts';
 import { tortureEngineOf } from './engine.ts';
 import { DEPOSING_FAULTS, type TortureFaultKind } from './kinds.ts';
 import type { LongLivedCounts } from './long-lived-clients.ts';

@@ -7,7 +7,7 @@ import { createWriteStream, type WriteStream } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { encodeRecordedOperation, type RecordedOperation } from '../../check/history.ts';
-import { toPublishedEvent } from '../../ops/cluster/driver.ts';
+import { toPublishedEvent } from '../../cluster/driver.ts';
 import type { TortureReport } from './report.ts';
 import type { TortureResult } from './result.ts';
 

@@ -1,7 +1,8 @@
 /** Options and result of a torture run. */
-import type { ClusterEvent } from '../../ops/cluster/driver.ts';
-import type { InvariantCheckResult } from '../../ops/cluster/safety-checks.ts';
-import type { HistoryVerdict } from '../../ops/cluster/watch/check-thread.ts';
+
+import type { HistoryVerdict } from '../../cluster/checks/check-thread.ts';
+import type { ClusterEvent } from '../../cluster/driver.ts';
+import type { InvariantCheckResult } from '../../cluster/safety-checks.ts';
 import type { TortureFaultKind } from './kinds.ts';
 import type { LongLivedCounts } from './long-lived-clients.ts';
 import type { TortureEpochReport } from './progress.ts';

@@ -1,7 +1,7 @@
 import type { RecordedOperation } from '../../check/history.ts';
 import type { ClusterClient } from '../../client/cluster-client.ts';
 import type { KvClient } from '../../client/kv-client.ts';
-import type { ClusterDriver } from '../../ops/cluster/driver.ts';
+import type { ClusterDriver } from '../../cluster/driver.ts';
 import type { TortureProgress } from './progress.ts';
 import type { TortureOptions } from './result.ts';
 

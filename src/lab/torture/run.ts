@@ -4,7 +4,7 @@ import { createSeededRandom } from '../../base/random.ts';
 import { pause, poll } from '../../base/wait.ts';
 import type { RecordedOperation } from '../../check/history.ts';
 import { OperationRecorder } from '../../check/operation-recorder.ts';
-import type { ClusterAction } from '../../ops/cluster/actions.ts';
+import type { ClusterAction } from '../../cluster/actions.ts';
 import { DiagnosisCheck } from './diagnosis-check.ts';
 import { tortureEngineOf } from './engine.ts';
 import { TortureFaultInjector } from './fault-injector.ts';

@@ -5,7 +5,7 @@ import {
   formatElectionReason,
   stringifyElectionReason,
 } from '../../../src/base/text/election-reason.ts';
-import { addReasonFacts } from '../../../src/ops/cluster/add-reason-facts.ts';
+import { addReasonFacts } from '../../../src/cluster/status/add-reason-facts.ts';
 import { electionCauseSchema } from '../../../src/protocol/status/status-schema.ts';
 
 const node = asNodeId('n1');

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
+import { isClusterUrl, parseUrlList } from '../../../src/commands/terminal/etcd-target.ts';
 import { parseTortureFaultKinds } from '../../../src/lab/torture/kinds.ts';
-import { isClusterUrl, parseUrlList } from '../../../src/ops/terminal/etcd-target.ts';
 
 it.each([',', ' ', ', '])('reads lists that are separated by %j', (separator) => {
   const urls = ['host1:2379', 'host2:2379'];

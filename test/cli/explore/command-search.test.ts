@@ -10,7 +10,7 @@ import {
   type CommandSearchOptions,
 } from '../../../src/cli/explore/command-search.ts';
 import { Trial, type TrialSetting } from '../../../src/cli/explore/trial.ts';
-import { inspectOsProcess } from '../../../src/ops/cluster/processes/process-table.ts';
+import { inspectOsProcess } from '../../../src/hosting/system/process-table.ts';
 import { needs } from '../../support/programs.ts';
 import { shareOneNode } from './one-node.ts';
 

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { ClusterClient } from '../../../src/client/cluster-client.ts';
 import type { NodeDialer } from '../../../src/client/connection/connection.ts';
-import { fakeCluster, lead } from '../../ops/cluster/fake-nodes.ts';
+import { fakeCluster, lead } from '../../drivers/native/fake-nodes.ts';
 
 const OTHER_CLUSTER = { kind: 'FORBIDDEN', outcome: 'definite', data: { reason: 'other-cluster' } };
 

@@ -8,7 +8,7 @@ import { ClusterClient } from '../../../src/client/cluster-client.ts';
 import type { NodeDialer } from '../../../src/client/connection/connection.ts';
 import { ConnectionPool } from '../../../src/client/connection/connection-pool.ts';
 import { LeaderFinder } from '../../../src/client/routing/leader-finder.ts';
-import { type FakeNode, fakeCluster, lead } from '../../ops/cluster/fake-nodes.ts';
+import { type FakeNode, fakeCluster, lead } from '../../drivers/native/fake-nodes.ts';
 import { itInFakeTime } from '../../support/fake-time.ts';
 
 const clients: ClusterClient[] = [];

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId, asRevision } from '../../../src/base/brand.ts';
+import type { ClusterAction } from '../../../src/cluster/actions.ts';
+import type { ClusterStatus } from '../../../src/cluster/driver.ts';
+import { failedResult } from '../../../src/commands/failure.ts';
 import { act } from '../../../src/console/actions/commands.ts';
-import type { ClusterAction } from '../../../src/ops/cluster/actions.ts';
-import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
-import { failedResult } from '../../../src/ops/commands/failure.ts';
 import { ConsoleSession } from '../../support/console-session.ts';
 import { consoleState, press, send } from '../../support/console-state.ts';
 import {

@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import type { ClusterActionResult } from '../../../src/cluster/actions.ts';
 import { RecordingNavigator } from '../../../src/console/state/recording-navigator.ts';
 import type { State } from '../../../src/console/state/state.ts';
-import type { ClusterActionResult } from '../../../src/ops/cluster/actions.ts';
 import { ConsoleSession } from '../../support/console-session.ts';
 import { watchElections } from '../../support/recorded-elections.ts';
 

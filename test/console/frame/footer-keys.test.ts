@@ -14,7 +14,7 @@ import { buildFaultMenu } from '../../../src/console/panes/fault-menu/items.ts';
 import { selectedNodes } from '../../../src/console/state/filter.ts';
 import { isInField, overlayOf } from '../../../src/console/state/pane.ts';
 import type { State } from '../../../src/console/state/state.ts';
-import { COMMAND_WORDS } from '../../../src/ops/shell/command-words.ts';
+import { COMMAND_WORDS } from '../../../src/shell/command-words.ts';
 import { keys, promptOf } from '../../support/console-state.ts';
 import { ShortcutPlayer, setUpVirtualTime } from './shortcut-player.ts';
 

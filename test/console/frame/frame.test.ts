@@ -6,6 +6,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId } from '../../../src/base/brand.ts';
+import type { ClusterStatus } from '../../../src/cluster/driver.ts';
 import type { Size } from '../../../src/console/drawing/layout.ts';
 import { plainText, rowWidth } from '../../../src/console/drawing/rows.ts';
 import {
@@ -20,7 +21,6 @@ import { VIEWS } from '../../../src/console/panes/all.ts';
 import { type KeyList, keyList } from '../../../src/console/panes/keys/pages.ts';
 import { logEntries } from '../../../src/console/state/logs.ts';
 import type { State } from '../../../src/console/state/state.ts';
-import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { anyCodePoint } from '../../support/code-points.ts';
 import { consoleState, press, send } from '../../support/console-state.ts';
 import {

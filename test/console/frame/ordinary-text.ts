@@ -3,7 +3,7 @@
  * mistyped commands.
  */
 
-import { COMMAND_WORDS } from '../../../src/ops/shell/command-words.ts';
+import { COMMAND_WORDS } from '../../../src/shell/command-words.ts';
 
 const WORDS = `
 able about above across act after again age ago agree ah air all almost alone along already also always among and animal another

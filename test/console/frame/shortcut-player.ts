@@ -2,9 +2,9 @@
 
 import { afterEach, beforeEach, vi } from 'vitest';
 import { KvClient } from '../../../src/client/kv-client.ts';
+import type { ClusterAction, ClusterActionResult } from '../../../src/cluster/actions.ts';
 import { typingDueAt } from '../../../src/console/frame/typing.ts';
 import type { State } from '../../../src/console/state/state.ts';
-import type { ClusterAction, ClusterActionResult } from '../../../src/ops/cluster/actions.ts';
 import { ConsoleSession } from '../../support/console-session.ts';
 import { keys } from '../../support/console-state.ts';
 import { FakeDriver } from '../../support/fake-driver.ts';

@@ -2,10 +2,10 @@
 
 import { describe, expect, it } from 'vitest';
 import { createSeededRandom } from '../../../src/base/random.ts';
+import { COMMAND_REGISTRY, findCommand } from '../../../src/commands/registry.ts';
 import { PANES } from '../../../src/console/panes/all.ts';
 import type { Effect } from '../../../src/console/state/messages.ts';
-import { COMMAND_REGISTRY, findCommand } from '../../../src/ops/commands/registry.ts';
-import { COMMAND_WORDS } from '../../../src/ops/shell/command-words.ts';
+import { COMMAND_WORDS } from '../../../src/shell/command-words.ts';
 import { ConsoleSession } from '../../support/console-session.ts';
 import { promptOf, screenText } from '../../support/console-state.ts';
 import { searchSize } from '../../support/search-size.ts';

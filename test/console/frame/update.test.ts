@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asWallClockTime } from '../../../src/base/brand.ts';
+import { type CommandResult, THEME_NAMES } from '../../../src/commands/command.ts';
 import { withTargets } from '../../../src/console/actions/commands.ts';
 import { span } from '../../../src/console/drawing/rows.ts';
 import { selectTheme, toAnsi } from '../../../src/console/drawing/theme.ts';
@@ -10,8 +11,7 @@ import { shell } from '../../../src/console/panes/shell/shell.ts';
 import { selectedNodes } from '../../../src/console/state/filter.ts';
 import type { Effect } from '../../../src/console/state/messages.ts';
 import type { State } from '../../../src/console/state/state.ts';
-import { type CommandResult, THEME_NAMES } from '../../../src/ops/commands/command.ts';
-import { predictActionConsequence } from '../../../src/ops/explain/consequence.ts';
+import { predictActionConsequence } from '../../../src/explain/consequence.ts';
 import { consoleState, press, screenText, send } from '../../support/console-state.ts';
 import { FAKE_NOW, fakeClusterStatus, fakeEvent, withNode } from '../../support/fake-picture.ts';
 import { sceneStatus } from '../../support/fake-scene.ts';

@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { ConsoleLessonController } from '../../../src/console/launch/lesson-controller.ts';
-import { openLocalCluster } from '../../../src/ops/cluster/open-driver.ts';
+import { openLocalCluster } from '../../../src/drivers/native/open-driver.ts';
 import { embeddedCluster } from '../../process/embedded-cluster.ts';
 import { FakeDriver } from '../../support/fake-driver.ts';
 import { fakeClusterStatus } from '../../support/fake-picture.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Narrator } from '../../../src/console/launch/narrator.ts';
 import { cli } from '../../cli/fake-io.ts';
-import { fakeCluster } from '../../ops/commands/fake-cluster.ts';
+import { fakeCluster } from '../../commands/fake-cluster.ts';
 
 let folder = '';
 beforeEach(() => {

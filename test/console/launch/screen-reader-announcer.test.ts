@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { asNodeId, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
+import type { ClusterEvent } from '../../../src/cluster/driver.ts';
 import { ScreenReaderAnnouncer } from '../../../src/console/launch/screen-reader-announcer.ts';
 import { createPredictionAnnouncer } from '../../../src/console/launch/spoken-predictions.ts';
-import type { ClusterEvent } from '../../../src/ops/cluster/driver.ts';
 import { FakeDriver } from '../../support/fake-driver.ts';
 import { FAKE_NOW, fakeClusterStatus, fakeFault, withNode } from '../../support/fake-picture.ts';
 

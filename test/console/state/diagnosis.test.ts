@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId } from '../../../src/base/brand.ts';
+import type { ClusterStatus } from '../../../src/cluster/driver.ts';
 import { healthOf } from '../../../src/console/state/diagnosis.ts';
 import { roleName } from '../../../src/console/widgets/nodes.ts';
-import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import {
   fakeClusterStatus,
   fakeFault,

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
+import type { ClusterEvent } from '../../../src/cluster/driver.ts';
 import { collapsePreVotes, foldEvents } from '../../../src/console/state/event-runs.ts';
-import type { ClusterEvent } from '../../../src/ops/cluster/driver.ts';
 import { consoleState, press, screenText } from '../../support/console-state.ts';
 import { FAKE_NOW, fakeEvent } from '../../support/fake-picture.ts';
 

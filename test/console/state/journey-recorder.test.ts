@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { asLogIndex } from '../../../src/base/brand.ts';
+import { fixedResult } from '../../../src/commands/gate.ts';
 import { SpokenJourney } from '../../../src/console/launch/spoken-journey.ts';
-import { fixedResult } from '../../../src/ops/commands/gate.ts';
 import { ConsoleSession } from '../../support/console-session.ts';
 import { expectJourney, TracedCluster } from '../../support/traced-cluster.ts';
 

@@ -5,13 +5,13 @@ import {
   drawAsciiChart,
   drawBrailleChart,
 } from '../../../src/base/text/braille.ts';
+import type { ClusterStatus } from '../../../src/cluster/driver.ts';
 import {
   addMetricsSample,
   type MetricsHistory,
   metricSeries,
   NO_METRICS,
 } from '../../../src/console/state/metrics.ts';
-import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { FAKE_NOW, fakeClusterStatus, withNode } from '../../support/fake-picture.ts';
 
 /** n1 leads with this commit index and so many entries behind it. */

@@ -11,6 +11,9 @@ import {
   asTerm,
   asWallClockTime,
 } from '../../../src/base/brand.ts';
+import type { ActiveFault, ClusterEvent, ClusterStatus } from '../../../src/cluster/driver.ts';
+import { ClusterRecording } from '../../../src/cluster/recording/recording.ts';
+import { parseClusterRecording } from '../../../src/cluster/recording/recording-file.ts';
 import type { Message } from '../../../src/console/state/messages.ts';
 import { addMetricsSample, NO_METRICS } from '../../../src/console/state/metrics.ts';
 import {
@@ -24,9 +27,6 @@ import {
   type Predictions,
   updatePredictions,
 } from '../../../src/console/state/predictions.ts';
-import type { ActiveFault, ClusterEvent, ClusterStatus } from '../../../src/ops/cluster/driver.ts';
-import { ClusterRecording } from '../../../src/ops/cluster/recording/recording.ts';
-import { parseClusterRecording } from '../../../src/ops/cluster/recording/recording-file.ts';
 import { consoleState, press, screenText, send } from '../../support/console-state.ts';
 import {
   FAKE_NOW,

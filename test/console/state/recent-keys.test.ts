@@ -2,13 +2,13 @@ import { describe, expect, it } from 'vitest';
 import { asNodeId, asRevision } from '../../../src/base/brand.ts';
 import { RpcError } from '../../../src/base/errors.ts';
 import { KvClient, type PutOrDeleteEvent } from '../../../src/client/kv-client.ts';
+import type { ClusterStatus } from '../../../src/cluster/driver.ts';
 import {
   loadRecentKeys,
   type RecentKeysRequest,
 } from '../../../src/console/state/read-recent-keys.ts';
 import { recentKeys } from '../../../src/console/state/recent-keys.ts';
 import type { State } from '../../../src/console/state/state.ts';
-import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { ConsoleSession } from '../../support/console-session.ts';
 import { consoleState, send } from '../../support/console-state.ts';
 import { FakeStore, fakeBackend } from '../../support/fake-kv.ts';

@@ -1,10 +1,10 @@
 /** In every list, the cursor stays on its item while data arrives. */
 
 import { expect, it } from 'vitest';
+import type { ClusterStatus } from '../../../src/cluster/driver.ts';
 import { keyDetail } from '../../../src/console/state/key-detail.ts';
 import { createSelection } from '../../../src/console/state/selection.ts';
 import type { State } from '../../../src/console/state/state.ts';
-import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { ConsoleSession } from '../../support/console-session.ts';
 import { consoleState } from '../../support/console-state.ts';
 import { fakeClusterStatus, fakeFault, withNode } from '../../support/fake-picture.ts';

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
+import type { ClusterEvent } from '../../../src/cluster/driver.ts';
 import { plainText } from '../../../src/console/drawing/rows.ts';
 import { UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
 import { renderEvent } from '../../../src/console/widgets/event-row.ts';
-import type { ClusterEvent } from '../../../src/ops/cluster/driver.ts';
 import { consoleState, press, screenText } from '../../support/console-state.ts';
 import { fakeEvent } from '../../support/fake-picture.ts';
 

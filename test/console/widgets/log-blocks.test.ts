@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
+import type { ClusterStatus } from '../../../src/cluster/driver.ts';
 import { plainText, type Row, rowWidth } from '../../../src/console/drawing/rows.ts';
 import { UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
 import { drawLogBlocks, type LogScene } from '../../../src/console/widgets/log-blocks.ts';
-import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { fakeClusterStatus, fakeLog, fakeRows, withNode } from '../../support/fake-picture.ts';
 import { sceneStatus } from '../../support/fake-scene.ts';
 import { MAJORITY_TERMS, partitionedUnderLoad } from '../../support/loaded-scenes.ts';

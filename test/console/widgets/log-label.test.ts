@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { asLogIndex, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
+import { addLogRowFacts } from '../../../src/cluster/status/add-facts.ts';
 import { labelEntry } from '../../../src/console/widgets/log-label.ts';
-import { addLogRowFacts } from '../../../src/ops/cluster/add-facts.ts';
 import { describeBatch } from '../../../src/store/kv/command-description.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type { EtcdStep, KvCommand } from '../../../src/store/kv/commands.ts';

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { asMillis, asNodeId } from '../../../src/base/brand.ts';
+import type { ClusterStatus } from '../../../src/cluster/driver.ts';
 import { findClickTarget, plainText, rowWidth } from '../../../src/console/drawing/rows.ts';
 import { ASCII_GLYPHS, UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
 import { groupNodes } from '../../../src/console/state/node-groups.ts';
 import { drawNodes, measureNodes } from '../../../src/console/widgets/node-cards.ts';
-import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { fakeClusterStatus, fakeFault, withNode } from '../../support/fake-picture.ts';
 import { partitionedUnderLoad } from '../../support/loaded-scenes.ts';
 

@@ -1,9 +1,9 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { renderProgressBar } from '../../../src/base/text/columns.ts';
+import { ProgressBar } from '../../../src/commands/terminal/progress-bar.ts';
 import { LatencyHistogram } from '../../../src/lab/bench/latency-histogram.ts';
-import { arrangeWordsInColumns } from '../../../src/ops/shell/shell-view.ts';
-import { ProgressBar } from '../../../src/ops/terminal/progress-bar.ts';
+import { arrangeWordsInColumns } from '../../../src/shell/shell-view.ts';
 
 describe('the latencies of a load', () => {
   it('agrees with a sorted array, to the width of a bucket', async () => {

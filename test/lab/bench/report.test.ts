@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { asMillis, asNodeId } from '../../../src/base/brand.ts';
+import type { ClusterStatus } from '../../../src/cluster/driver.ts';
 import { BenchmarkRecorder } from '../../../src/lab/bench/benchmark-recorder.ts';
 import {
   assertSameBenchmarkLoad,
@@ -13,7 +14,6 @@ import {
 import { formatBenchmarkReport, plotBenchmarkTimeline } from '../../../src/lab/bench/report.ts';
 import { ResourceUsageMeter } from '../../../src/lab/bench/resource-usage-meter.ts';
 import type { BenchmarkResult } from '../../../src/lab/bench/result.ts';
-import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import type { MemberStatus } from '../../../src/protocol/status/status.ts';
 import { fakeClusterStatus } from '../../support/fake-picture.ts';
 import { fakeStatus } from '../../support/fake-status.ts';

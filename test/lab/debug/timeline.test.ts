@@ -2,6 +2,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { InvariantViolation } from '../../../src/base/assert.ts';
 import { UsageError } from '../../../src/base/usage-error.ts';
+import { FLIGHT_VERBS } from '../../../src/cluster/trace/debugger.ts';
 import { DebugDriver } from '../../../src/lab/debug/debug-driver.ts';
 import { loadScenario, requestName } from '../../../src/lab/debug/load-scenario.ts';
 import { DebugSession } from '../../../src/lab/debug/session.ts';
@@ -10,7 +11,6 @@ import { runScenarioScript } from '../../../src/lab/scenario/run.ts';
 import { parseScenarioScript } from '../../../src/lab/scenario/script.ts';
 import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-environment.ts';
 import { formatFlightStatement } from '../../../src/lab/scenario/virtual-statement.ts';
-import { FLIGHT_VERBS } from '../../../src/ops/cluster/trace/debugger.ts';
 import { searchSize } from '../../support/search-size.ts';
 
 const RUNS = searchSize(60);

@@ -5,9 +5,9 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId, type NodeId } from '../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
+import { createNodeIsolationFaults } from '../../../src/cluster/faults/presets.ts';
 import type { SimCluster } from '../../../src/lab/sim/machine/cluster.ts';
 import { type SimNode, simDeadlineFromNow } from '../../../src/lab/sim/machine/node.ts';
-import { createNodeIsolationFaults } from '../../../src/protocol/fault/presets.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import { RUNS_LONG_SEARCHES } from '../../support/search-size.ts';
 import { simCluster } from '../../support/sim-cluster.ts';

@@ -12,7 +12,7 @@ import {
   generateTortureEpochs,
   type TortureEpochFaultPlan,
 } from '../../../src/lab/torture/schedule.ts';
-import { clusterStatusOf } from '../../ops/commands/fake-cluster.ts';
+import { clusterStatusOf } from '../../commands/fake-cluster.ts';
 
 function epochs(
   seed: number,

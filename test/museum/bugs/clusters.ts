@@ -9,14 +9,14 @@ export const CLUSTER_BUGS: readonly Bug[] = [
     source: 'a power failure 3 s after a start, on ext4, XFS and btrfs',
     edits: [
       {
-        file: 'ops/cluster/files/private-files.ts',
+        file: 'hosting/system/private-files.ts',
         find: 'await file.writeFile(text);\n    await file.sync();',
         replace: 'await file.writeFile(text);',
       },
     ],
     caught: {
       by: 'test',
-      file: 'ops/cluster/power-failure.test.ts',
+      file: 'hosting/local/faults/power-failure.test.ts',
       name: 'a new cluster survives a power failure',
     },
   },
@@ -27,14 +27,14 @@ export const CLUSTER_BUGS: readonly Bug[] = [
     source: 'cp -a of a running cluster, whose copy then stopped the nodes of the original',
     edits: [
       {
-        file: 'ops/cluster/processes/processes.ts',
+        file: 'hosting/local/processes/processes.ts',
         find: 'isProcessWorkingDirectory(record, folder) !== false',
         replace: 'recorded.pid > 0',
       },
     ],
     caught: {
       by: 'test',
-      file: 'ops/cluster/processes/processes.test.ts',
+      file: 'hosting/local/processes/processes.test.ts',
       name: 'the process of a node',
     },
   },

@@ -8,8 +8,8 @@ const BY_SEEDS = {
 
 const JOIN_TESTS = 'store/offline/recovery/join/join-disks.test.ts';
 const MEMORY_TESTS = 'store/offline/recovery/memory.test.ts';
-const HOLD_TESTS = 'ops/cluster/saving/last-copies.test.ts';
-const LATE_WRITE_TESTS = 'ops/cluster/saving/late-writes.test.ts';
+const HOLD_TESTS = 'hosting/local/saving/last-copies.test.ts';
+const LATE_WRITE_TESTS = 'hosting/local/saving/late-writes.test.ts';
 
 export const RECOVERY_BUGS: readonly Bug[] = [
   {
@@ -18,7 +18,7 @@ export const RECOVERY_BUGS: readonly Bug[] = [
     source: 'decision 13: over the network',
     edits: [
       {
-        file: 'ops/cluster/recovery/live-plan.ts',
+        file: 'hosting/recovery/live-plan.ts',
         find: 'unknown.length === 0 || isMajority',
         replace: 'true',
       },
@@ -138,7 +138,7 @@ export const RECOVERY_BUGS: readonly Bug[] = [
     source: 'decision 13: saved memory',
     edits: [
       {
-        file: 'ops/cluster/saving/saved-files.ts',
+        file: 'hosting/local/folder/saved-files.ts',
         find: 'fileStamp(createdAt)',
         replace: 'fileStamp(0 * createdAt)',
       },
@@ -151,7 +151,7 @@ export const RECOVERY_BUGS: readonly Bug[] = [
     source: 'decision 13: saved memory',
     edits: [
       {
-        file: 'ops/cluster/saving/next-steps.ts',
+        file: 'hosting/local/saving/next-steps.ts',
         find: 'b.revision - a.revision',
         replace: 'a.revision - b.revision',
       },
@@ -163,7 +163,7 @@ export const RECOVERY_BUGS: readonly Bug[] = [
     title: 'The saved memory lacks the writes that a node acknowledges until it stops',
     source: 'decision 13: saved memory',
     edits: [
-      { file: 'ops/cluster/saving/write-hold.ts', find: 'hang: true', replace: 'hang: false' },
+      { file: 'hosting/local/saving/write-hold.ts', find: 'hang: true', replace: 'hang: false' },
     ],
     caught: { by: 'test', file: HOLD_TESTS, name: 'holds the writes of programs and of commands' },
   },
@@ -173,7 +173,7 @@ export const RECOVERY_BUGS: readonly Bug[] = [
     source: 'decision 13: saved memory',
     edits: [
       {
-        file: 'ops/cluster/saving/write-hold.ts',
+        file: 'hosting/local/saving/write-hold.ts',
         find: 'this.#push(member, true)',
         replace: 'this.#push(member, false)',
       },
@@ -186,7 +186,7 @@ export const RECOVERY_BUGS: readonly Bug[] = [
     source: 'decision 13: saved memory',
     edits: [
       {
-        file: 'ops/cluster/saving/node-backup.ts',
+        file: 'hosting/local/saving/node-backup.ts',
         find: 'status.appliedIndex === saved.status.appliedIndex',
         replace: 'status.appliedIndex >= saved.status.appliedIndex',
       },
@@ -199,14 +199,14 @@ export const RECOVERY_BUGS: readonly Bug[] = [
     source: 'decision 13: over the network',
     edits: [
       {
-        file: 'ops/cluster/recovery/copied-disks.ts',
+        file: 'hosting/recovery/copied-disks.ts',
         find: 'isBetter ? plan : null',
         replace: 'isBetter || plan.isJoined ? plan : null',
       },
     ],
     caught: {
       by: 'test',
-      file: 'ops/cluster/recovery/copied-disks.test.ts',
+      file: 'hosting/recovery/copied-disks.test.ts',
       name: 'uses joined copies only if',
     },
   },

@@ -2,12 +2,12 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
+import { createLinkFault } from '../../../src/cluster/faults/presets.ts';
 import {
   LinkFilter,
   type MessageDeliveryDecision,
 } from '../../../src/protocol/fault/link-filter.ts';
 import type { LinkFault } from '../../../src/protocol/fault/plan.ts';
-import { createLinkFault } from '../../../src/protocol/fault/presets.ts';
 import { FakeClock } from './fake-clock.ts';
 
 const n1 = asNodeId('n1');

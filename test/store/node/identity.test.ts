@@ -3,7 +3,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { connectByUrls } from '../../../src/ops/cluster/open-driver.ts';
+import { connectByUrls } from '../../../src/drivers/native/open-driver.ts';
 import { KvMachine } from '../../../src/store/kv/machine.ts';
 import { createSeed } from '../../../src/store/node/recovery/seed.ts';
 import { writeInitialNodeData } from '../../../src/store/offline/seed-data.ts';

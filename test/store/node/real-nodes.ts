@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, vi } from 'vitest';
 import type { NodeConnection } from '../../../src/client/connection/connection.ts';
 import { dialNode } from '../../../src/client/connection/dial.ts';
-import { findFreePorts } from '../../../src/ops/cluster/files/ports.ts';
+import { findFreePorts } from '../../../src/hosting/system/ports.ts';
 import type { MemberStatus } from '../../../src/protocol/status/status.ts';
 import type { RunningNode } from '../../../src/store/node/start-node.ts';
 import { CLUSTER, ConfiguredNodes, tokenOf } from '../../support/configured-nodes.ts';

@@ -8,7 +8,7 @@ import parsePrometheusText from 'parse-prometheus-text-format';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { ClusterClient } from '../../../src/client/cluster-client.ts';
 import { dialNode, withAdminFallback } from '../../../src/client/connection/dial.ts';
-import { findFreePorts } from '../../../src/ops/cluster/files/ports.ts';
+import { findFreePorts } from '../../../src/hosting/system/ports.ts';
 import { connectRpcSocket, REAL_DIAL_HOST } from '../../../src/protocol/connection/connect.ts';
 import type { RpcSocket } from '../../../src/protocol/connection/rpc/rpc-socket.ts';
 import { loadNodeConfig } from '../../../src/store/node/config/load-config.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { RpcError } from '../../../src/base/errors.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
-import { IMPORT_START_POSITION } from '../../../src/ops/transfer/checkpoint.ts';
-import { Importer } from '../../../src/ops/transfer/importer.ts';
+import { IMPORT_START_POSITION } from '../../../src/commands/transfer/checkpoint.ts';
+import { Importer } from '../../../src/commands/transfer/importer.ts';
 
 import {
   BYTES_PER_MS,

@@ -12,7 +12,7 @@ import type {
   InvariantCheckResult,
   LinearizabilityStatus,
   SafetyChecks,
-} from '../../../ops/cluster/safety-checks.ts';
+} from '../../../cluster/safety-checks.ts';
 import {
   FILTER,
   HEAL_KEYS,

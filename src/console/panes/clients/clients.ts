@@ -2,7 +2,8 @@
 
 import { sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
 import { formatWithCommas } from '../../../base/text/wording.ts';
-import type { ClientList, ClusterDriver, ListedClient } from '../../../ops/cluster/driver.ts';
+import type { ClientList, ClusterDriver, ListedClient } from '../../../cluster/driver.ts';
+import { isClientFaultAction } from '../../../cluster/faults/client-faults.ts';
 import {
   describeLeases,
   describeUnlisted,
@@ -10,8 +11,7 @@ import {
   formatClientName,
   NO_CLIENT_LIST,
   NO_CLIENTS,
-} from '../../../ops/commands/cluster/clients-command.ts';
-import { isClientFaultAction } from '../../../protocol/fault/client-faults.ts';
+} from '../../../commands/cluster/clients-command.ts';
 import { COPY, FAULT_MENU, FILTER, HEAL_KEYS, LAST_VIEW, WHY_PROBLEM } from '../../actions/keys.ts';
 import { MOVE_KEYS } from '../../actions/list.ts';
 import { TRAFFIC_KEYS } from '../../actions/traffic.ts';

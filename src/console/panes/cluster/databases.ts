@@ -4,7 +4,7 @@
  */
 
 import { formatByteSize } from '../../../base/text/byte-size.ts';
-import type { DatabaseSize, ObservedNode, StatusPollingLoad } from '../../../ops/cluster/driver.ts';
+import type { DatabaseSize, ObservedNode, StatusPollingLoad } from '../../../cluster/driver.ts';
 import { panelTitle } from '../../drawing/panel.ts';
 import { dim, type Row, type Span, type Style, span, textRow } from '../../drawing/rows.ts';
 import { type Column, type Columns, column, DIM, rightColumn, table } from '../../drawing/table.ts';

@@ -5,9 +5,9 @@
 
 import type { NodeId } from '../../../base/brand.ts';
 import { formatCountWithNoun } from '../../../base/text/wording.ts';
-import type { ClusterEvent, ProcessStop } from '../../../ops/cluster/driver.ts';
-import type { MessageRow, TraceRow } from '../../../ops/cluster/trace/message-log.ts';
-import { type Claim, countVotes, type Tally } from '../../../ops/explain/election-claim.ts';
+import type { ClusterEvent, ProcessStop } from '../../../cluster/driver.ts';
+import type { MessageRow, TraceRow } from '../../../cluster/trace/message-log.ts';
+import { type Claim, countVotes, type Tally } from '../../../explain/election-claim.ts';
 import type { Style } from '../../drawing/rows.ts';
 import { isCut } from '../../state/node-groups.ts';
 import type { PlayedStep } from '../../state/recording-navigator.ts';

@@ -5,7 +5,7 @@
 
 import type { NodeId } from '../../../base/brand.ts';
 import { truncateTextToWidth } from '../../../base/text/cell-width.ts';
-import type { ClusterStatus } from '../../../ops/cluster/driver.ts';
+import type { ClusterStatus } from '../../../cluster/driver.ts';
 import { type Row, type Style, span } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
 import { groupNodes } from '../../state/node-groups.ts';

@@ -3,8 +3,8 @@
  * logs if there is room or if they decide a vote.
  */
 
-import type { ObservedNode } from '../../../ops/cluster/driver.ts';
-import type { TraceRow } from '../../../ops/cluster/trace/message-log.ts';
+import type { ObservedNode } from '../../../cluster/driver.ts';
+import type { TraceRow } from '../../../cluster/trace/message-log.ts';
 import type { Area } from '../../drawing/layout.ts';
 import { panelTitle } from '../../drawing/panel.ts';
 import { fitRows, type Row } from '../../drawing/rows.ts';

@@ -3,7 +3,7 @@
  * and so never meet the wall.
  */
 
-import { doesClusterReportLogEntries } from '../../../ops/explain/log-cells.ts';
+import { doesClusterReportLogEntries } from '../../../explain/log-cells.ts';
 import { dim, type Row, span } from '../../drawing/rows.ts';
 import { keyFor } from '../../input/keymap.ts';
 import { hasInjectedCut } from '../../state/link-state.ts';

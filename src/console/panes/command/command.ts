@@ -1,8 +1,8 @@
 /** The prompt: every command of the shell, from every view. */
 
 import { escapeForTerminal } from '../../../base/safe.ts';
-import { splitCommands } from '../../../ops/shell/command-reader.ts';
-import { replaceEditorText } from '../../../ops/shell/line-editor.ts';
+import { splitCommands } from '../../../shell/command-reader.ts';
+import { replaceEditorText } from '../../../shell/line-editor.ts';
 import { addEntry, ask, openCommandLine, promptText } from '../../actions/commands.ts';
 import { continueEnteredLines, submitLine } from '../../actions/entered-lines.ts';
 import { bind } from '../../actions/keys.ts';

@@ -1,13 +1,9 @@
 /** The state of the value editor. */
 
 import type { JsonLayout } from '../../../base/text/json-layout.ts';
-import {
-  type Draft,
-  findEditProblem,
-  valueOfDraft,
-} from '../../../ops/commands/keys/value-edit.ts';
-import type { LineEditorState } from '../../../ops/shell/line-editor.ts';
+import { type Draft, findEditProblem, valueOfDraft } from '../../../commands/keys/value-edit.ts';
 import type { KeyValue } from '../../../protocol/keys/key-value.ts';
+import type { LineEditorState } from '../../../shell/line-editor.ts';
 import type { Pager } from '../../state/pager.ts';
 import type { OverlayState } from '../../state/state.ts';
 

@@ -5,7 +5,7 @@
 
 import { clamp } from '../../../base/numbers.ts';
 import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
-import { type LineEditorState, lineAround } from '../../../ops/shell/line-editor.ts';
+import { type LineEditorState, lineAround } from '../../../shell/line-editor.ts';
 import type { Area } from '../../drawing/layout.ts';
 import { dim, type Row, span, TEXT_CURSOR, truncateRow } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';

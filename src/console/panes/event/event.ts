@@ -3,8 +3,8 @@
 import { escapeForTerminal } from '../../../base/safe.ts';
 import { sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
 import { formatPastTime } from '../../../base/text/wording.ts';
-import type { ClusterEvent } from '../../../ops/cluster/driver.ts';
-import { explainClusterEventCause } from '../../../ops/explain/why-event.ts';
+import type { ClusterEvent } from '../../../cluster/driver.ts';
+import { explainClusterEventCause } from '../../../explain/why-event.ts';
 import { copy } from '../../actions/keys.ts';
 import type { Area } from '../../drawing/layout.ts';
 import { panelTitle } from '../../drawing/panel.ts';

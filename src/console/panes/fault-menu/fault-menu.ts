@@ -10,7 +10,7 @@ import {
   sanitizeUntrustedText,
   wrapTextByWord,
 } from '../../../base/text/cell-width.ts';
-import type { LineEditorInputEvent } from '../../../ops/shell/line-editor.ts';
+import type { LineEditorInputEvent } from '../../../shell/line-editor.ts';
 import { act, openCommandLine } from '../../actions/commands.ts';
 import { ownActionOf, perform } from '../../actions/keys.ts';
 import { moveByKey } from '../../actions/list.ts';

@@ -4,21 +4,21 @@
  */
 
 import type { NodeId } from '../../../base/brand.ts';
-import type { ClusterAction } from '../../../ops/cluster/actions.ts';
-import type { DriverCapability } from '../../../ops/cluster/driver.ts';
-import { parsePartitionGroups } from '../../../ops/commands/node-set.ts';
-import { listVoters } from '../../../ops/explain/connectivity.ts';
-import { predictActionConsequence } from '../../../ops/explain/consequence.ts';
+import type { ClusterAction } from '../../../cluster/actions.ts';
+import type { DriverCapability } from '../../../cluster/driver.ts';
 import type {
   ClientFaultAction,
   ClientLinkFaultAction,
-} from '../../../protocol/fault/client-faults.ts';
+} from '../../../cluster/faults/client-faults.ts';
 import {
   formatFaultCommand,
   type NodeFaultAction,
-} from '../../../protocol/fault/cluster-faults.ts';
-import { formatFaultLabel } from '../../../protocol/fault/fault-label.ts';
-import { parseNodeFaultFlags } from '../../../protocol/fault/node-fault-effect.ts';
+} from '../../../cluster/faults/cluster-faults.ts';
+import { formatFaultLabel } from '../../../cluster/faults/fault-label.ts';
+import { parseNodeFaultFlags } from '../../../cluster/faults/node-fault-effect.ts';
+import { parsePartitionGroups } from '../../../commands/node-set.ts';
+import { listVoters } from '../../../explain/connectivity.ts';
+import { predictActionConsequence } from '../../../explain/consequence.ts';
 import { listUnsettledLines } from '../../actions/commands.ts';
 import type { State } from '../../state/state.ts';
 

@@ -7,8 +7,8 @@ import {
 } from '../../../base/text/cell-width.ts';
 import { formatAge } from '../../../base/text/measured-time.ts';
 import { formatPastTime } from '../../../base/text/wording.ts';
-import type { ActiveFault } from '../../../ops/cluster/driver.ts';
-import { findStall, listBriefFaults } from '../../../ops/explain/recent-faults.ts';
+import type { ActiveFault } from '../../../cluster/driver.ts';
+import { findStall, listBriefFaults } from '../../../explain/recent-faults.ts';
 import { panelTitle } from '../../drawing/panel.ts';
 import { dim, type Row, rowWidth, type Span, span, textRow } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';

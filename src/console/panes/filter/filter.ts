@@ -6,7 +6,7 @@ import {
   EMPTY_LINE_EDITOR_STATE,
   type LineEditorState,
   replaceEditorText,
-} from '../../../ops/shell/line-editor.ts';
+} from '../../../shell/line-editor.ts';
 import { keyName } from '../../input/key-input.ts';
 import type { Filter, Overlay } from '../../state/pane.ts';
 import { typeIntoSearch } from '../../state/search-field.ts';

@@ -1,8 +1,8 @@
 /** The entries of the help: the keys of this view, the keys of all views, and every command. */
 
 import fuzzysort from 'fuzzysort';
-import { formatCommandUsage } from '../../../ops/commands/parse-arguments.ts';
-import { listAvailableCommands } from '../../../ops/commands/registry.ts';
+import { formatCommandUsage } from '../../../commands/parse-arguments.ts';
+import { listAvailableCommands } from '../../../commands/registry.ts';
 import { openCommandLine } from '../../actions/commands.ts';
 import { activeBindings, perform } from '../../actions/keys.ts';
 import { keyLabel } from '../../input/keymap.ts';

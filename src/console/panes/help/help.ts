@@ -9,7 +9,7 @@ import {
   sanitizeUntrustedText,
   wrapTextByWord,
 } from '../../../base/text/cell-width.ts';
-import { editAtEnd } from '../../../ops/shell/line-editor.ts';
+import { editAtEnd } from '../../../shell/line-editor.ts';
 import { bind } from '../../actions/keys.ts';
 import { moveHint, pageKey } from '../../actions/list.ts';
 import { SEARCH_KEYS, scrollByKey } from '../../actions/pager.ts';

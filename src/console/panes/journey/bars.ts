@@ -2,7 +2,7 @@
 
 import { clamp } from '../../../base/numbers.ts';
 import { formatPreciseTime } from '../../../base/text/measured-time.ts';
-import type { Commit, Journey, Leg } from '../../../ops/explain/journey/journey.ts';
+import type { Commit, Journey, Leg } from '../../../explain/journey/journey.ts';
 import { dim, fitRow, type Row, type Span, type Style, span } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
 

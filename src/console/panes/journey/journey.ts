@@ -5,9 +5,9 @@
 
 import { clamp } from '../../../base/numbers.ts';
 import { sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
-import { isJourney, type NoJourney } from '../../../ops/explain/journey/journey.ts';
-import { describeJourney, NO_JOURNEY_TEXTS } from '../../../ops/explain/journey/sentences.ts';
-import { doesClusterReportLogEntries } from '../../../ops/explain/log-cells.ts';
+import { isJourney, type NoJourney } from '../../../explain/journey/journey.ts';
+import { describeJourney, NO_JOURNEY_TEXTS } from '../../../explain/journey/sentences.ts';
+import { doesClusterReportLogEntries } from '../../../explain/log-cells.ts';
 import { bind } from '../../actions/keys.ts';
 import { pageKey, scrollHints, scrolling } from '../../actions/list.ts';
 import type { Area } from '../../drawing/layout.ts';

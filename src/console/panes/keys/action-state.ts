@@ -3,15 +3,12 @@
  * transaction at a time.
  */
 
-import type { Run } from '../../../ops/commands/keys/change/executor.ts';
-import type { Batch } from '../../../ops/commands/keys/change/plan.ts';
-import type {
-  LastChange,
-  RevertToRevision,
-} from '../../../ops/commands/keys/change/revert-plan.ts';
-import type { KeySelection } from '../../../ops/commands/keys/change/selection.ts';
-import { hasExpiredLeases } from '../../../ops/commands/keys/change/wording.ts';
-import type { LineEditorState } from '../../../ops/shell/line-editor.ts';
+import type { Run } from '../../../commands/keys/change/executor.ts';
+import type { Batch } from '../../../commands/keys/change/plan.ts';
+import type { LastChange, RevertToRevision } from '../../../commands/keys/change/revert-plan.ts';
+import type { KeySelection } from '../../../commands/keys/change/selection.ts';
+import { hasExpiredLeases } from '../../../commands/keys/change/wording.ts';
+import type { LineEditorState } from '../../../shell/line-editor.ts';
 import type { Pager } from '../../state/pager.ts';
 
 export interface KeyAction {

@@ -4,9 +4,9 @@ import { escapeForTerminal } from '../../../base/safe.ts';
 import { sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
 import { isAtEnd, START } from '../../../base/text/paged-text.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
-import { countDone } from '../../../ops/commands/keys/change/executor.ts';
-import { countKeys } from '../../../ops/commands/keys/change/plan.ts';
-import type { KeySelection } from '../../../ops/commands/keys/change/selection.ts';
+import { countDone } from '../../../commands/keys/change/executor.ts';
+import { countKeys } from '../../../commands/keys/change/plan.ts';
+import type { KeySelection } from '../../../commands/keys/change/selection.ts';
 import {
   describeKept,
   describeLeases,
@@ -14,7 +14,7 @@ import {
   describeReverts,
   describeUnchanged,
   REVERT_PHRASES,
-} from '../../../ops/commands/keys/change/wording.ts';
+} from '../../../commands/keys/change/wording.ts';
 import { moveHint } from '../../actions/list.ts';
 import { listStepHints, withSearchHints } from '../../actions/pager.ts';
 import { type Area, innerArea, type Size } from '../../drawing/layout.ts';

@@ -2,9 +2,9 @@
 
 import type { PagedText } from '../../../base/text/paged-text.ts';
 import { quoteWordIfNeeded } from '../../../base/text/quote.ts';
-import type { Plan } from '../../../ops/commands/keys/change/plan.ts';
-import { listPlanRows } from '../../../ops/commands/keys/change/plan-rows.ts';
-import { REVERT_PHRASES } from '../../../ops/commands/keys/change/wording.ts';
+import type { Plan } from '../../../commands/keys/change/plan.ts';
+import { listPlanRows } from '../../../commands/keys/change/plan-rows.ts';
+import { REVERT_PHRASES } from '../../../commands/keys/change/wording.ts';
 import { layOutChangeRows } from '../../drawing/answer-text.ts';
 
 /** Each frame and each key needs the text, and a plan may have 100,000 keys. */

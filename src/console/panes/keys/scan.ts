@@ -6,7 +6,7 @@
 
 import { storedByteLength } from '../../../base/text/stored-value.ts';
 import type { KvClient, ReadOptions } from '../../../client/kv-client.ts';
-import { parseListSearch } from '../../../ops/commands/keys/key-search.ts';
+import { parseListSearch } from '../../../commands/keys/key-search.ts';
 import { smallestKeyAfter } from '../../../protocol/keys/key-order.ts';
 import type { KeyValue } from '../../../protocol/keys/key-value.ts';
 

@@ -6,7 +6,7 @@
 import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
 import { formatWithCommas } from '../../../base/text/wording.ts';
-import type { KeyStorageUsageByPrefix } from '../../../ops/cluster/driver.ts';
+import type { KeyStorageUsageByPrefix } from '../../../cluster/driver.ts';
 import { type Columns, column, rightColumn } from '../../drawing/table.ts';
 import { describeReadError, type Loading, load, NOT_LOADED } from '../../state/load.ts';
 import { slot } from '../../state/slot.ts';

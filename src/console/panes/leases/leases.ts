@@ -11,7 +11,7 @@ import type {
   LeaseList,
   ListedLease,
   LockOrElectionClaims,
-} from '../../../ops/commands/keys/read-leases.ts';
+} from '../../../commands/keys/read-leases.ts';
 import { runLine } from '../../actions/commands.ts';
 import { canChange } from '../../actions/keys.ts';
 import { moveHint } from '../../actions/list.ts';

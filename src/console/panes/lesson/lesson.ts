@@ -1,8 +1,8 @@
 /** Shows a lesson below the console's views, and passes the learner's keys to the lesson. */
 
+import { LESSON_FAQ_ENTRIES } from '../../../explain/lesson-topics.ts';
 import type { LessonPage, LessonUserInput } from '../../../lab/lesson/shown.ts';
 import { LESSON_PANE_TEXTS } from '../../../lab/lesson/wording.ts';
-import { LESSON_FAQ_ENTRIES } from '../../../ops/explain/lesson-topics.ts';
 import { runLine } from '../../actions/commands.ts';
 import { bodyRows } from '../../drawing/layout.ts';
 import { withoutTextCursor } from '../../drawing/rows.ts';

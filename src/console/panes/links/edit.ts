@@ -6,15 +6,15 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { clamp } from '../../../base/numbers.ts';
 import { formatDuration } from '../../../base/text/duration.ts';
-import type { ClusterAction } from '../../../ops/cluster/actions.ts';
-import type { ActiveFault } from '../../../ops/cluster/driver.ts';
+import type { ClusterAction } from '../../../cluster/actions.ts';
+import type { ActiveFault } from '../../../cluster/driver.ts';
+import { formatLinkEnds, type Link, type LinkSet } from '../../../cluster/faults/link-faults.ts';
 import {
   findNewestLinkFault,
   formatLinkImpairment,
   type LinkImpairment,
   NO_LINK_IMPAIRMENT,
-} from '../../../ops/explain/link-rule.ts';
-import { formatLinkEnds, type Link, type LinkSet } from '../../../protocol/fault/link-faults.ts';
+} from '../../../explain/link-rule.ts';
 import { act, openCommandLine } from '../../actions/commands.ts';
 import { startTask } from '../../state/messages.ts';
 import { slot } from '../../state/slot.ts';

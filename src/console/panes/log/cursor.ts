@@ -6,7 +6,7 @@ import {
   listLogBorders,
   logMatrixCellAt,
   newestVisibleLogIndex,
-} from '../../../ops/explain/log-cells.ts';
+} from '../../../explain/log-cells.ts';
 import { bodyRows } from '../../drawing/layout.ts';
 import { type LogRange, logsOf, rangesOf } from '../../state/logs.ts';
 import { slot } from '../../state/slot.ts';

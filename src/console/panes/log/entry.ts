@@ -3,20 +3,20 @@
 import { majority } from '../../../base/majority.ts';
 import { describeMembers } from '../../../base/text/member-text.ts';
 import { joinWithConjunction } from '../../../base/text/wording.ts';
-import type { ObservedNode } from '../../../ops/cluster/driver.ts';
-import { listVoters } from '../../../ops/explain/connectivity.ts';
+import type { ObservedNode } from '../../../cluster/driver.ts';
+import { listVoters } from '../../../explain/connectivity.ts';
 import {
   type EntryId,
   findLeaderNode,
   findNodesWithLogEntry,
   type LogMatrixCell,
   logMatrixCellAt,
-} from '../../../ops/explain/log-cells.ts';
+} from '../../../explain/log-cells.ts';
 import {
   describeOtherEntries,
   explainPendingCommit,
   WILL_BE_DELETED,
-} from '../../../ops/explain/why-entry.ts';
+} from '../../../explain/why-entry.ts';
 import type { LogRow } from '../../../protocol/status/status.ts';
 import { logsOf } from '../../state/logs.ts';
 import type { State } from '../../state/state.ts';

@@ -1,6 +1,6 @@
 /** The Log view: the entries of every node. */
 
-import { findLoadedEntry, newestVisibleLogIndex } from '../../../ops/explain/log-cells.ts';
+import { findLoadedEntry, newestVisibleLogIndex } from '../../../explain/log-cells.ts';
 import {
   askWhy,
   bind,

@@ -6,9 +6,9 @@
 import { sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
 import { formatCompactTime } from '../../../base/text/measured-time.ts';
 import { formatWithCommas } from '../../../base/text/wording.ts';
-import type { ObservedNode } from '../../../ops/cluster/driver.ts';
-import { findLeaderNode } from '../../../ops/explain/log-cells.ts';
-import { explainNodeState } from '../../../ops/explain/why-node.ts';
+import type { ObservedNode } from '../../../cluster/driver.ts';
+import { findLeaderNode } from '../../../explain/log-cells.ts';
+import { explainNodeState } from '../../../explain/why-node.ts';
 import type { Area } from '../../drawing/layout.ts';
 import { panelTitle } from '../../drawing/panel.ts';
 import { dim, highlight, type Row, textRow } from '../../drawing/rows.ts';

@@ -12,7 +12,7 @@ import {
   findLoadedEntry,
   logMatrixCellAt,
   newestVisibleLogIndex,
-} from '../../../ops/explain/log-cells.ts';
+} from '../../../explain/log-cells.ts';
 import type { LogRow } from '../../../protocol/status/status.ts';
 import { drawPressOffer } from '../../actions/offers.ts';
 import type { Area } from '../../drawing/layout.ts';

@@ -2,8 +2,8 @@
 
 import { clamp } from '../../../base/numbers.ts';
 import { formatElectionReason } from '../../../base/text/election-reason.ts';
-import type { MessageRow, TraceRow } from '../../../ops/cluster/trace/message-log.ts';
-import { outcomeOf, summarizeMessage } from '../../../ops/explain/why-message.ts';
+import type { MessageRow, TraceRow } from '../../../cluster/trace/message-log.ts';
+import { outcomeOf, summarizeMessage } from '../../../explain/why-message.ts';
 import type { Area } from '../../drawing/layout.ts';
 import {
   clickable,

@@ -3,8 +3,8 @@
  * recording.
  */
 
-import type { ClusterDriver, ClusterEvent } from '../../../ops/cluster/driver.ts';
-import type { ClusterRecording } from '../../../ops/cluster/recording/recording.ts';
+import type { ClusterDriver, ClusterEvent } from '../../../cluster/driver.ts';
+import type { ClusterRecording } from '../../../cluster/recording/recording.ts';
 import type { Sink, Timers } from '../../state/pane.ts';
 import { traceView } from './lines.ts';
 

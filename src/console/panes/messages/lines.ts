@@ -3,14 +3,14 @@
  * in flight come last.
  */
 
-import { type InFlightMessage, isAuxiliary } from '../../../ops/cluster/trace/debugger.ts';
+import { type InFlightMessage, isAuxiliary } from '../../../cluster/trace/debugger.ts';
 import {
   EMPTY_MESSAGE_TRACE,
   type MessageRow,
   type MessageTrace,
   type TraceRow,
-} from '../../../ops/cluster/trace/message-log.ts';
-import { changesLog, outcomeOf, rpcNameOf } from '../../../ops/explain/why-message.ts';
+} from '../../../cluster/trace/message-log.ts';
+import { changesLog, outcomeOf, rpcNameOf } from '../../../explain/why-message.ts';
 import { filterOf, matchesWords } from '../../state/filter.ts';
 import { memoize } from '../../state/memoize.ts';
 import { listRowsAt } from '../../state/past-messages.ts';

@@ -3,7 +3,7 @@
  * decide their fate.
  */
 
-import { DEBUG_SPEEDS, type DebuggerRequest } from '../../../ops/cluster/trace/debugger.ts';
+import { DEBUG_SPEEDS, type DebuggerRequest } from '../../../cluster/trace/debugger.ts';
 import { openCommandLine, runLine } from '../../actions/commands.ts';
 import {
   bind,

@@ -3,7 +3,7 @@
  * scenario.
  */
 
-import type { GoalStatus } from '../../../ops/cluster/trace/debugger.ts';
+import type { GoalStatus } from '../../../cluster/trace/debugger.ts';
 import { drawOffer } from '../../actions/offers.ts';
 import { paragraph } from '../../drawing/panel.ts';
 import { fitRows, type Row, type Style, textRow } from '../../drawing/rows.ts';

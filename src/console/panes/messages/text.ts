@@ -7,13 +7,13 @@ import {
   formatPastTime,
   formatWithCommas,
 } from '../../../base/text/wording.ts';
-import type { MessageRow } from '../../../ops/cluster/trace/message-log.ts';
+import type { MessageRow } from '../../../cluster/trace/message-log.ts';
 import {
   explainLowerAnswer,
   explainOutcome,
   listMessageFields,
   rpcNameOf,
-} from '../../../ops/explain/why-message.ts';
+} from '../../../explain/why-message.ts';
 import type { TracedMessage } from '../../../protocol/status/trace.ts';
 import { keyFor } from '../../input/keymap.ts';
 import type { State } from '../../state/state.ts';

@@ -4,9 +4,9 @@
  */
 
 import { formatWithCommas } from '../../../base/text/wording.ts';
-import type { ObservedNode } from '../../../ops/cluster/driver.ts';
-import type { DebuggerStatus } from '../../../ops/cluster/trace/debugger.ts';
-import { rpcNameOf, summarizeMessage } from '../../../ops/explain/why-message.ts';
+import type { ObservedNode } from '../../../cluster/driver.ts';
+import type { DebuggerStatus } from '../../../cluster/trace/debugger.ts';
+import { rpcNameOf, summarizeMessage } from '../../../explain/why-message.ts';
 import { findOfferedKey } from '../../actions/offers.ts';
 import type { Area } from '../../drawing/layout.ts';
 import { filterRemark, paragraph } from '../../drawing/panel.ts';

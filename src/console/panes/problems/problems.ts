@@ -1,6 +1,6 @@
 /** The page with all problems of the cluster. Enter opens the prompt with a remedy. */
 
-import { formatRemedy, promptLineOf } from '../../../ops/commands/remedy.ts';
+import { formatRemedy, promptLineOf } from '../../../commands/remedy.ts';
 import { openCommandLine } from '../../actions/commands.ts';
 import { bind } from '../../actions/keys.ts';
 import { moveHint, pageKey } from '../../actions/list.ts';

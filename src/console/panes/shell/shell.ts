@@ -6,8 +6,8 @@
 import { clamp } from '../../../base/numbers.ts';
 import { escapeForTerminal } from '../../../base/safe.ts';
 import { truncateTextToWidth } from '../../../base/text/cell-width.ts';
-import { suggestFromHistory } from '../../../ops/shell/completion.ts';
-import { clearEditorLine } from '../../../ops/shell/line-editor.ts';
+import { suggestFromHistory } from '../../../shell/completion.ts';
+import { clearEditorLine } from '../../../shell/line-editor.ts';
 import { promptText } from '../../actions/commands.ts';
 import { submitLine } from '../../actions/entered-lines.ts';
 import { bindingOfKey, LAST_VIEW } from '../../actions/keys.ts';

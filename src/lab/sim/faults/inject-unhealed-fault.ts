@@ -5,12 +5,12 @@
  */
 
 import { majority } from '../../../base/majority.ts';
-import type { LinkFault } from '../../../protocol/fault/plan.ts';
 import {
   createLinkFault,
   createNodeIsolationFaults,
   toBidirectionalLinkFaults,
-} from '../../../protocol/fault/presets.ts';
+} from '../../../cluster/faults/presets.ts';
+import type { LinkFault } from '../../../protocol/fault/plan.ts';
 import type { SimCluster } from '../machine/cluster.ts';
 import type { SimNode } from '../machine/node.ts';
 import type { UnhealedSimNodeFault } from './unhealed-fault.ts';

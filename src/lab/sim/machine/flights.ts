@@ -4,7 +4,7 @@
  */
 import { assert } from '../../../base/assert.ts';
 import type { NodeId } from '../../../base/brand.ts';
-import type { FlightVerb, InFlightMessage } from '../../../ops/cluster/trace/debugger.ts';
+import type { FlightVerb, InFlightMessage } from '../../../cluster/trace/debugger.ts';
 import type { RaftMessage } from '../../../protocol/raft/messages.ts';
 import type {
   DropReason,

@@ -1,8 +1,8 @@
 /** The procedures of the guides in docs/operate. Each begins and ends with three running voters. */
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename } from 'node:path';
-import { createAccessToken } from '../../../ops/cluster/files/directory.ts';
-import { encodeConnectionConfig } from '../../../ops/cluster/files/operator-folder.ts';
+import { encodeConnectionConfig } from '../../../hosting/deploy/operator-folder.ts';
+import { createAccessToken } from '../../../hosting/local/folder/directory.ts';
 import { clone, erase, revert, rewind } from './accidents.ts';
 import type { Operator } from './operator.ts';
 import { createCluster, electsLeader, lastNumber } from './steps.ts';

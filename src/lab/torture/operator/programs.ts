@@ -11,7 +11,7 @@ import { dialNode } from '../../../client/connection/dial.ts';
 import {
   type ConnectionConfig,
   operatorFolderPaths as paths,
-} from '../../../ops/cluster/files/operator-folder.ts';
+} from '../../../hosting/deploy/operator-folder.ts';
 import { parseRpcResult } from '../../../protocol/calls/check.ts';
 import { parseFirstAccessToken } from '../../../store/node/config/access-tokens.ts';
 import { LongLivedClients } from '../long-lived-clients.ts';

@@ -17,8 +17,8 @@ import {
 } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { isPortFree } from '../../../ops/cluster/files/ports.ts';
-import { locateRuntime, programFile } from '../../../ops/cluster/processes/program.ts';
+import { isPortFree } from '../../../hosting/system/ports.ts';
+import { locateRuntime, programFile } from '../../../hosting/system/program.ts';
 
 /** Below the ephemeral ports, which an outgoing connection could take while a node is down. */
 const PORTS = { first: 10_000, blocks: 20, blockSize: 500 };

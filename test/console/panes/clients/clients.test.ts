@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
-import type { ClusterAction } from '../../../../src/ops/cluster/actions.ts';
-import type { ClientList, DriverCapability } from '../../../../src/ops/cluster/driver.ts';
-import { runShellLine } from '../../../../src/ops/shell/run-line.ts';
-import { fakeCluster } from '../../../ops/commands/fake-cluster.ts';
+import type { ClusterAction } from '../../../../src/cluster/actions.ts';
+import type { ClientList, DriverCapability } from '../../../../src/cluster/driver.ts';
+import { runShellLine } from '../../../../src/shell/run-line.ts';
+import { fakeCluster } from '../../../commands/fake-cluster.ts';
 import { ConsoleSession } from '../../../support/console-session.ts';
 import { FakeDriver } from '../../../support/fake-driver.ts';
 

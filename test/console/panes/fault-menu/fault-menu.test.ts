@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
+import type { ClusterStatus, DriverCapability } from '../../../../src/cluster/driver.ts';
+import { PROCESS_AND_LINK_FAULTS } from '../../../../src/cluster/faults/cluster-faults.ts';
 import { plainText } from '../../../../src/console/drawing/rows.ts';
 import { UTF8_GLYPHS } from '../../../../src/console/drawing/theme.ts';
 import { renderFrame } from '../../../../src/console/frame/frame.ts';
@@ -7,10 +9,8 @@ import { buildFaultMenu } from '../../../../src/console/panes/fault-menu/items.t
 import { selectedNodes } from '../../../../src/console/state/filter.ts';
 import type { State } from '../../../../src/console/state/state.ts';
 import { buildKeymap } from '../../../../src/console/terminal/key-preferences.ts';
-import type { ClusterStatus, DriverCapability } from '../../../../src/ops/cluster/driver.ts';
-import { parseShellLineToCommand } from '../../../../src/ops/shell/run-line.ts';
-import { PROCESS_AND_LINK_FAULTS } from '../../../../src/protocol/fault/cluster-faults.ts';
 import { NODE_FAULTS } from '../../../../src/protocol/fault/node-faults.ts';
+import { parseShellLineToCommand } from '../../../../src/shell/run-line.ts';
 import { UNUSUAL_CLUSTERS } from '../../../support/any-members.ts';
 import { consoleState, press, screenText, send } from '../../../support/console-state.ts';
 import { EVERY_CAPABILITY, FakeDriver } from '../../../support/fake-driver.ts';

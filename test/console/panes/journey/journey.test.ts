@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
+import { capabilitiesOf } from '../../../../src/cluster/driver.ts';
 import { lastWrite } from '../../../../src/console/state/last-write.ts';
 import type { State } from '../../../../src/console/state/state.ts';
 import { buildKeymap } from '../../../../src/console/terminal/key-preferences.ts';
-import { capabilitiesOf } from '../../../../src/ops/cluster/driver.ts';
-import { NO_JOURNEY_TEXTS } from '../../../../src/ops/explain/journey/sentences.ts';
+import { NO_JOURNEY_TEXTS } from '../../../../src/explain/journey/sentences.ts';
 import { ConsoleSession } from '../../../support/console-session.ts';
 import { consoleState, press, promptOf, screenText } from '../../../support/console-state.ts';
 import { expectGolden } from '../../../support/golden.ts';

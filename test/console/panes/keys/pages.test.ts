@@ -2,14 +2,14 @@
 
 import { describe, expect, it } from 'vitest';
 import { asRevision } from '../../../../src/base/brand.ts';
+import { ClusterRecording } from '../../../../src/cluster/recording/recording.ts';
 import { EffectRunner } from '../../../../src/console/frame/effect-runner.ts';
 import { update } from '../../../../src/console/frame/update.ts';
 import { keyList } from '../../../../src/console/panes/keys/pages.ts';
 import type { Effect, Message } from '../../../../src/console/state/messages.ts';
 import { RecordingNavigator } from '../../../../src/console/state/recording-navigator.ts';
 import type { State } from '../../../../src/console/state/state.ts';
-import { ClusterRecording } from '../../../../src/ops/cluster/recording/recording.ts';
-import { LineHistory } from '../../../../src/ops/shell/line-history.ts';
+import { LineHistory } from '../../../../src/shell/line-history.ts';
 import { consoleState, keys } from '../../../support/console-state.ts';
 import { FakeDriver } from '../../../support/fake-driver.ts';
 import { FAKE_NOW, fakeClusterStatus, withNode } from '../../../support/fake-picture.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { ClusterDriver } from '../../../../src/ops/cluster/driver.ts';
+import type { ClusterDriver } from '../../../../src/cluster/driver.ts';
 import { ConsoleSession } from '../../../support/console-session.ts';
 import { FakeDriver } from '../../../support/fake-driver.ts';
 import { connect } from '../../../support/one-node-client.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { fakeCluster } from '../../../ops/commands/fake-cluster.ts';
+import { fakeCluster } from '../../../commands/fake-cluster.ts';
 import { ConsoleBench, has } from '../../../support/console-bench.ts';
 import { FakeDriver } from '../../../support/fake-driver.ts';
 import { fakeClusterStatus } from '../../../support/fake-picture.ts';

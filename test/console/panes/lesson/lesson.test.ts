@@ -6,6 +6,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm } from '../../../../src/base/brand.ts';
 import { wrapMultilingualText } from '../../../../src/base/text/cell-width.ts';
+import { MessageLog } from '../../../../src/cluster/trace/message-log.ts';
 import { plainText, rowWidth } from '../../../../src/console/drawing/rows.ts';
 import { ASCII_GLYPHS, UTF8_GLYPHS } from '../../../../src/console/drawing/theme.ts';
 import { renderFrame } from '../../../../src/console/frame/frame.ts';
@@ -18,7 +19,6 @@ import { LESSONS } from '../../../../src/lab/lesson/lessons.ts';
 import type { LessonPage } from '../../../../src/lab/lesson/shown.ts';
 import type { LessonLanguage } from '../../../../src/lab/lesson/text.ts';
 import { VirtualEnvironment } from '../../../../src/lab/scenario/virtual-environment.ts';
-import { MessageLog } from '../../../../src/ops/cluster/trace/message-log.ts';
 import { consoleState, press, screenText, send } from '../../../support/console-state.ts';
 import { fakeClusterStatus, fakeFault } from '../../../support/fake-picture.ts';
 import { expectScreen } from '../../../support/golden.ts';

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
+import type { ActiveFault } from '../../../../src/cluster/driver.ts';
 import { commandLine } from '../../../../src/console/panes/command/command.ts';
 import { linkCursor } from '../../../../src/console/panes/links/edit.ts';
 import { ownState } from '../../../../src/console/state/pane.ts';
 import type { State } from '../../../../src/console/state/state.ts';
-import type { ActiveFault } from '../../../../src/ops/cluster/driver.ts';
 import {
   consoleState,
   finish,

@@ -1,17 +1,17 @@
 import { describe, expect, it } from 'vitest';
 import { assert } from '../../../../src/base/assert.ts';
 import { asLogIndex } from '../../../../src/base/brand.ts';
+import type { ObservedNode } from '../../../../src/cluster/driver.ts';
 import { plainText } from '../../../../src/console/drawing/rows.ts';
 import { UTF8_GLYPHS } from '../../../../src/console/drawing/theme.ts';
 import { renderFrame } from '../../../../src/console/frame/frame.ts';
 import { describeStatus } from '../../../../src/console/panes/log/entry.ts';
-import type { ObservedNode } from '../../../../src/ops/cluster/driver.ts';
 import {
   findLogDivergence,
   type LogMatrixCell,
   logMatrixCellAt,
   newestVisibleLogIndex,
-} from '../../../../src/ops/explain/log-cells.ts';
+} from '../../../../src/explain/log-cells.ts';
 import { consoleState } from '../../../support/console-state.ts';
 import {
   fakeClusterStatus,

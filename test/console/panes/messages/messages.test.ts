@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
-import { MessageLog } from '../../../../src/ops/cluster/trace/message-log.ts';
+import { MessageLog } from '../../../../src/cluster/trace/message-log.ts';
 import { consoleState, press, screenText, send } from '../../../support/console-state.ts';
 
 /** Presses `w` on the second of three answers. The other two confirm entry 13. */

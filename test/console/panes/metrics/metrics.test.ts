@@ -1,6 +1,7 @@
 /** The plots at three sizes, with marks on the axis. UPDATE_GOLDENS=1 rewrites the pictures. */
 
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import type { ClusterStatus } from '../../../../src/cluster/driver.ts';
 import { plainText, rowWidth } from '../../../../src/console/drawing/rows.ts';
 import {
   ASCII_GLYPHS,
@@ -12,7 +13,6 @@ import { renderFrame } from '../../../../src/console/frame/frame.ts';
 import { renderMetricsView } from '../../../../src/console/panes/metrics/metrics.ts';
 import { addMetricsSample, NO_METRICS } from '../../../../src/console/state/metrics.ts';
 import type { State } from '../../../../src/console/state/state.ts';
-import type { ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
 import { consoleState } from '../../../support/console-state.ts';
 import { FAKE_NOW, fakeClusterStatus, withNode } from '../../../support/fake-picture.ts';
 import { expectScreen } from '../../../support/golden.ts';

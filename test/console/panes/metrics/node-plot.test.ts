@@ -4,13 +4,13 @@
 
 import { expect, it } from 'vitest';
 import { asLogIndex, asNodeId } from '../../../../src/base/brand.ts';
+import type { ClusterStatus } from '../../../../src/cluster/driver.ts';
 import { plainText, type Row, rowWidth } from '../../../../src/console/drawing/rows.ts';
 import { ASCII_GLYPHS, UTF8_GLYPHS } from '../../../../src/console/drawing/theme.ts';
 import { renderMetricsView } from '../../../../src/console/panes/metrics/metrics.ts';
 import { addMetricsSample, NO_METRICS } from '../../../../src/console/state/metrics.ts';
 import type { State } from '../../../../src/console/state/state.ts';
 import { drawPlotPanels } from '../../../../src/console/widgets/plots.ts';
-import type { ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
 import type { MemberStatus } from '../../../../src/protocol/status/status.ts';
 import { consoleState, press, screenText } from '../../../support/console-state.ts';
 import {

@@ -7,15 +7,15 @@ import { ClusterClient } from '../../../../src/client/cluster-client.ts';
 import { dialNode } from '../../../../src/client/connection/dial.ts';
 import { Locks } from '../../../../src/client/lock/locks.ts';
 import { readRangePages } from '../../../../src/client/range-pages.ts';
-import { connectByUrls } from '../../../../src/ops/cluster/open-driver.ts';
-import { copyRevision } from '../../../../src/ops/cluster/saving/revision-reader.ts';
-import { runShellLine } from '../../../../src/ops/shell/run-line.ts';
+import { copyRevision } from '../../../../src/cluster/keys/revision-reader.ts';
+import { connectByUrls } from '../../../../src/drivers/native/open-driver.ts';
 import {
   RPC_METHODS,
   type RpcMethodName,
   type RpcMethodResult,
 } from '../../../../src/protocol/calls/methods.ts';
 import { METHOD_NAMES, type MethodName } from '../../../../src/protocol/etcd/services.ts';
+import { runShellLine } from '../../../../src/shell/run-line.ts';
 import { RPC_NEEDS } from '../../../../src/store/net/access/rpc-needs.ts';
 import { ETCD_NEEDS } from '../../../../src/store/net/etcd-api/needs.ts';
 import { bytes, EtcdNodes, tokenOf } from '../etcd-api/nodes.ts';

@@ -4,8 +4,8 @@
  */
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
+import { createLinkFault } from '../../../../src/cluster/faults/presets.ts';
 import { NO_ACTIVE_FAULT_RULES } from '../../../../src/protocol/fault/plan.ts';
-import { createLinkFault } from '../../../../src/protocol/fault/presets.ts';
 import { bytes, EtcdNodes, tokenOf } from './nodes.ts';
 
 const KEY = { key: bytes('k') };

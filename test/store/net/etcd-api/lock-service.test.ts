@@ -3,7 +3,7 @@ import { ClusterClient } from '../../../../src/client/cluster-client.ts';
 import {
   fetchClusterLeases,
   readHeldLocksAndElections,
-} from '../../../../src/ops/commands/keys/read-leases.ts';
+} from '../../../../src/commands/keys/read-leases.ts';
 import type { Int64 } from '../../../../src/protocol/etcd/generated/messages.ts';
 import { toInt64 } from '../../../../src/protocol/etcd/schema.ts';
 import type { EtcdGrpc } from '../../../support/etcd-grpc.ts';

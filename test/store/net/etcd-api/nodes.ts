@@ -1,7 +1,7 @@
 /** `ConfiguredNodes` that serve etcd's API, and their clients. */
 import type { ChannelCredentials } from '@grpc/grpc-js';
 import { expect, vi } from 'vitest';
-import { findFreePorts } from '../../../../src/ops/cluster/files/ports.ts';
+import { findFreePorts } from '../../../../src/hosting/system/ports.ts';
 import { connectRpcSocket, REAL_DIAL_HOST } from '../../../../src/protocol/connection/connect.ts';
 import { ConfiguredNodes, tokenOf } from '../../../support/configured-nodes.ts';
 import { EtcdGrpc } from '../../../support/etcd-grpc.ts';

@@ -10,7 +10,7 @@ import {
   createCertificateAuthority,
   issueClientCertificate,
   issueNodeCertificate,
-} from '../../../../src/ops/cluster/files/certificates.ts';
+} from '../../../../src/hosting/system/certificates.ts';
 import { bytes, EtcdNodes, tokenOf } from './nodes.ts';
 
 const KEY = { key: bytes('k') };

@@ -17,14 +17,14 @@ import { createServer } from 'node:net';
 import { devNull, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
+import { createMachineFolders } from '../../../../src/hosting/deploy/machine-folders.ts';
 import {
   type CertificateWithKey,
   createCertificateAuthority,
   issueClientCertificate,
   issueNodeCertificate,
-} from '../../../../src/ops/cluster/files/certificates.ts';
-import { createMachineFolders } from '../../../../src/ops/cluster/files/machine-folders.ts';
-import { findFreePorts } from '../../../../src/ops/cluster/files/ports.ts';
+} from '../../../../src/hosting/system/certificates.ts';
+import { findFreePorts } from '../../../../src/hosting/system/ports.ts';
 import { connectRpcSocket, REAL_DIAL_HOST } from '../../../../src/protocol/connection/connect.ts';
 import { reportFailedStart } from '../../../../src/store/node/check/failed-start.ts';
 import { checkNextStart } from '../../../../src/store/node/check/start-check.ts';

@@ -11,8 +11,8 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { issueNodeCertificate } from '../../../../src/ops/cluster/files/certificates.ts';
-import { createMachineFolders } from '../../../../src/ops/cluster/files/machine-folders.ts';
+import { createMachineFolders } from '../../../../src/hosting/deploy/machine-folders.ts';
+import { issueNodeCertificate } from '../../../../src/hosting/system/certificates.ts';
 import { CredentialWatch } from '../../../../src/store/node/config/credential-watch.ts';
 import { loadNodeConfig } from '../../../../src/store/node/config/load-config.ts';
 

@@ -5,7 +5,7 @@ import {
   createCertificateAuthority,
   issueNodeCertificate,
   renewAuthority,
-} from '../../../../src/ops/cluster/files/certificates.ts';
+} from '../../../../src/hosting/system/certificates.ts';
 import { NodeCredentials } from '../../../../src/store/node/config/credentials.ts';
 import { createQuietLogger } from '../../../../src/store/node/log/quiet-log.ts';
 

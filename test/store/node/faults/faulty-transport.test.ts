@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, type NodeId } from '../../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../../src/base/random.ts';
+import { createLinkFault } from '../../../../src/cluster/faults/presets.ts';
 import { LinkFilter } from '../../../../src/protocol/fault/link-filter.ts';
 import { type LinkFault, NO_ACTIVE_FAULT_RULES } from '../../../../src/protocol/fault/plan.ts';
-import { createLinkFault } from '../../../../src/protocol/fault/presets.ts';
 import type { RaftMessage } from '../../../../src/protocol/raft/messages.ts';
 import { FaultyTransport } from '../../../../src/store/node/faults/faulty-transport.ts';
 import { FakeClock } from '../../../protocol/fault/fake-clock.ts';

@@ -5,15 +5,15 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm } from '../../../../src/base/brand.ts';
 import { fileStamp } from '../../../../src/base/file-system.ts';
-import { describeChoice } from '../../../../src/ops/backup/wording.ts';
-import type { ClusterConfig } from '../../../../src/ops/cluster/files/file-schemas.ts';
-import { listKeptPaths, listSavedFiles } from '../../../../src/ops/cluster/saving/saved-files.ts';
+import { describeChoice } from '../../../../src/commands/backup/wording.ts';
+import type { ClusterConfig } from '../../../../src/hosting/local/folder/file-schemas.ts';
+import { listKeptPaths, listSavedFiles } from '../../../../src/hosting/local/folder/saved-files.ts';
 import {
   markRunSince,
   noteLaunch,
   readSavedMemory,
   writeSavedMemory,
-} from '../../../../src/ops/cluster/saving/saved-memory.ts';
+} from '../../../../src/hosting/local/folder/saved-memory.ts';
 import { KvMachine } from '../../../../src/store/kv/machine.ts';
 import { DISK_FILE, encodeChecked } from '../../../../src/store/node/data/disk-files.ts';
 import { encodeMachine } from '../../../../src/store/offline/data-folder.ts';

@@ -9,7 +9,7 @@ import {
   describeChoice,
   describeDisk,
   warnOfUnreadable,
-} from '../../../../src/ops/backup/wording.ts';
+} from '../../../../src/commands/backup/wording.ts';
 import {
   DISK_FILE,
   encodeChecked,

@@ -4,13 +4,13 @@
  */
 import type { NodeId } from '../../../../base/brand.ts';
 import { majority } from '../../../../base/majority.ts';
-import type { LinkFault } from '../../../../protocol/fault/plan.ts';
 import {
   createLinkFault,
   createNodeIsolationFaults,
   createPartitionFaults,
   toBidirectionalLinkFaults,
-} from '../../../../protocol/fault/presets.ts';
+} from '../../../../cluster/faults/presets.ts';
+import type { LinkFault } from '../../../../protocol/fault/plan.ts';
 import type { MillisecondRange } from '../../machine/disk.ts';
 import { SIM_EXTREME_CLOCK_RATES, setSimNodeClockRate } from './clock.ts';
 import { defineSimFault, defineSimNodeFault, type SimFaultDescriptor } from './descriptor.ts';

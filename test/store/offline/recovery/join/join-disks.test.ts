@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../../../src/base/brand.ts';
-import { describeChoice } from '../../../../../src/ops/backup/wording.ts';
+import { describeChoice } from '../../../../../src/commands/backup/wording.ts';
 import type { LogEntry } from '../../../../../src/protocol/raft/log-entry.ts';
 import { createSnapshotChunkSource } from '../../../../../src/store/kv/snapshot.ts';
 import {

@@ -1,0 +1,102 @@
+/**
+ * Builds the result of a command that reads its rows in pages. The command passes the pages to
+ * `read`, and returns the forms of `finish`.
+ *
+ * For a pipe and for JSON, each page is written when the next one has arrived, and the result has
+ * only the last page. So a listing of one page is an ordinary result. Tables and numbered lines
+ * need all rows to align them.
+ */
+import { OutputError } from '../base/output-error.ts';
+import type { CommandContext, CommandResultTable, ListWriter } from './command.ts';
+import { buildForms, findPrintedForm, type ResultForms } from './result-forms.ts';
+
+export interface ListingLayout<Row> {
+  /** The field of the JSON document that has the rows. */
+  readonly field: string;
+  readonly json: (row: Row) => unknown;
+  /** One line for a pipe, without its end. */
+  readonly raw: (row: Row) => string;
+  readonly lines: (rows: readonly Row[]) => readonly string[];
+  readonly table: (rows: readonly Row[]) => CommandResultTable;
+  /** The last line for a pipe if the listing fails after its first rows. */
+  readonly failureLine?: string;
+}
+
+export class Listing<Row> {
+  readonly #context: CommandContext;
+  readonly #layout: ListingLayout<Row>;
+  readonly #isJson: boolean;
+  /** Null if all rows are kept. */
+  readonly #writer: ListWriter | null;
+  #kept: Row[] = [];
+  #written = 0;
+
+  constructor(context: CommandContext, layout: ListingLayout<Row>) {
+    const form = findPrintedForm(context, layout);
+    this.#context = context;
+    this.#layout = layout;
+    this.#isJson = form === 'json';
+    this.#writer = form === 'json' || form === 'raw' ? (context.listWriter ?? null) : null;
+  }
+
+  /** Whether the reader of the output sets the pace, so that the listing may take any time. */
+  get isStreamed(): boolean {
+    return this.#writer !== null;
+  }
+
+  /** Whether rows have been written, so that the listing cannot start again. */
+  get hasWritten(): boolean {
+    return this.#written > 0;
+  }
+
+  get length(): number {
+    return this.#written + this.#kept.length;
+  }
+
+  /** Replaces the rows of an earlier call, unless they have been written. */
+  async read(pages: AsyncIterable<readonly Row[]>): Promise<void> {
+    this.#kept = [];
+    try {
+      for await (const rows of pages) {
+        if (rows.length > 0) await this.#writeKept();
+        this.#kept.push(...rows);
+      }
+    } catch (error) {
+      // A reader that leaves, such as `head`, cancels the next request. The owner of the output
+      // decides whether that is a failure.
+      if (this.hasWritten && this.#context.signal.reason instanceof OutputError) return;
+
+      const { failureLine } = this.#layout;
+      if (this.hasWritten && !this.#isJson && failureLine !== undefined) {
+        await this.#writer?.writeText(`${failureLine}\n`);
+      }
+      throw error;
+    }
+  }
+
+  /** `summary` has the other fields of the JSON document. */
+  finish(summary: object): Promise<ResultForms> {
+    const { field, json, lines, table } = this.#layout;
+    return buildForms(this.#context, {
+      lines: () => lines(this.#kept),
+      raw: () => this.#formatKept(),
+      json: () => ({ [field]: this.#kept.map(json), ...summary }),
+      table: () => table(this.#kept),
+    });
+  }
+
+  async #writeKept(): Promise<void> {
+    if (this.#writer === null || this.#kept.length === 0) return;
+
+    const { field, json } = this.#layout;
+    await (this.#isJson
+      ? this.#writer.writeItems(field, this.#kept.map(json))
+      : this.#writer.writeText(this.#formatKept()));
+    this.#written += this.#kept.length;
+    this.#kept = [];
+  }
+
+  #formatKept(): string {
+    return this.#kept.map((row) => `${this.#layout.raw(row)}\n`).join('');
+  }
+}

@@ -1,0 +1,266 @@
+import { expect, it } from 'vitest';
+import { RpcError } from '../../../src/base/errors.ts';
+import { LIMITS } from '../../../src/base/limits.ts';
+import type { KvClient } from '../../../src/client/kv-client.ts';
+import { createWriteProtection, withWriteGate } from '../../../src/cluster/write-gate.ts';
+import { IMPORT_START_POSITION } from '../../../src/commands/transfer/checkpoint.ts';
+import { Importer, type KeyValueImportOptions } from '../../../src/commands/transfer/importer.ts';
+import type { SimCluster } from '../../../src/lab/sim/machine/cluster.ts';
+import { inCluster } from '../../support/in-cluster.ts';
+import { clientMachine } from '../../support/sim-cluster.ts';
+import { fakeCluster } from '../fake-cluster.ts';
+
+type Records = readonly { readonly key: string; readonly value: string }[];
+
+const numbered = (length: number, value = 'v'): Records =>
+  Array.from({ length }, (_, at) => ({ key: `k${1_000 + at}`, value }));
+const RECORDS = numbered(60);
+
+async function importAll(
+  kv: KvClient,
+  records: Records,
+  options: Partial<KeyValueImportOptions> = {},
+): Promise<Importer> {
+  const { signal } = new AbortController();
+  const importer = new Importer(kv, {
+    inFlight: 20,
+    deadlineMs: 5_000,
+    signal,
+    start: IMPORT_START_POSITION,
+    ...options,
+  });
+
+  for (const [at, record] of [...records.entries()].slice(importer.position.records)) {
+    await importer.put({ type: 'record', ...record, line: at + 1, end: 0 });
+  }
+
+  await importer.drain();
+  return importer;
+}
+
+/**
+ * A client that notes the size of each batch of the import. The third batch is sent through
+ * `disturb`.
+ */
+async function connect(
+  cluster: SimCluster,
+  disturb = (send: () => Promise<unknown>): Promise<unknown> => send(),
+) {
+  const sizes: number[] = [];
+  const kv = clientMachine(cluster).connect((_node, send) => (method, params, timeoutMs) => {
+    const isThird =
+      'writes' in params && Array.isArray(params.writes) && sizes.push(params.writes.length) === 3;
+    return isThird
+      ? disturb(() => send(method, params, timeoutMs))
+      : send(method, params, timeoutMs);
+  });
+  await kv.openSession({});
+  return { kv, sizes };
+}
+
+async function expectEachOnce(kv: KvClient, importer: Importer, records = RECORDS): Promise<void> {
+  expect(importer).toMatchObject({
+    failure: null,
+    imported: records.length,
+    position: { records: records.length },
+  });
+  const { kvs, revision } = await kv.range({});
+  expect({ kvs, revision }).toMatchObject({ kvs: records, revision: records.length });
+  expect(importer.witness).toEqual({ key: records.at(-1)?.key, revision: kvs.at(-1)?.modRevision });
+}
+
+it('gives each record its own revision, within the limits of a batch', () =>
+  inCluster(async ({ cluster }) => {
+    const { kv, sizes } = await connect(cluster);
+    await expectEachOnce(kv, await importAll(kv, numbered(300), { inFlight: 256 }), numbered(300));
+    expect(sizes.splice(0)).toEqual([128, 128, 44]);
+    await importAll(kv, numbered(3, 'x'.repeat(LIMITS.batchUnits / 2)));
+    expect(sizes).toEqual([]);
+  }));
+
+it('keeps the order of a key that repeats', () =>
+  inCluster(async ({ kv }) => {
+    const records = RECORDS.map(({ key }, at) => ({
+      key: at % 7 === 0 ? 'again' : key,
+      value: `${at}`,
+    }));
+    await importAll(kv, records);
+    const expected = records.filter(({ key }) => key === 'again').map((record) => ({ kv: record }));
+    expect((await kv.history('again')).versions.toReversed()).toMatchObject(expected);
+  }));
+
+/** Each key comes four times in a row. */
+const REPEATED: Records = Array.from({ length: 120 }, (_, at) => ({
+  key: `k${Math.floor(at / 4)}`,
+  value: `${at}`,
+}));
+
+async function expectEveryVersion(kv: KvClient, importer: Importer): Promise<void> {
+  expect(importer).toMatchObject({ failure: null, position: { records: REPEATED.length } });
+  for (const [key, records] of Map.groupBy(REPEATED, (record) => record.key)) {
+    const { versions } = await kv.history(key);
+    expect(versions.toReversed()).toMatchObject(records.map((record) => ({ kv: record })));
+  }
+}
+
+it.each([
+  { transactions: false, hasBatches: true, leastAtOnce: 120 },
+  { transactions: true, hasBatches: true, leastAtOnce: 4 },
+  { transactions: false, hasBatches: false, leastAtOnce: 30 },
+])('does not wait for each version of a repeated key: %j', (variant) =>
+  inCluster(async ({ kv }) => {
+    let running = 0;
+    let mostRunning = 0;
+    const counted = kv.wrap(
+      (call) => (method, params, options) => {
+        running += 1;
+        mostRunning = Math.max(mostRunning, running);
+        return call(method, params, options).finally(() => {
+          running -= 1;
+        });
+      },
+      { putBatch: variant.hasBatches ? kv.putBatch : undefined },
+    );
+
+    const { transactions, leastAtOnce } = variant;
+    const importer = await importAll(counted, REPEATED, { inFlight: 256, transactions });
+    await expectEveryVersion(kv, importer);
+    expect(mostRunning).toBeGreaterThanOrEqual(leastAtOnce);
+  }),
+);
+
+it.each([false, true])(
+  'keeps every version of a repeated key if the leader is killed (transactions: %s)',
+  (transactions) =>
+    inCluster(async ({ cluster, leader }) => {
+      let writes = 0;
+      const kv = clientMachine(cluster).connect((_node, send) => (method, params, timeoutMs) => {
+        const response = send(method, params, timeoutMs);
+        if (method.startsWith('kv.')) writes += 1;
+        if (writes === 3 && method.startsWith('kv.')) leader.crash();
+        return response;
+      });
+      await kv.openSession({});
+      await expectEveryVersion(kv, await importAll(kv, REPEATED, { transactions }));
+      expect(cluster.leader()).not.toBe(leader);
+    }),
+);
+
+it('sends no later version of a key after a failure, and resumes to the last one', () =>
+  inCluster(async ({ kv }) => {
+    const refusing = kv.wrap(
+      (call) => (method, params, options) =>
+        'value' in params && params.value === '1'
+          ? Promise.reject(new RpcError('STORAGE_FULL'))
+          : call(method, params, options),
+    );
+    const { failedRecord, position } = await importAll(refusing, REPEATED);
+    expect([failedRecord?.line, position.records]).toEqual([2, 1]);
+    expect((await kv.get('k0')).kv?.value).toBe('0');
+
+    await importAll(kv, REPEATED, { start: position });
+    expect((await kv.get('k0')).kv).toMatchObject({ value: '3', version: 4 });
+  }));
+
+it.each(['before', 'after'])(
+  'applies each record once if the leader is killed %s it has committed a batch',
+  (when) =>
+    inCluster(async ({ cluster, leader }) => {
+      const { kv } = await connect(cluster, async (send) => {
+        if (when === 'after') await send();
+        const response = send();
+        leader.crash();
+        return response;
+      });
+      await expectEachOnce(kv, await importAll(kv, RECORDS));
+      expect(cluster.leader()).not.toBe(leader);
+    }),
+);
+
+it('continues in a new session when its own has expired, and returns to batches', () =>
+  inCluster(
+    async ({ cluster }) => {
+      const { kv, sizes } = await connect(cluster, (send) => connect(cluster).then(send));
+      await expectEachOnce(kv, await importAll(kv, numbered(100)), numbered(100));
+      expect(sizes.length).toBeGreaterThan(6);
+    },
+    { replicaSettings: { sessionLimits: { ...LIMITS, sessions: 1 } } },
+  ));
+
+it('names the record that a node has refused, and counts the others of its batch', () =>
+  inCluster(async ({ kv }) => {
+    const records = numbered(10).with(4, { key: 'x'.repeat(LIMITS.keyBytes + 1), value: 'v' });
+    expect(await importAll(kv, records)).toMatchObject({
+      failure: { kind: 'TOO_LARGE' },
+      failedRecord: { line: 5 },
+      imported: 9,
+      position: { records: 4 },
+      witness: { key: 'k1003', revision: 4 },
+    });
+  }));
+
+it('stops at a full quota with a true count, and resumes once there is room', () =>
+  inCluster(
+    async ({ kv }) => {
+      const records = numbered(60, 'x'.repeat(500));
+      await kv.put('ballast', 'x'.repeat(50_000));
+      const { failedRecord, failure, imported, position } = await importAll(kv, records, {
+        deadlineMs: 500,
+      });
+
+      expect(failure).toMatchObject({ kind: 'STORAGE_FULL' });
+      expect((await kv.range({ prefix: 'k' })).kvs).toMatchObject(records.slice(0, imported));
+      expect([imported > 0, position.records, failedRecord?.line]).toEqual([
+        true,
+        imported,
+        imported + 1,
+      ]);
+
+      await kv.compact((await kv.delete('ballast')).revision);
+      expect((await importAll(kv, records, { start: position })).imported).toBe(
+        records.length - imported,
+      );
+
+      expect((await kv.range({})).kvs).toMatchObject(records);
+    },
+    { quotaBytes: 60_000 },
+  ));
+
+it('counts only acknowledged records when it is interrupted, and resumes to the same keys', () =>
+  inCluster(async ({ cluster }) => {
+    const interrupt = new AbortController();
+    const { kv } = await connect(cluster, async (send) => {
+      await send();
+      interrupt.abort();
+      return new Promise(() => {});
+    });
+
+    const importer = await importAll(kv, RECORDS, { signal: interrupt.signal });
+    expect(importer).toMatchObject({
+      isCancelled: true,
+      failure: { outcome: 'unknown' },
+      imported: 20,
+      position: { records: 20 },
+    });
+
+    expect(await importAll(kv, RECORDS, { start: importer.position })).toMatchObject({
+      failure: null,
+      imported: 40,
+    });
+
+    expect((await kv.range({})).kvs).toMatchObject(RECORDS);
+  }));
+
+it('sends batches through a write protection only while that is open', () =>
+  inCluster(async ({ cluster }) => {
+    const { kv, sizes } = await connect(cluster);
+    const gate = createWriteProtection({ isOpen: false, pinned: null });
+    const driver = withWriteGate({ ...fakeCluster(), kv }, gate);
+    expect(await importAll(driver.kv, RECORDS)).toMatchObject({
+      failure: { data: { reason: 'read-only' } },
+      imported: 0,
+    });
+    gate.setOpen(true);
+    await expectEachOnce(kv, await importAll(driver.kv, RECORDS));
+    expect(sizes).toHaveLength(6);
+  }));
