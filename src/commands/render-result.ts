@@ -26,10 +26,12 @@ export function formatAsJson(result: CommandResult): string {
 }
 
 export function stringifyTerminalSafeJson(value: unknown): string {
-  return JSON.stringify(value).replace(
-    /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/gu,
-    escapeUnits,
-  );
+  return escapeJsonForTerminal(JSON.stringify(value));
+}
+
+/** The text must be one line of JSON, without tabs. */
+export function escapeJsonForTerminal(json: string): string {
+  return json.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/gu, escapeUnits);
 }
 
 /**

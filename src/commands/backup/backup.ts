@@ -31,7 +31,7 @@ import {
   openExportTarget,
   toTargetError,
 } from '../transfer/export-target.ts';
-import { describeMissingCompression } from '../transfer/misleading-name.ts';
+import { refuseOtherCompression } from '../transfer/misleading-name.ts';
 import { verifyBackupFile } from './backup-file.ts';
 import { awaitLogEnd, describeLogEnd, type LogEnd } from './log-end.ts';
 import { type KeptBackup, keepNewerBackup } from './newer-backup.ts';
@@ -58,6 +58,7 @@ export async function runBackupCommand(
     throw new UsageError(what, { next: 'name a file' });
   }
 
+  refuseOtherCompression('backup', path);
   const driver = await io.open(globals, { watch: false, readsNode: flags.from ?? undefined });
   warnIfStopped(invocation, driver);
   const interrupt = installInterruptHandler();
@@ -91,8 +92,6 @@ export async function runBackupCommand(
       ...(made.kept !== null && { kept: made.kept }),
       seconds,
     };
-    const warning = describeMissingCompression('backup', path);
-    if (warning !== null) io.err.write(`warning: ${escapeForTerminal(warning)}\n`);
     if (made.kept !== null) io.err.write(`${escapeForTerminal(warnOfKept(path, made.kept))}\n`);
     const warnings = [...staleNotes(made), ...describeLogEnd(from, made.logEnd)];
     const notes = snapshots === undefined ? warnings : [snapshots.backupNote];

@@ -18,14 +18,15 @@ import {
   isStandardOutputPath,
   openExportTarget,
   toTargetError,
+  withoutGzipEnding,
 } from '../transfer/export-target.ts';
+import { refuseOtherCompression } from '../transfer/misleading-name.ts';
 
 export async function runSnapshotCommand(
   invocation: CliCommandInvocation<'snapshot'>,
 ): Promise<number> {
   const { io, globals, args } = invocation;
   const [action, path = '-'] = args;
-  const file = quoteForUserShell(path);
   if (action !== 'save') {
     throw new UsageError(`unknown action "${action}" for snapshot`, {
       next:
@@ -42,6 +43,7 @@ export async function runSnapshotCommand(
     });
   }
 
+  refuseOtherCompression('snapshot save', path);
   const driver = await io.open(globals, { watch: false });
   const interrupt = installInterruptHandler();
   const progress = new ProgressBar(io.err, globals.quiet);
@@ -62,9 +64,11 @@ export async function runSnapshotCommand(
     });
     const elapsedMs = performance.now() - startedAt;
     const summary = `saved the snapshot of ${node}, ${formatByteSize(bytes)}, checksum verified, in ${formatPreciseTime(elapsedMs)}`;
+    const unpacked = withoutGzipEnding(path);
+    const unpack = unpacked === path ? '' : `gunzip -k ${quoteForUserShell(path)} && `;
     const lines = [
       `${summary} to ${path}`,
-      `restore it with: etcdutl snapshot restore ${file} (up to etcd 3.4: etcdctl)`,
+      `restore it with: ${unpack}etcdutl snapshot restore ${quoteForUserShell(unpacked)} (up to etcd 3.4: etcdctl)`,
     ];
     if (mayBeStale) io.err.write(`${node} has no leader: other members may have newer data\n`);
     if (!toOutput) {

@@ -113,7 +113,12 @@ export const DATA_PROGRAMS = [
   }),
   program('export', {
     cluster: 'any',
-    params: [param('<file>', 'the file to create or replace; - writes to standard output')],
+    params: [
+      param(
+        '<file>',
+        'the file to create or replace, compressed if its name ends in .gz; - writes to standard output',
+      ),
+    ],
     group: 'data',
     summary: 'Export all keys to a file, in byte order, as they are at one revision.',
     flags: {

@@ -16,7 +16,7 @@ export const RECOVERY_PROGRAMS = [
     params: [
       param(
         '<file>',
-        'the file to create or replace; - is standard output, with --verify standard input',
+        'the file to create or replace, compressed if its name ends in .gz; - is standard output, with --verify standard input',
       ),
     ],
     group: 'backup and recovery',
@@ -34,7 +34,7 @@ export const RECOVERY_PROGRAMS = [
       'backup monday.backup',
       'backup rescue.backup --from n2',
       'backup --verify monday.backup',
-      'backup - | gzip > monday.backup.gz',
+      'backup monday.backup.gz',
     ],
     effect: 'reads',
   }),

@@ -1,9 +1,10 @@
 /** The file formats of an export: how each begins, separates and ends. */
 
 import { isNonUtf8ByteText, textToBytes } from '../../base/byte-text.ts';
+import { beginsLikeUtf16 } from '../../base/text/decoding.ts';
 import { quoteConsoleShellWord } from '../../base/text/quote.ts';
 import { describeStoredBinaryValue } from '../../base/text/stored-value.ts';
-import { formatTsvRow } from '../../base/text/tsv.ts';
+import { formatTsvRow, parseTsvRow } from '../../base/text/tsv.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { encodeWireValue } from '../../client/values.ts';
 import type { KeyValue } from '../../protocol/keys/key-value.ts';
@@ -26,24 +27,16 @@ export type ExportedKey = KeyValue & { readonly ttlMs?: number };
 export const keepsLeases = (format: ExportFormat): boolean => format === 'ndjson';
 
 export interface ExportFileSyntax {
-  readonly head: string;
+  /** A function gets the text of the first rows. */
+  readonly head: string | ((rows: string) => string);
   readonly row: (kv: ExportedKey) => string;
-  /** The first row, if it differs from the others. */
-  readonly firstRow?: (kv: KeyValue) => string;
   readonly between: string;
   readonly tail: string;
 }
 
 const SHAPES: Readonly<Record<ExportFormat, ExportFileSyntax>> = {
   ndjson: { head: '', row: (kv) => `${jsonRecordOf(kv)}\n`, between: '', tail: '' },
-  // A first record that an import would take for a header is written twice.
-  tsv: {
-    head: '',
-    row: tsvRow,
-    firstRow: (kv) => tsvRow(kv).repeat(isPlainHeader([kv.key, kv.value]) ? 2 : 1),
-    between: '',
-    tail: '',
-  },
+  tsv: { head: tsvHead, row: tsvRow, between: '', tail: '' },
   csv: { head: 'key,value\n', row: csvRow, between: '', tail: '' },
   spreadsheet: {
     // Excel reads UTF-8 only after a byte-order mark.
@@ -133,6 +126,13 @@ export function needsAllKeysBeforeExport(format: ExportFormat): boolean {
 export function needsEscaping(format: ExportFormat, { key, value }: KeyValue): boolean {
   if (format === 'csv') return againstFormulas(key) !== 'none' || againstFormulas(value) !== 'none';
   return format === 'json' && (isNonUtf8ByteText(value) || isNonUtf8ByteText(key));
+}
+
+/** An import would drop a first U+FEFF or header, and refuse what looks like UTF-16. */
+function tsvHead(rows: string): string {
+  const first = rows.slice(0, rows.indexOf('\n') + 1);
+  const misleads = rows.startsWith('\ufeff') || beginsLikeUtf16(Buffer.from(rows.slice(0, 2)));
+  return (misleads ? '\ufeff' : '') + (isPlainHeader(parseTsvRow(first)) ? first : '');
 }
 
 function tsvRow(kv: KeyValue): string {

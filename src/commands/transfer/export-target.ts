@@ -7,6 +7,9 @@ import { constants, openSync, readlinkSync, realpathSync, type Stats, statSync }
 import { type FileHandle, open } from 'node:fs/promises';
 import { Socket } from 'node:net';
 import { dirname, resolve } from 'node:path';
+import { finished } from 'node:stream/promises';
+import { isatty } from 'node:tty';
+import { createGzip, type Gzip } from 'node:zlib';
 import { errorMessageOf, systemErrorCodeOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { assertValidFileName, removeFile, rename } from '../../base/file-system.ts';
@@ -26,6 +29,7 @@ import { LAST_WRITE_MS } from '../terminal/standard-output.ts';
 import { describeWriteError } from '../typed-path.ts';
 
 export interface ExportTarget {
+  readonly isTerminal?: boolean;
   write(data: string | Uint8Array): Promise<unknown>;
   /**
    * Discards the output of the export so far, so that it can start again; null when the output
@@ -43,10 +47,22 @@ export interface ExportTarget {
 
 const STANDARD_OUTPUT: readonly string[] = ['-', '/dev/stdout', '/dev/fd/1', '/proc/self/fd/1'];
 const READER_POLL_MS = 50;
+const GZIP_ENDING = /\.gz$/i;
 
 export const isStandardOutputPath = (path: string): boolean => STANDARD_OUTPUT.includes(path);
 
+export const withoutGzipEnding = (path: string): string => path.replace(GZIP_ENDING, '');
+
+/** Compresses the output if the name ends in `.gz`. */
 export async function openExportTarget(
+  path: string,
+  io: CliIo,
+  signal: AbortSignal,
+): Promise<ExportTarget> {
+  return compressIfNamed(path, await openPlainTarget(path, io, signal));
+}
+
+async function openPlainTarget(
   path: string,
   { out, err }: CliIo,
   signal: AbortSignal,
@@ -58,6 +74,7 @@ export async function openExportTarget(
       );
     }
     return {
+      isTerminal: out.isTTY === true,
       write: async (data) => {
         out.write(data);
         await out.flush?.();
@@ -75,6 +92,7 @@ export async function openExportTarget(
     const device = await open(path, 'w');
     const close = (): Promise<void> => device.close();
     return {
+      isTerminal: isatty(device.fd),
       write: (data) => device.appendFile(data),
       restart: null,
       finish: close,
@@ -93,7 +111,7 @@ export async function writeWholeFile(
   io: CliIo,
   signal: AbortSignal,
 ): Promise<void> {
-  const target = await openExportTarget(path, io, signal);
+  const target = await openPlainTarget(path, io, signal);
   try {
     await target.write(text);
     await target.finish();
@@ -118,7 +136,39 @@ export function toTargetError(
   return isOfSystem ? new Error(`cannot write ${path}: ${error.message}`) : error;
 }
 
-export const openExportFile = (path: string): Promise<ExportTarget> => fileTarget(path, null);
+export async function openExportFile(path: string): Promise<ExportTarget> {
+  return compressIfNamed(path, await fileTarget(path, null));
+}
+
+function compressIfNamed(path: string, target: ExportTarget): ExportTarget {
+  if (!GZIP_ENDING.test(path)) return target;
+
+  const output: Buffer[] = [];
+  const start = (): Gzip => createGzip().on('data', (bytes: Buffer) => output.push(bytes));
+  const flush = (): Promise<unknown> => target.write(Buffer.concat(output.splice(0)));
+  let gzip = start();
+
+  return {
+    ...target,
+    write: async (data) => {
+      await new Promise((resolve) => gzip.write(data, resolve));
+      await flush();
+    },
+    restart:
+      target.restart &&
+      (async () => {
+        await finished(gzip.end());
+        output.length = 0;
+        gzip = start();
+        await target.restart?.();
+      }),
+    finish: async () => {
+      await finished(gzip.end());
+      await flush();
+      await target.finish();
+    },
+  };
+}
 
 async function done(): Promise<void> {}
 

@@ -6,7 +6,6 @@ import { asRevision } from '../../base/brand.ts';
 import { systemErrorCodeOf } from '../../base/cluster-error.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
-import { beginsLikeUtf16 } from '../../base/text/decoding.ts';
 import { FAILED_EXPORT_LINE } from '../../base/text/failed-export-line.ts';
 import { formatPreciseTime } from '../../base/text/measured-time.ts';
 import { quoteForUserShell } from '../../base/text/quote.ts';
@@ -43,9 +42,11 @@ import {
   openExportFile,
   openExportTarget,
   toTargetError,
+  withoutGzipEnding,
 } from './export-target.ts';
+import { ExportText, escapeExport } from './export-text.ts';
 import { LeaseLookup } from './lease-lookup.ts';
-import { describeMissingCompression, refuseMisleadingName } from './misleading-name.ts';
+import { refuseMisleadingName } from './misleading-name.ts';
 
 export async function runExportCommand(
   invocation: CliCommandInvocation<'export'>,
@@ -67,7 +68,6 @@ export async function runExportCommand(
   const startedAt = performance.now();
   try {
     const target = await openExportTarget(path, io, interrupt.signal);
-    const warning = describeMissingCompression('export', path);
     const { keys, leased, firstLeased, skipped, oversized, revision } = await copy(invocation, {
       kv: driver.kv,
       format,
@@ -75,7 +75,6 @@ export async function runExportCommand(
       signal: interrupt.signal,
       skipsLeased: flags.skipLeased,
     });
-    if (warning !== null) io.err.write(`warning: ${escapeForTerminal(warning)}\n`);
     const elapsedMs = performance.now() - startedAt;
     const rate = Math.round((keys / elapsedMs) * 1_000);
     const moment =
@@ -180,7 +179,7 @@ function notesOf(
 }
 
 function formatFor(path: string, wanted: ExportFormat | null): ExportFormat {
-  const ending = /\.([a-z]+)$/i.exec(path)?.[1]?.toLowerCase();
+  const ending = /\.([a-z]+)$/i.exec(withoutGzipEnding(path))?.[1]?.toLowerCase();
   const stem = /^(.*)\.(?:xls[xmb]?|ods|numbers)$/is.exec(path)?.[1];
   if (stem !== undefined && (wanted === null || wanted === 'spreadsheet')) {
     throw new UsageError(`export cannot write .${ending} files`, {
@@ -267,6 +266,9 @@ async function writePages(
   const hasSpecial =
     needsAllKeysBeforeExport(format) && (await hasSpecialKey(format, pages, isWanted));
   const shape = selectExportLayout(format, hasSpecial || (format === 'csv' && !isPinned));
+  const text = new ExportText(shape);
+  const write = (part: string): Promise<unknown> =>
+    target.write(target.isTerminal === true ? escapeExport(part, format) : part);
   const leases = new LeaseLookup(kv, { deadlineMs: PAGE_DEADLINE_MS, signal });
   let keys = 0;
   let leased = 0;
@@ -282,13 +284,7 @@ async function writePages(
     skipped += page.kvs.length - kvs.length;
     if (kvs.length === 0) continue;
     const records = keepsLeases(format) ? await leases.addTimesToLive(kvs) : kvs;
-    const rows = records
-      .map((each, i) =>
-        keys + i === 0 ? (shape.firstRow ?? shape.row)(each) : shape.between + shape.row(each),
-      )
-      .join('');
-    const text = keys === 0 ? shape.head + rows : rows;
-    await target.write(keys === 0 && shape.head === '' ? markIfMisleading(text) : text);
+    await write(text.add(records));
     keys += kvs.length;
     for (const { lease } of kvs) if (lease !== undefined) leased += 1;
     firstLeased ??= kvs.find(({ lease }) => lease !== undefined)?.key ?? null;
@@ -299,14 +295,8 @@ async function writePages(
     progress?.update({ done: keys + skipped, total, count: keys, noun: 'keys' });
   }
 
-  await target.write(keys === 0 ? shape.head + shape.tail : shape.tail);
+  await write(text.end());
   return { keys, leased, firstLeased, skipped, oversized, revision: isPinned ? revision : null };
-}
-
-/** An import would drop a first character U+FEFF, and refuse a beginning that looks like UTF-16. */
-function markIfMisleading(text: string): string {
-  const misleads = text.startsWith('\ufeff') || beginsLikeUtf16(Buffer.from(text.slice(0, 2)));
-  return misleads ? `\ufeff${text}` : text;
 }
 
 async function hasSpecialKey(

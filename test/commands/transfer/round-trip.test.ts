@@ -121,6 +121,22 @@ describe.each(EXPORT_FORMATS)('%s', (format) => {
   });
 });
 
+describe('an export to a terminal', () => {
+  const content = { 'a\x1b': '\x1b]0;title\x07\x9b\r\u202e\u{e0041}', b: '2' };
+  const show = async (format: string): Promise<string> => {
+    const cluster = await clusterOf(content);
+    return (await cli(['export', '-', '--format', format], { cluster, tty: true })).out;
+  };
+
+  it.each(EXPORT_FORMATS)('has only visible characters in %s', async (format) => {
+    expect(await show(format)).toMatch(/^[\t\n -~]+title[\t\n -~]+$/);
+  });
+
+  it('is valid JSON with the same values', async () => {
+    expect(JSON.parse(await show('json'))).toEqual(content);
+  });
+});
+
 describe('values that are not UTF-8', () => {
   const content = {
     '=a': 'text',
