@@ -4,6 +4,7 @@
  */
 
 import { formatLine } from '../base/text/advised-line.ts';
+import { quoteForUserShell } from '../base/text/quote.ts';
 import { didYouMean, suggestSimilarWords } from '../base/text/suggest.ts';
 import { UsageError, withNextStep } from '../base/usage-error.ts';
 import { type AdviceTarget, formatCommand } from '../commands/advised-command.ts';
@@ -96,7 +97,9 @@ export function explainArgvMistake(message: string, argv: readonly string[]): Us
   const option = /^unknown option '(-[^=']*)/.exec(message)?.[1];
   if (option !== undefined) {
     return (
-      misplacedOptionError(option, argv) ?? unknownOptionError(message, option, position, help)
+      misplacedOptionError(option, argv) ??
+      programOptionError(option, position, argv) ??
+      unknownOptionError(message, option, position, help)
     );
   }
   if (spec === null || !/^(too many arguments|missing required argument)/.test(message)) {
@@ -126,6 +129,27 @@ function misplacedOptionError(option: string, argv: readonly string[]): UsageErr
   if (spec === null || findFlag(spec, option) === null) return null;
   return new UsageError(`${option} must follow the command`, {
     next: `write ${argvName(spec)} first, and ${adviseHelp(argvName(spec))}`,
+  });
+}
+
+/** For `lock L ls -d /tmp`. Null unless the option follows the name of a program to run. */
+function programOptionError(
+  option: string,
+  { spec, positional }: ArgvPosition,
+  argv: readonly string[],
+): UsageError | null {
+  const at = spec?.params.findIndex(({ name, rest }) => name === 'command' && rest === true) ?? -1;
+  const program = positional[at];
+  if (program === undefined || argv.includes('--')) return null;
+
+  const start = argv.lastIndexOf(
+    program,
+    argv.findIndex((word) => word.startsWith(option)),
+  );
+  if (start < 0) return null;
+  const line = argv.toSpliced(start, 0, '--').map(quoteForUserShell).join(' ');
+  return new UsageError(`unknown option '${option}'`, {
+    next: `if it is for ${program}, put -- before that program: raftkv-tui ${line}`,
   });
 }
 

@@ -222,7 +222,7 @@ describe('invalid arguments', () => {
     [['put', 'k', 'v', 'w'], /too many arguments/],
     [['get', 'k', '--consistency', 'soon'], /choose linearizable, lease, stale/],
     [['put', 'k', '-x'], /put -- before a value/],
-    [['lock', 'jobs', 'sh', '-c', 'true'], /see raftkv-tui lock --help; put -- before/],
+    [['lock', 'jobs', 'sh', '-c', 'true'], /: raftkv-tui lock jobs -- sh -c true$/m],
     [['range', '--limit', 'many'], /cannot be "many"/],
     [['fault', 'kill', 'n9'], /there is no node "n9"/],
     [['kill', 'n1'], /unknown command 'kill'\n {2}raftkv-tui fault kill n1/],

@@ -1,15 +1,18 @@
 /** `stop` and `rm`: stop the nodes of a cluster, or delete its data as well. */
 
-import { basename } from 'node:path';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import type { SavedCopy } from '../../cluster/driver.ts';
+import { listNodeIds } from '../../hosting/local/folder/directory.ts';
 import {
   describeKeptPaths,
   listKeptPaths,
   savedFilesFolder,
 } from '../../hosting/local/folder/saved-files.ts';
 import { removeCluster, stopCluster } from '../../hosting/local/launch/lifecycle.ts';
-import { findClusterFolder } from '../../hosting/local/processes/find-cluster.ts';
+import {
+  findClusterFolder,
+  resolveClusterDir,
+} from '../../hosting/local/processes/find-cluster.ts';
 import type { Consent } from '../consent.ts';
 import { askConsent, confirmLoss } from '../terminal/ask.ts';
 import { explainOnInterrupt, installInterruptHandler } from '../terminal/interrupt.ts';
@@ -61,21 +64,33 @@ async function printStopped(
   });
 }
 
-/** Removes a cluster and its data. The user must type its name, unless --yes is given. */
-export async function runRemoveClusterCommand(invocation: CliCommandInvocation): Promise<number> {
-  const { io, globals } = invocation;
-  const { dir, ids } = await findClusterFolder(clusterSelectionFromOptions(globals));
-  const name = basename(dir);
-  const kept = listKeptPaths(dir);
+/** Removes a cluster and its data. The user must type its name, unless --yes or --force is given. */
+export async function runRemoveClusterCommand(
+  invocation: CliCommandInvocation<'rm'>,
+): Promise<number> {
+  const { io, globals, flags } = invocation;
+  const which = clusterSelectionFromOptions(globals);
+  const { name } = which;
+  if (flags.force && (await listNodeIds(resolveClusterDir(which))) === null) {
+    await printLinesOrJson(io, globals, [`there is no cluster ${name}`], {
+      cluster: name,
+      deleted: null,
+    });
+    return 0;
+  }
 
-  const exception = kept.length === 0 ? '' : `, but not the copies in ${savedFilesFolder(dir)}`;
-  const loss = `rm deletes all data of the cluster: ${formatCountWithNoun(ids.length, 'node')} in ${dir}${exception}`;
-  {
+  const { dir, ids } = await findClusterFolder(which);
+  const kept = listKeptPaths(dir);
+  if (flags.force) {
+    await stopCluster(which);
+  } else {
+    const exception = kept.length === 0 ? '' : `, but not the copies in ${savedFilesFolder(dir)}`;
+    const loss = `rm deletes all data of the cluster: ${formatCountWithNoun(ids.length, 'node')} in ${dir}${exception}`;
     using _ = explainOnInterrupt(() => io.err.write('\nInterrupted. Nothing was changed.\n'));
     if (!(await confirmLoss(invocation, loss, name))) return 1;
   }
 
-  const deleted = await removeCluster(clusterSelectionFromOptions(globals));
+  const deleted = await removeCluster(which);
   const json = { cluster: name, deleted, ...(kept.length > 0 && { kept }) };
   await printLinesOrJson(io, globals, [`deleted ${deleted}`, ...describeKeptPaths(kept)], json);
   return 0;

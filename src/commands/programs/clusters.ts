@@ -280,7 +280,10 @@ export const CLUSTER_PROGRAMS = [
     cluster: 'local',
     group: 'clusters',
     summary: 'Delete a stopped cluster with all its data. Asks first, unless --yes is given.',
-    examples: ['rm --cluster demo', 'rm --cluster demo --yes'],
+    flags: {
+      force: flag.switch('stop the cluster if it runs, do not ask, and succeed if there is none'),
+    },
+    examples: ['rm --cluster demo', 'rm --cluster demo --yes', 'rm --cluster ci --force'],
     effect: 'irreversible',
   }),
   program('separate', {
