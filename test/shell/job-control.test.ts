@@ -3,7 +3,7 @@ import { text } from 'node:stream/consumers';
 import { pathToFileURL } from 'node:url';
 import { expect, it } from 'vitest';
 
-const MODULE = pathToFileURL(`${import.meta.dirname}/../../../src/shell/job-control.ts`).href;
+const MODULE = pathToFileURL(`${import.meta.dirname}/../../src/shell/job-control.ts`).href;
 const PROGRAM = `import('${MODULE}').then(async ({ suspendProcessGroup }) => console.log('stopped:', await suspendProcessGroup()))`;
 
 /** In a session of its own, as in a new window of a terminal. */
