@@ -29,6 +29,7 @@ import {
   typedClusterFlags,
 } from './global-flags.ts';
 import { LOADERS } from './loaders.ts';
+import { assertOneCluster } from './one-cluster.ts';
 
 export interface ParsedArgv {
   readonly spec: CommandSpec;
@@ -43,6 +44,7 @@ export async function dispatch(
   { spec, word, positional, given }: ParsedArgv,
 ): Promise<number> {
   assertSelectionNotEmpty(given, spec.flags);
+  assertOneCluster({ spec, positional, given }, (kept) => toWords(spec, kept));
   const globals = globalsOf(given, io, spec, positional);
   const isRemote = given.some(({ key }) => key === spec.remoteFlag);
   assertSupportsCluster(isRemote ? { ...spec, cluster: 'any' } : spec, globals);
@@ -199,11 +201,15 @@ function globalsOf(
 
   // `start` and `torture` have an --engine of their own.
   const usesEnvironment = flags.engine === 'etcd' && !isNamed && !('engine' in spec.flags);
+  // The variable may name another cluster by the time an advised line runs.
+  const selecting = usesEnvironment
+    ? [
+        ...given.filter(({ key }) => key !== 'engine'),
+        { key: 'endpoints', text: readEtcdEndpoints(env).join(',') },
+      ]
+    : [...given, ...attached.filter(isClusterUrl).map((text) => ({ key: 'url', text }))];
   return {
-    clusterFlags: typedClusterFlags(
-      [...given, ...attached.filter(isClusterUrl).map((text) => ({ key: 'url', text }))],
-      spec.flags,
-    ),
+    clusterFlags: typedClusterFlags(selecting, spec.flags),
     named: { cluster: flags.cluster, home: flags.home },
     unclear: flags.cluster !== null && home !== null ? null : (settings.problem ?? null),
     home: home ?? settings.home ?? null,

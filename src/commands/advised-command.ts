@@ -31,6 +31,19 @@ export function clusterFlagsOf({
   return status.operatorDir === undefined ? clusterFlags : { cluster: status.operatorDir };
 }
 
+/**
+ * For a line that takes a change back or finishes it. It may run after the default cluster has
+ * changed, so it names its cluster even if the user did not.
+ */
+export function namingCluster(target: AdviceTarget): AdviceTarget {
+  const { clusterFlags = {} } = target;
+  if ('cluster' in clusterFlags) return target;
+  return {
+    ...target,
+    clusterFlags: { ...clusterFlagsOf({ ...target, surface: 'shell' }), ...clusterFlags },
+  };
+}
+
 export function isTypedAtPrompt({ surface, commands }: AdviceTarget, name: string): boolean {
   return (
     surface !== 'argv' &&

@@ -91,6 +91,7 @@ async function runScript(
   const printer = new ResultPrinter(io, globals);
   const consent: Consent = (question) =>
     askConsent({ io, globals }, question, {
+      name: driver.status().name,
       signal: interrupt.signal,
       next: 'to confirm, run the script with sh --yes',
     });

@@ -2,6 +2,7 @@
 
 import stringWidth from 'string-width';
 import { escapeForTerminal } from '../base/safe.ts';
+import { formatQuestion } from '../commands/terminal/ask.ts';
 import { formatLines } from '../commands/terminal/print.ts';
 import type { ActionConsequence } from '../explain/consequence.ts';
 import { editAtEnd, type LineEditorInputEvent } from './line-editor.ts';
@@ -27,14 +28,14 @@ export class ShellQuestions {
 
   /** An irreversible command needs `clusterName` as its answer. */
   ask(question: ActionConsequence, clusterName: string): Promise<boolean> {
-    const { text, level, details = [], changes = [] } = question;
+    const { level, details = [], changes = [] } = question;
     this.#write(formatLines({ lines: changes, showsChanges: true }, this.#color));
     for (const line of details) this.#write(`${escapeForTerminal(line)}\n`);
-    return level === 2 ? this.#askForName(text, clusterName) : this.#askYesOrNo(text);
+    this.#write(escapeForTerminal(formatQuestion(question, clusterName)));
+    return level === 2 ? this.#readName(clusterName) : this.#readYesOrNo();
   }
 
-  #askYesOrNo(text: string): Promise<boolean> {
-    this.#write(`${escapeForTerminal(text)}. Continue? y/N `);
+  #readYesOrNo(): Promise<boolean> {
     return new Promise((resolve) => {
       this.#onKey = (key) => {
         this.#onKey = null;
@@ -45,8 +46,7 @@ export class ShellQuestions {
     });
   }
 
-  #askForName(text: string, name: string): Promise<boolean> {
-    this.#write(`${escapeForTerminal(text)}. Type ${escapeForTerminal(name)} to confirm: `);
+  #readName(name: string): Promise<boolean> {
     let typed = '';
     return new Promise((resolve) => {
       this.#onKey = (key) => {

@@ -105,7 +105,7 @@ describe('the shell at a terminal', () => {
 
   it('asks before writes would stop, and takes anything but y for no', async () => {
     await type('kill n1,n2,n3\r');
-    await shows('2 of 5 remain, no quorum: writes stop. Continue? y/N');
+    await shows('test: 2 of 5 remain, no quorum: writes stop. Continue? y/N');
     await type('\r');
     expect(cluster.actions).toEqual([]);
     await type('kill n1,n2,n3\r', 'y');

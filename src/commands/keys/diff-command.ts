@@ -90,6 +90,15 @@ function checkNames(context: CommandContext, args: Args): void {
       next: 'name a key or a prefix',
     });
   }
+  if (names[0] === names[1]) {
+    const past = formatCommand(context, 'diff', names.slice(1), {
+      prefix: args.flags.prefix,
+      rev: args.flags.rev,
+    });
+    throw new UsageError('OLD and NEW are the same, and diff reads only one cluster', {
+      next: `to compare two clusters, export both; to compare with the past, write ${past}`,
+    });
+  }
   if (names.length === 2 && args.flags.rev !== null) {
     throw new UsageError('--rev takes one name, which it compares with its own past', {
       next: 'leave out NEW or --rev',

@@ -7,6 +7,7 @@ import { createInterface } from 'node:readline';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { ActionConsequence } from '../../explain/consequence.ts';
+import { requireConsent } from '../consent.ts';
 import type { CliCommandInvocation, CliIo } from './io.ts';
 import { formatLines } from './print.ts';
 
@@ -36,27 +37,28 @@ export function promptForLine(
 }
 
 /**
- * At level 2 the user must type `name`. A command that handles Ctrl-C passes its `signal`, which
- * declines.
+ * The question begins with the cluster's `name`, which the user must type at level 2. A command that
+ * handles Ctrl-C passes its `signal`, which declines.
  */
 export async function confirm(
   io: CliIo,
-  { level, text, details = [] }: ActionConsequence,
+  question: ActionConsequence,
   name: string,
   signal?: AbortSignal,
 ): Promise<boolean> {
   if (signal?.aborted) return false;
-  for (const line of details) io.err.write(`${escapeForTerminal(line)}\n`);
-  if (level === 2) {
-    return (await promptForLine(io, `${text}. Type ${name} to confirm: `, signal))?.trim() === name;
-  }
-  return /^y(es)?$/i.test(
-    (await promptForLine(io, `${text}. Continue? y/N `, signal))?.trim() ?? '',
-  );
+  for (const line of question.details ?? []) io.err.write(`${escapeForTerminal(line)}\n`);
+
+  const answer = (await promptForLine(io, formatQuestion(question, name), signal))?.trim() ?? '';
+  return question.level === 2 ? answer === name : /^y(es)?$/i.test(answer);
+}
+
+export function formatQuestion({ level, text }: ActionConsequence, cluster: string): string {
+  return `${cluster}: ${text}. ${level === 2 ? `Type ${cluster} to confirm:` : 'Continue? y/N'} `;
 }
 
 interface ConsentOptions {
-  /** What the user must type at level 2. */
+  /** The cluster's name. The default is what the line selects. */
   readonly name?: string;
   readonly signal?: AbortSignal;
   /** How to give consent without a terminal. */
@@ -70,7 +72,11 @@ interface ConsentOptions {
 export async function askConsent(
   { io, globals }: Pick<CliCommandInvocation, 'io' | 'globals'>,
   question: ActionConsequence,
-  { name = '', signal, next = 'add --yes to confirm' }: ConsentOptions = {},
+  {
+    name = globals.urls.join(',') || globals.cluster,
+    signal,
+    next = 'add --yes to confirm',
+  }: ConsentOptions = {},
 ): Promise<boolean> {
   if (globals.yes) return true;
   if (canPromptUser(io)) {
@@ -78,6 +84,16 @@ export async function askConsent(
     return confirm(io, question, name, signal);
   }
   throw new UsageError(question.text, { details: question.details ?? [], next });
+}
+
+/** Rejects unless the user consents, or `question` is null. */
+export async function requireUserConsent(
+  invocation: Pick<CliCommandInvocation, 'io' | 'globals'>,
+  question: ActionConsequence | null,
+  options?: ConsentOptions,
+): Promise<void> {
+  if (question === null) return;
+  await requireConsent(() => askConsent(invocation, question, options), question);
 }
 
 /** Asks for consent to the loss of a cluster's data. At a terminal, the user types its name. */

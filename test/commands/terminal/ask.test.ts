@@ -17,7 +17,7 @@ it.each([
     stop.abort();
     io.input.write(`${yes}\n`);
     expect(await answer).toBe(false);
-    expect(io.err.read()).toMatch(/^n1 leaves.*\n$/);
+    expect(io.err.read()).toMatch(/^prod: n1 leaves.*\n$/);
     expect(await ask()).toBe(false);
     expect(io.err.read()).toBeNull();
   },

@@ -2,7 +2,7 @@
 
 import type { TypedFlags } from '../../../base/text/advised-line.ts';
 import type { CallOptions } from '../../../client/kv-client.ts';
-import { type AdviceTarget, formatCommand } from '../../advised-command.ts';
+import { type AdviceTarget, formatCommand, namingCluster } from '../../advised-command.ts';
 import type { CommandContext, CommandReview } from '../../command.ts';
 import { inquiryOptions } from './batch.ts';
 import { lastRevisionOf, type Outcome } from './executor.ts';
@@ -19,12 +19,13 @@ export function formatRevert(
   scope: readonly KeySelection[],
   flags: TypedFlags,
 ): string {
+  const target = namingCluster(context);
   const namesOf = (isPrefix: boolean): string[] =>
     scope.filter((each) => each.isPrefix === isPrefix).map(({ name }) => name);
   if (namesOf(true).includes('')) {
-    return formatCommand(context, 'revert', [], { all: true, ...flags });
+    return formatCommand(target, 'revert', [], { all: true, ...flags });
   }
-  return formatCommand(context, 'revert', namesOf(false), { prefix: namesOf(true), ...flags });
+  return formatCommand(target, 'revert', namesOf(false), { prefix: namesOf(true), ...flags });
 }
 
 export function commonPrefixOf([first = '', ...others]: readonly string[]): string {
