@@ -32,6 +32,7 @@ import {
   toTargetError,
 } from '../transfer/export-target.ts';
 import { refuseOtherCompression } from '../transfer/misleading-name.ts';
+import { confirmReplacement } from '../transfer/replaced-file.ts';
 import { verifyBackupFile } from './backup-file.ts';
 import { awaitLogEnd, describeLogEnd, type LogEnd } from './log-end.ts';
 import { type KeptBackup, keepNewerBackup } from './newer-backup.ts';
@@ -71,6 +72,7 @@ export async function runBackupCommand(
       });
     }
     const from = flags.from === null ? null : findSource(driver, flags.from);
+    await confirmReplacement(invocation, path, 'a backup', interrupt.signal);
     const target = await openExportTarget(path, io, interrupt.signal);
     const { kv, dialect, snapshots } = driver;
     const made = await writeBackup(invocation, {

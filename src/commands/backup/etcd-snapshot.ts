@@ -21,6 +21,7 @@ import {
   withoutGzipEnding,
 } from '../transfer/export-target.ts';
 import { refuseOtherCompression } from '../transfer/misleading-name.ts';
+import { confirmReplacement } from '../transfer/replaced-file.ts';
 
 export async function runSnapshotCommand(
   invocation: CliCommandInvocation<'snapshot'>,
@@ -54,6 +55,7 @@ export async function runSnapshotCommand(
         next: `${formatLine('argv', 'backup', [path], globals.clusterFlags)} saves all keys of this store`,
       });
     }
+    await confirmReplacement(invocation, path, 'a snapshot of etcd', interrupt.signal);
     const target = await openExportTarget(path, io, interrupt.signal);
     const { node, bytes, mayBeStale } = await write(
       driver.snapshots.stream(interrupt.signal),

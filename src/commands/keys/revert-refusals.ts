@@ -189,7 +189,7 @@ async function countKeysAt(
 
 /**
  * Resolves with warnings about the names that have no value at either revision. Throws a UsageError
- * if no other name is left and one of them is a folder.
+ * if the history does not know such a name either, or if it is a folder and no other name is left.
  */
 export async function checkNames(
   typed: TypedRevert,
@@ -233,15 +233,32 @@ export async function checkNames(
     ([{ name }, folder]) => `${describeFolder(name)}; to revert its keys too: ${lineFor([folder])}`,
   );
 
-  const missing = unknown
-    .filter((each) => !folders.has(each) && each.name !== '')
-    .map(({ name }) => name);
+  const missing = unknown.filter((each) => !folders.has(each) && each.name !== '');
   if (missing.length === 0) return warnings;
 
   const when = `at revision ${to}${until === to ? '' : ` or at revision ${until}`}`;
   const history = formatCommand(context, 'history', [], { prefix: '' });
-  return [
-    ...warnings,
-    `No key matches ${listSome(missing)} ${when}. To see recent changes: ${history}`,
-  ];
+  for (const each of missing) {
+    if (await mayHaveChanged(typed, each)) continue;
+    throw new UsageError(
+      `no key matches ${listSome([each.name])} ${when}, so nothing was reverted`,
+      {
+        next: `check the name; to see recent changes: ${history}`,
+      },
+    );
+  }
+
+  const names = listSome(missing.map(({ name }) => name));
+  return [...warnings, `No key matches ${names} ${when}. To see recent changes: ${history}`];
+}
+
+/** A revert may have deleted all keys of a name, and must succeed when it is repeated. */
+async function mayHaveChanged(
+  { context: { driver }, options }: TypedRevert,
+  { name, isPrefix }: KeySelection,
+): Promise<boolean> {
+  if (!isPrefix) return (await driver.kv.history(name, { limit: 1 }, options)).versions.length > 0;
+
+  const recent = await readRecentChanges(driver, { prefix: name, limit: 1, before: null }, options);
+  return recent.changes.length > 0 || !recent.isComplete;
 }

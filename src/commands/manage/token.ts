@@ -35,8 +35,11 @@ import type { AccessToken } from '../../store/net/handshake-authenticator.ts';
 import { parseFirstAccessToken } from '../../store/node/config/access-tokens.ts';
 import { fingerprintTokens } from '../../store/node/config/fingerprints.ts';
 import { parseChoice } from '../flag.ts';
+import { askAboutFutureNeighbours } from '../keys/prefix-check.ts';
+import { requireUserConsent } from '../terminal/ask.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
+import { repeatLine } from '../terminal/repeat-line.ts';
 import { clusterSelectionFromOptions } from './stop.ts';
 
 type Invocation = CliCommandInvocation<'token'>;
@@ -143,11 +146,8 @@ async function list(
   return 0;
 }
 
-async function add(
-  { io, globals, flags }: Invocation,
-  cluster: Cluster,
-  name: string,
-): Promise<number> {
+async function add(invocation: Invocation, cluster: Cluster, name: string): Promise<number> {
+  const { io, globals, flags } = invocation;
   const rules = rulesOf(flags);
   const role = flags.role ?? 'client';
   const token = createAccessToken().trim();
@@ -160,6 +160,14 @@ async function add(
   if (out !== null && existsSync(out)) {
     throw new ClusterError(`${out} already exists and will not be overwritten.`);
   }
+
+  const { read, write } = flags;
+  await requireUserConsent(
+    invocation,
+    askAboutFutureNeighbours([...write, ...read], (complete) =>
+      repeatLine('token', invocation, { write: write.map(complete), read: read.map(complete) }),
+    ),
+  );
 
   await withClusterFolderLock(cluster.dir, async () => {
     if ((await findTokens(cluster.dir, name, null)).length > 0) {

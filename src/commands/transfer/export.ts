@@ -14,6 +14,7 @@ import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.t
 import { UsageError } from '../../base/usage-error.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { readRangePages } from '../../client/range-pages.ts';
+import type { ClusterDriver } from '../../cluster/driver.ts';
 import { describeReadablePart } from '../../cluster/keys/readable-prefixes.ts';
 import {
   copyRevision,
@@ -22,11 +23,14 @@ import {
   type Pages,
 } from '../../cluster/keys/revision-reader.ts';
 import type { KeyValue } from '../../protocol/keys/key-value.ts';
+import { askAboutNeighbours } from '../keys/prefix-check.ts';
 import { EXPORT_FORMATS } from '../programs/data.ts';
+import { requireUserConsent } from '../terminal/ask.ts';
 import { installInterruptHandler } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
 import { ProgressBar } from '../terminal/progress-bar.ts';
+import { repeatLine } from '../terminal/repeat-line.ts';
 import { warnIfStopped } from '../terminal/stopped-cluster.ts';
 import { describeWriteError, expandHome } from '../typed-path.ts';
 import {
@@ -47,6 +51,7 @@ import {
 import { ExportText, escapeExport } from './export-text.ts';
 import { LeaseLookup } from './lease-lookup.ts';
 import { refuseMisleadingName } from './misleading-name.ts';
+import { confirmEmptyExport, confirmReplacement } from './replaced-file.ts';
 
 export async function runExportCommand(
   invocation: CliCommandInvocation<'export'>,
@@ -67,6 +72,8 @@ export async function runExportCommand(
   const interrupt = installInterruptHandler();
   const startedAt = performance.now();
   try {
+    await confirmPrefix(invocation, driver, interrupt.signal);
+    await confirmReplacement(invocation, path, 'an export', interrupt.signal);
     const target = await openExportTarget(path, io, interrupt.signal);
     const { keys, leased, firstLeased, skipped, oversized, revision } = await copy(invocation, {
       kv: driver.kv,
@@ -107,6 +114,28 @@ export async function runExportCommand(
     interrupt.done();
     await driver.close();
   }
+}
+
+/** An export to the screen only shows the keys. */
+async function confirmPrefix(
+  invocation: CliCommandInvocation<'export'>,
+  driver: ClusterDriver,
+  signal: AbortSignal,
+): Promise<void> {
+  const {
+    io,
+    args,
+    flags: { prefix },
+  } = invocation;
+  if (prefix === null || (isStandardOutputPath(args[0] ?? '-') && io.out.isTTY === true)) return;
+
+  const formatLine = (folder: string): string =>
+    repeatLine('export', invocation, { prefix: folder });
+  const question = await askAboutNeighbours(driver.kv, [{ prefix, formatFor: formatLine }], {
+    deadlineMs: PAGE_DEADLINE_MS,
+    signal,
+  });
+  await requireUserConsent(invocation, question, { name: driver.status().name, signal });
 }
 
 /**
@@ -234,6 +263,7 @@ async function copy(
           ),
         )
       : copyRevision(kv, { prefix, revision: null, signal }, target, write));
+    if (exported.keys === 0) await confirmEmptyExport(invocation, signal);
     await target.finish();
     return exported;
   } catch (error) {

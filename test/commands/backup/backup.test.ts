@@ -64,14 +64,14 @@ describe('backup', () => {
     expect(JSON.parse(again.out)).toMatchObject({ keys: 2_500, revision: 2_500, hash: made.hash });
   });
 
-  it('keeps each valid backup of a higher revision under another name, and replaces any other file', async () => {
+  it('keeps each valid backup of a higher revision under another name, and replaces any other backup', async () => {
     const backUp = (keys: number) => {
       const { cluster, write } = changingStore(50_000, () => {});
       fill(write, keys);
       return cli(['backup', file, '--json', '--quiet'], { cluster });
     };
 
-    writeFileSync(file, 'not a backup');
+    writeFileSync(file, '');
     for (const name of ['a.backup.revision-3', 'a.backup.revision-3-2']) {
       for (const keys of [3, 3]) expect(await backUp(keys)).toMatchObject({ exit: 0, err: '' });
       const good = readFileSync(file);

@@ -97,7 +97,7 @@ it.each(['/', ':'])(
   async (separator) => {
     const type = await openShell(`prod${separator}a`, 'production', 'test', `test${separator}a`);
     expect((await type('copy prod live --prefix --dry-run')).notice).toContain(
-      '"production" becomes "liveuction"',
+      `such as "production". For only that folder, write: copy prod${separator} live${separator} --prefix --dry-run`,
     );
     for (const names of [`prod${separator} live${separator}`, 'pro li', 'test live']) {
       expect((await type(`copy ${names} --prefix --dry-run`)).notice, names).toBeUndefined();

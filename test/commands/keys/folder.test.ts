@@ -134,9 +134,9 @@ it.each([
   ['revert config/* --to 3 --dry-run', 2, 'revert --prefix config/ --to 3 --dry-run'],
   ['revert --prefix config/* --to 3', 2, 'revert --prefix config/ --to 3'],
   ['revert other config --to 3', 0, 'revert --prefix config/ --to 3'],
-  ['revert confg --to 3', 0, 'history --prefix ""'],
-  ['revert --prefix confg/ --to 3', 0, 'history --prefix ""'],
-  ['revert other confg --to 3', 0, 'history --prefix ""'],
+  ['revert confg --to 3', 2, 'history --prefix ""'],
+  ['revert --prefix confg/ --to 3', 2, 'history --prefix ""'],
+  ['revert other confg --to 3', 2, 'history --prefix ""'],
   ['get config', 3, 'range --prefix config/'],
   ['get config/*', 3, 'range --prefix config/'],
   ['history config', 3, 'history --prefix config/'],
@@ -160,3 +160,19 @@ it('says nothing of folders for a key that is only missing, or already as it was
     text: expect.stringContaining('already as they were'),
   });
 });
+
+it.each(['new/1', '--prefix new/'])(
+  'repeats revert %s, which has left no key, with a warning',
+  async (name) => {
+    const { type } = await damaged();
+    await type('put new/1 x');
+    expect(await type(`revert ${name} --to 5`)).toMatchObject({ exit: 0, json: { done: 1 } });
+
+    const warning = expect.stringContaining('No key matches new/');
+    expect(await type(`revert ${name} --to 5`)).toMatchObject({
+      exit: 0,
+      text: warning,
+      json: { warnings: [warning] },
+    });
+  },
+);

@@ -57,15 +57,18 @@ it('brings a prefix back to a revision, and only lists the changes when it is re
   expect(await type(line)).toMatchObject({ exit: 0, json: { done: 0 } });
 });
 
-it.each(['', ' --dry-run'])('warns of a name without a value, also in JSON%s', async (flag) => {
-  const { type } = await openShell();
-  const warning = expect.stringContaining('No key matches nope');
-  expect(await type(`revert nope --to 1${flag}`)).toMatchObject({
-    exit: 0,
-    text: warning,
-    json: { warnings: [warning] },
-  });
-});
+it.each(['nope', 'a/1 nope', 'nope --dry-run'])(
+  'refuses revert %s, which the history does not know',
+  async (names) => {
+    const { kv, type, stored } = await openShell();
+    await kv.put('a/1', 'new');
+    expect(await type(`revert ${names} --to 2`)).toMatchObject({
+      exit: 2,
+      text: expect.stringContaining('no key matches nope'),
+    });
+    expect(await stored()).toBe('a/1=new a/2=two');
+  },
+);
 
 it('takes back the last change of one key, whichever client made it', async () => {
   const { kv, type, stored } = await openShell();
@@ -181,6 +184,6 @@ it.each([
     surface: 'argv',
   });
   expect(json).toMatchObject({
-    overwrite: `raftkv-tui revert --prefix b/ --to 2 --until ${2 + 2 * keys.length} --dry-run`,
+    overwrite: `raftkv-tui revert --prefix b/ --to 2 --until ${2 + 2 * keys.length} --dry-run --cluster demo --home /home/user/.raftkv`,
   });
 });

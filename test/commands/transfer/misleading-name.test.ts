@@ -38,7 +38,7 @@ it.each([
   ['app.env.old.csv'],
   ['app.env', '--format', 'ndjson'],
 ])('replaces %s in silence', async (name = '', ...flags) => {
-  writeFileSync(join(dir, name), 'old');
+  writeFileSync(join(dir, name), 'key,value\n');
   expect(await exportTo(name, ...flags)).toMatchObject({ exit: 0, err: '' });
   expect(readdirSync(dir)).toEqual([name]);
 });
