@@ -8,7 +8,7 @@ import { once } from 'node:events';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { readRangePages } from '../src/client/range-pages.ts';
+import { readRangePages } from '../src/client/reading/range-reader.ts';
 import type { ClusterDriver } from '../src/cluster/driver.ts';
 import { openLocalCluster } from '../src/drivers/native/open-driver.ts';
 import { argumentsOf } from './arguments.ts';

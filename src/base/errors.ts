@@ -181,6 +181,10 @@ export function errorKindFromRpcCode(code: number): ErrorKind | null {
   return KIND_BY_CODE.get(code) ?? null;
 }
 
+export function isCompacted(error: unknown): error is RpcError {
+  return error instanceof RpcError && error.kind === 'COMPACTED';
+}
+
 /** Whether a node has refused a connection or a watch because it has reached its limit of them. */
 export function isClientLimit(error: unknown): error is RpcError {
   return error instanceof RpcError && error.data.reason === 'client-limit';

@@ -44,6 +44,7 @@ const ADVICE: Partial<Record<ErrorKind, string>> = {
  */
 const ADVICE_BY_REASON: Readonly<Record<string, string | null>> = {
   'over-limit': 'delete keys, or raise the quota or the memory of the nodes; doctor says how',
+  'changed-while-read': 'try again, select fewer keys, or give the nodes a longer history',
   'database-quota': 'compact, defragment all, then disarm; doctor says which member is full',
   'etcd-login': 'give a user of etcd and its password: --user NAME --password-file FILE',
   'etcd-permission':

@@ -6,7 +6,15 @@
  * only the last page. So a listing of one page is an ordinary result. Tables and numbered lines
  * need all rows to align them.
  */
+import { asRevision } from '../base/brand.ts';
+import { isCompacted } from '../base/errors.ts';
 import { OutputError } from '../base/output-error.ts';
+import {
+  type PageOptions,
+  RangeReader,
+  retryReadWhenCompacted,
+} from '../client/reading/range-reader.ts';
+import type { KeyValue, RangeQuery, RangeResult } from '../protocol/keys/key-value.ts';
 import type { CommandContext, CommandResultTable, ListWriter } from './command.ts';
 import { buildForms, findPrintedForm, type ResultForms } from './result-forms.ts';
 
@@ -21,6 +29,9 @@ export interface ListingLayout<Row> {
   /** The last line for a pipe if the listing fails after its first rows. */
   readonly failureLine?: string;
 }
+
+export type KeyPages = AsyncIterable<readonly KeyValue[]>;
+type RangeSummary = Pick<RangeResult, 'count' | 'more' | 'revision'>;
 
 export class Listing<Row> {
   readonly #context: CommandContext;
@@ -39,16 +50,6 @@ export class Listing<Row> {
     this.#writer = form === 'json' || form === 'raw' ? (context.listWriter ?? null) : null;
   }
 
-  /** Whether the reader of the output sets the pace, so that the listing may take any time. */
-  get isStreamed(): boolean {
-    return this.#writer !== null;
-  }
-
-  /** Whether rows have been written, so that the listing cannot start again. */
-  get hasWritten(): boolean {
-    return this.#written > 0;
-  }
-
   get length(): number {
     return this.#written + this.#kept.length;
   }
@@ -64,14 +65,43 @@ export class Listing<Row> {
     } catch (error) {
       // A reader that leaves, such as `head`, cancels the next request. The owner of the output
       // decides whether that is a failure.
-      if (this.hasWritten && this.#context.signal.reason instanceof OutputError) return;
+      if (this.#written > 0 && this.#context.signal.reason instanceof OutputError) return;
 
       const { failureLine } = this.#layout;
-      if (this.hasWritten && !this.#isJson && failureLine !== undefined) {
+      if (this.#written > 0 && !this.#isJson && failureLine !== undefined) {
         await this.#writer?.writeText(`${failureLine}\n`);
       }
       throw error;
     }
+  }
+
+  /**
+   * Reads the rows that `toRows` makes of a range of keys. If its revision is lost before any row
+   * is written, the listing starts again.
+   */
+  readRange(
+    query: Partial<RangeQuery>,
+    options: PageOptions,
+    toRows: (pages: KeyPages) => AsyncIterable<readonly Row[]>,
+  ): Promise<RangeSummary> {
+    // The reader of a pipe may take any time. A stale read must not wait for the leader.
+    const view = this.#writer !== null && options.consistency !== 'stale' ? 'yielding' : undefined;
+    return retryReadWhenCompacted(async () => {
+      await using reader = new RangeReader(this.#context.driver.kv, query, { ...options, view });
+      let summary: RangeSummary | undefined;
+      async function* pages(): KeyPages {
+        for await (const { count, kvs, more, revision } of reader.pages()) {
+          summary = { count: summary?.count ?? count, more, revision };
+          yield kvs;
+        }
+      }
+
+      await this.read(toRows(pages())).catch((error: unknown) => {
+        if (this.#written === 0 || !isCompacted(error)) throw error;
+        throw new Error(`the output is incomplete: ${error.message}; write it to a file first`);
+      });
+      return summary ?? { count: 0, more: false, revision: asRevision(0) };
+    });
   }
 
   /** `summary` has the other fields of the JSON document. */

@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest';
 import { LIMITS } from '../../src/base/limits.ts';
-import { readRangePages } from '../../src/client/range-pages.ts';
+import { readRangePages } from '../../src/client/reading/range-reader.ts';
 import { smallestKeyAfter } from '../../src/protocol/keys/key-order.ts';
+import { withPageRows } from '../support/short-pages.ts';
 import { startStore } from '../support/start-store.ts';
 
 // The end of the range for the last prefix is one byte longer than the prefix.
@@ -12,7 +13,7 @@ it('pages through keys of the greatest length, and deletes up to one', async () 
   for (const key of KEYS) await client.put(key, 'v');
   const read = async (prefix: string) => {
     const keys = [];
-    for await (const { kvs } of readRangePages(client, { prefix }, {}, 1)) {
+    for await (const { kvs } of readRangePages(withPageRows(client, 1), { prefix })) {
       keys.push(...kvs.map(({ key }) => key));
     }
     return keys;

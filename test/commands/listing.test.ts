@@ -19,7 +19,7 @@ const KEYS = 4_500;
 const nameOf = (i: number): string => `k${String(i).padStart(4, '0')}`;
 
 /** Each change outruns the history of this store. */
-function createStore({ hasViews = true, canYield = true, losesViews = false } = {}) {
+function createStore({ hasViews = true, losesViews = false } = {}) {
   const { cluster, machine, write } = changingStore(10, () => {});
   for (let i = 0; i < KEYS; i += 1) write(nameOf(i), 'old');
   const views = createViewHandlers(
@@ -35,7 +35,6 @@ function createStore({ hasViews = true, canYield = true, losesViews = false } = 
       {
         'view.open': async (params) => {
           if (!hasViews) throw new RpcError('METHOD_NOT_FOUND');
-          if (!canYield && params.yields) throw new RpcError('INVALID_PARAMS');
           return views['view.open'](parseRpcParams('view.open', params), connection);
         },
         'view.read': async (params) => {
@@ -132,12 +131,6 @@ describe('a listing in a pipe', () => {
     );
   });
 
-  it('gets a view from a node whose views cannot yield', async () => {
-    expect(await runOnBusyStore(['range'], createStore({ canYield: false }))).toEqual(
-      await cli(['range'], createStore()),
-    );
-  });
-
   it('gives its view up for a backup, and a further listing is accepted without one', async () => {
     const { cluster, change, views, versions } = createStore();
     const open = (yields: boolean): Promise<string> =>
@@ -179,18 +172,24 @@ describe('a listing in a pipe', () => {
         await runOnBusyStore(line.split(' '), createStore({ losesViews: true })),
       ).toMatchObject({
         exit: 1,
-        err: expect.stringContaining('the output is incomplete: no node kept its revision'),
+        err: expect.stringContaining(
+          'the output is incomplete: the keys changed faster than they were read',
+        ),
       });
     },
   );
 
   it('starts again if its revision is lost before the first row is written', async () => {
     const { cluster } = changingStore(10, (write, page) => {
-      if (page === 1) for (let i = 0; i < 20; i += 1) write(nameOf(0), String(i));
+      if (page === 1) for (let i = 0; i < 20; i += 1) write(nameOf(1_499), String(i));
     });
     for (let i = 0; i < 1_500; i += 1) await cluster.kv.put(nameOf(i), 'old');
     const { exit, out } = await cli(['range'], { cluster });
-    expect([exit, out.split('\n').length - 1, out.split('\n')[0]]).toEqual([0, 1_500, 'k0000\t19']);
+    expect([exit, out.split('\n').length - 1, out.split('\n')[1_499]]).toEqual([
+      0,
+      1_500,
+      'k1499\t19',
+    ]);
   });
 
   it('ends without an error when its reader leaves', async () => {
@@ -208,6 +207,27 @@ describe('a listing in a pipe', () => {
     expect(await runShellLine('range', context)).toMatchObject({ exit: 0 });
     expect(calls).toEqual(['kv.range', 'view.open', 'kv.range', 'view.close']);
   });
+});
+
+it.each([
+  'range --prefix k -w table',
+  'range --prefix k --reverse --limit 3300',
+  'search k*',
+  'diff k m --prefix --json',
+  'copy k c --prefix --dry-run --json',
+])('%s outlasts the history while other keys are written', async (line) => {
+  const run = async (otherWrites: number): Promise<Run> => {
+    const { cluster, write } = changingStore(10, (write) => {
+      for (let i = 0; i < otherWrites; i += 1) write('other', String(i));
+    });
+    for (let i = 0; i < KEYS; i += 1) write(nameOf(i), 'old');
+    for (let i = 1; i < KEYS; i += 1) write(nameOf(i).replace('k', 'm'), 'old');
+    return cli(line.split(' '), { cluster });
+  };
+
+  const quiet = await run(0);
+  expect(quiet.out).toContain('000');
+  expect(await run(20)).toEqual(quiet);
 });
 
 describe('the forms of a result', () => {

@@ -4,7 +4,7 @@
  */
 
 import { expect, it } from 'vitest';
-import { readRangePages } from '../../src/client/range-pages.ts';
+import { readRangePages } from '../../src/client/reading/range-reader.ts';
 import { computeConnectivity } from '../../src/explain/connectivity.ts';
 import { observeConnectivity } from '../../src/explain/diagnosis/reports.ts';
 import { countSpareNodes } from '../../src/explain/diagnosis/summary.ts';

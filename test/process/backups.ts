@@ -2,7 +2,7 @@
 import { expect, onTestFinished } from 'vitest';
 import { RaftKvClient } from '../../src/cli/client-library.ts';
 import type { ClusterClient } from '../../src/client/cluster-client.ts';
-import { readRangePages } from '../../src/client/range-pages.ts';
+import { readRangePages } from '../../src/client/reading/range-reader.ts';
 import { runCommand } from './run-command.ts';
 
 /** The printed JSON of a command that succeeds. */

@@ -12,7 +12,7 @@ import { errorMessageOf } from '../../src/base/cluster-error.ts';
 import { createSeededRandom } from '../../src/base/random.ts';
 import { pause } from '../../src/base/wait.ts';
 import type { ClusterClient } from '../../src/client/cluster-client.ts';
-import { readRangePages } from '../../src/client/range-pages.ts';
+import { readRangePages } from '../../src/client/reading/range-reader.ts';
 import { installInterruptHandler } from '../../src/commands/terminal/interrupt.ts';
 import { ACKED_PREFIX } from '../../src/lab/torture/operator/acked-writes.ts';
 import { Operator } from '../../src/lab/torture/operator/operator.ts';

@@ -6,7 +6,7 @@ import type { KvClient } from '../../client/kv-client.ts';
 import type { KeyValue } from '../../protocol/keys/key-value.ts';
 import { BackupEncoder } from '../../store/storage/snapshots/backup-format.ts';
 import type { ClusterDriver } from '../driver.ts';
-import { copyRevision, PAGE_DEADLINE_MS, type Pages } from './revision-reader.ts';
+import { copyRevision, PAGE_DEADLINE_MS, type Pages } from './copy-revision.ts';
 
 export interface BackupSummary {
   readonly keys: number;

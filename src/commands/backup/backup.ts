@@ -5,7 +5,7 @@
 
 import { stat } from 'node:fs/promises';
 import type { NodeId } from '../../base/brand.ts';
-import { RpcError } from '../../base/errors.ts';
+import { isCompacted, RpcError } from '../../base/errors.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { formatLine } from '../../base/text/advised-line.ts';
 import { formatPreciseTime } from '../../base/text/measured-time.ts';
@@ -18,7 +18,6 @@ import {
   copyIntoBackup,
 } from '../../cluster/keys/backup-copy.ts';
 import { describeReadablePart } from '../../cluster/keys/readable-prefixes.ts';
-import { describeLostRevision } from '../../cluster/keys/revision-reader.ts';
 import { commandResultFromError } from '../failure.ts';
 import { installInterruptHandler } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation, CliIo } from '../terminal/io.ts';
@@ -206,10 +205,9 @@ async function writeBackup(
     return { ...made, kept, logEnd };
   } catch (error) {
     await target.discard();
-    const lost = work.revision === null ? describeLostRevision(error) : null;
-    if (lost !== null) {
+    if (work.revision === null && isCompacted(error)) {
       const result = target.restart === null ? 'the backup is incomplete' : 'no backup was made';
-      throw new Error(`${result}: ${lost}; repeat it`);
+      throw new Error(`${result}: ${error.message}; repeat it`);
     }
     if (
       error instanceof RpcError &&

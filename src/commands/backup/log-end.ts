@@ -6,7 +6,7 @@ import type { NodeId } from '../../base/brand.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { poll } from '../../base/wait.ts';
 import type { KvClient } from '../../client/kv-client.ts';
-import { PAGE_DEADLINE_MS } from '../../cluster/keys/revision-reader.ts';
+import { PAGE_DEADLINE_MS } from '../../cluster/keys/copy-revision.ts';
 
 const POLL_MS = 100;
 

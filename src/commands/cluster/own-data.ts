@@ -5,7 +5,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
 import type { KvClient, ReadOptions } from '../../client/kv-client.ts';
-import { readRangePages } from '../../client/range-pages.ts';
+import { readRangePages } from '../../client/reading/range-reader.ts';
 import type { ClusterDriver } from '../../cluster/driver.ts';
 import { compareKeys } from '../../protocol/keys/key-order.ts';
 import type { KeyValue } from '../../protocol/keys/key-value.ts';

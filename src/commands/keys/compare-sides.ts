@@ -1,15 +1,16 @@
 /** Walks two keys or folders side by side. It holds one page of each, whatever their size. */
 
+import { defined } from '../../base/defined.ts';
 import type { CallOptions, KvClient } from '../../client/kv-client.ts';
-import { readRangePages } from '../../client/range-pages.ts';
+import { readRangePages } from '../../client/reading/range-reader.ts';
 import { compareKeys } from '../../protocol/keys/key-order.ts';
 import type { KeyValue } from '../../protocol/keys/key-value.ts';
 import { type KeySelection, rangeOf } from './change/selection.ts';
 
 export interface Side extends KeySelection {
   readonly revision: number;
-  /** Whether it is known to have no keys, so that its revision need not be readable. */
-  readonly isEmpty?: boolean;
+  /** The number of its keys, if that is known. Then its revision need not be in the history. */
+  readonly count?: number;
 }
 
 export interface KeyPair {
@@ -49,10 +50,15 @@ class Cursor {
   #hasMore: boolean;
 
   constructor(kv: KvClient, side: Side, options: CallOptions) {
-    this.#pages = readRangePages(kv, rangeOf(side), { ...options, revision: side.revision });
+    const { count, revision } = side;
+    this.#pages = readRangePages(kv, rangeOf(side), {
+      ...options,
+      revision,
+      ...defined({ count }),
+    });
     this.#prefixUnits = side.name.length;
     // A store is empty at revision 0, but etcd would answer with its newest keys.
-    this.#hasMore = side.revision > 0 && side.isEmpty !== true;
+    this.#hasMore = revision > 0 && count !== 0;
   }
 
   get needsPage(): boolean {

@@ -3,7 +3,7 @@
 import { quoteConsoleShellWord } from '../../base/text/quote.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { retryReadWhenCompacted } from '../../client/range-pages.ts';
+import { pinRanges, retryReadWhenCompacted } from '../../client/reading/range-reader.ts';
 import { describeReadablePart } from '../../cluster/keys/readable-prefixes.ts';
 import { formatCommand } from '../advised-command.ts';
 import {
@@ -148,19 +148,19 @@ async function findSides(context: CommandContext, args: Args): Promise<readonly 
   const selection = { name, isPrefix };
   if (otherName === undefined && rev === null) return findLastChange(context, args, selection);
 
-  const { revision } = await context.driver.kv.range(
-    { ...rangeOf(selection), keysOnly: true, limit: 1 },
-    callOptions(context, args),
-  );
-  if (rev !== null && rev > revision) {
+  const other = { name: otherName ?? name, isPrefix };
+  const ranges = (rev === null ? [selection, other] : [other]).map(rangeOf);
+  const pins = await pinRanges(context.driver.kv, ranges, callOptions(context, args));
+  const newest = { revision: 0, ...pins.at(-1) };
+  if (rev !== null && rev > newest.revision) {
     throw new UsageError(`revision ${rev} does not exist yet`, {
-      next: `the newest is ${revision}`,
+      next: `the newest is ${newest.revision}`,
     });
   }
 
   return [
-    { ...selection, revision: rev ?? revision },
-    { name: otherName ?? name, isPrefix, revision },
+    { ...selection, revision: rev ?? newest.revision, ...(rev === null && pins[0]) },
+    { ...other, ...newest },
   ];
 }
 
@@ -174,7 +174,7 @@ async function findLastChange(
   const options = callOptions(context, args);
   const { name, isPrefix } = selection;
   const around = (change: number, revision: number, isEmpty = false): readonly [Side, Side] => [
-    { ...selection, revision: change - 1, isEmpty },
+    { ...selection, revision: change - 1, ...(isEmpty && { count: 0 }) },
     { ...selection, revision },
   ];
 

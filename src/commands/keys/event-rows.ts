@@ -1,10 +1,10 @@
 /** What `history` and `watch` show to a person. They import this file late. */
 
+import { isCompacted } from '../../base/errors.ts';
 import { describeChange } from '../../base/text/change-rows.ts';
 import type { KvClient, PutOrDeleteEvent, ReadOptions } from '../../client/kv-client.ts';
 import type { KeyValue } from '../../protocol/keys/key-value.ts';
 import { readKeys } from './change/read-keys.ts';
-import { isCompacted } from './change/selection.ts';
 
 const PARALLEL_REVISIONS = 50;
 

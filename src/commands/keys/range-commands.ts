@@ -25,7 +25,6 @@ import {
 import { flag } from '../flag.ts';
 import { Listing, type ListingLayout } from '../listing.ts';
 import { adviseOnPattern, isKeyGlobPattern, prefixFromGlobPattern } from './key-pattern.ts';
-import { listRange } from './listed-range.ts';
 import { noteReadablePart } from './readable-part.ts';
 import { keyValueToJson } from './value-json.ts';
 
@@ -159,7 +158,7 @@ async function listKeys(
   const maxRows = rowLimit(context, limit, DEFAULT_ROWS);
   const query = { ...rest, limit: Number.isFinite(maxRows) ? maxRows : 0 };
   const listing = new Listing(context, layoutOf(columns));
-  const summary = await listRange(listing, { kv: driver.kv, query, options }, (pages) => pages);
+  const summary = await listing.readRange(query, options, (pages) => pages);
 
   const { count, more, revision } = summary;
   const left = more

@@ -4,7 +4,7 @@
  */
 
 import { ClusterError, errorMessageOf } from '../../base/cluster-error.ts';
-import { isTransient, RpcError } from '../../base/errors.ts';
+import { isCompacted, isTransient, RpcError } from '../../base/errors.ts';
 import type { TypedFlags } from '../../base/text/advised-line.ts';
 import { quoteConsoleShellWord, quoteWordIfNeeded } from '../../base/text/quote.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
@@ -13,7 +13,7 @@ import type { CallOptions, PutOrDeleteEvent } from '../../client/kv-client.ts';
 import { formatCommand } from '../advised-command.ts';
 import type { CommandContext } from '../command.ts';
 import { commonPrefixOf, formatRevert } from './change/advice.ts';
-import { isCompacted, type KeySelection, rangeOf } from './change/selection.ts';
+import { type KeySelection, rangeOf } from './change/selection.ts';
 import { listSome } from './change/wording.ts';
 import { describeFolder, findFolder, listPossibleFolders } from './folder.ts';
 import { shorten } from './key-preview.ts';

@@ -13,9 +13,8 @@ import {
   readOptions,
   rowLimit,
 } from '../common-args.ts';
-import { Listing, type ListingLayout } from '../listing.ts';
+import { type KeyPages, Listing, type ListingLayout } from '../listing.ts';
 import { excerptAround, type KeyMatch, parseKeySearch, toValueSearch } from './key-search.ts';
-import { type KeyPages, listRange } from './listed-range.ts';
 import { noteReadablePart } from './readable-part.ts';
 
 const CONTEXT_UNITS = 24;
@@ -75,13 +74,9 @@ export const SEARCH_COMMAND = defineCommand({
     }
 
     const listing = new Listing(context, layoutOf(context, text));
-    const range = {
-      kv: context.driver.kv,
-      query: { prefix, keysOnly: !needsValues },
-      options: readOptions(context, args),
-      isPinned: true,
-    };
-    const { revision } = await listRange(listing, range, findMatches);
+    const query = { prefix, keysOnly: !needsValues };
+    const options = { ...readOptions(context, args), isPinned: true };
+    const { revision } = await listing.readRange(query, options, findMatches);
 
     return noteReadablePart(context.driver, prefix, {
       ...(await listing.finish({ searched, more, revision })),

@@ -4,6 +4,7 @@ import { lstatSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { asRevision } from '../../base/brand.ts';
 import { systemErrorCodeOf } from '../../base/cluster-error.ts';
+import { isCompacted } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { FAILED_EXPORT_LINE } from '../../base/text/failed-export-line.ts';
@@ -13,15 +14,10 @@ import { storedByteLength } from '../../base/text/stored-value.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { KvClient } from '../../client/kv-client.ts';
-import { readRangePages } from '../../client/range-pages.ts';
+import { readRangePages } from '../../client/reading/range-reader.ts';
 import type { ClusterDriver } from '../../cluster/driver.ts';
+import { copyRevision, PAGE_DEADLINE_MS, type Pages } from '../../cluster/keys/copy-revision.ts';
 import { describeReadablePart } from '../../cluster/keys/readable-prefixes.ts';
-import {
-  copyRevision,
-  describeLostRevision,
-  PAGE_DEADLINE_MS,
-  type Pages,
-} from '../../cluster/keys/revision-reader.ts';
 import type { KeyValue } from '../../protocol/keys/key-value.ts';
 import { askAboutNeighbours } from '../keys/prefix-check.ts';
 import { EXPORT_FORMATS } from '../programs/data.ts';
@@ -254,13 +250,7 @@ async function copy(
       writePages(work, pages, !anyRevision, progress);
     const exported = await (anyRevision
       ? write(() =>
-          readRangePages(
-            kv,
-            { prefix },
-            { deadlineMs: PAGE_DEADLINE_MS, signal },
-            undefined,
-            false,
-          ),
+          readRangePages(kv, { prefix }, { deadlineMs: PAGE_DEADLINE_MS, signal, isPinned: false }),
         )
       : copyRevision(kv, { prefix, revision: null, signal }, target, write));
     if (exported.keys === 0) await confirmEmptyExport(invocation, signal);
@@ -269,9 +259,10 @@ async function copy(
   } catch (error) {
     await markAsFailed(work);
     await target.discard();
-    const lost = target.restart === null ? describeLostRevision(error) : null;
-    if (lost !== null) {
-      throw new Error(`the output is incomplete: ${lost}; export to a file, or add --any-revision`);
+    if (target.restart === null && isCompacted(error)) {
+      throw new Error(
+        `the output is incomplete: ${error.message}; export to a file, or add --any-revision`,
+      );
     }
     throw toTargetError(error, invocation.args[0] ?? '-', work);
   } finally {

@@ -13,9 +13,9 @@ export interface KeyRangeBounds {
  * has one.
  */
 export function resolveKeyRange(
-  query: Pick<RangeQuery, 'start' | 'end' | 'prefix'>,
+  query: Partial<Pick<RangeQuery, 'start' | 'end' | 'prefix'>>,
 ): KeyRangeBounds {
-  const { start, end, prefix } = query;
+  const { start = '', end = null, prefix = null } = query;
   if (prefix === null || prefix === '') return { start, end };
   const behind = prefixRangeEnd(prefix);
   return {

@@ -47,6 +47,33 @@ it('reports the differences after a compaction', async () => {
     .toEqual(['a/changed', 'a/kept', 'a/later']);
 });
 
+it.each(['reload', 'next watch'])('reports trouble when its %s is compacted too', async (step) => {
+  const kv = (await startStore()).connect();
+  const compacted = Promise.withResolvers<never>();
+  const failingWatch = { [Symbol.asyncIterator]: () => ({ next: () => compacted.promise }) };
+  const watch = spyOnInnerCalls('watch').mockReturnValueOnce(failingWatch);
+  const troubles: Error[] = [];
+  const changed = Promise.withResolvers<unknown>();
+  using mirror = await kv.mirror('a/', {
+    onChange: changed.resolve,
+    onTrouble: (error) => troubles.push(error),
+  });
+  await kv.put('a/1', 'new');
+
+  const error = new RpcError('COMPACTED');
+  if (step === 'reload') {
+    const range = spyOnInnerCalls('range');
+    for (let attempt = 0; attempt < 4; attempt += 1) range.mockRejectedValueOnce(error);
+  } else {
+    watch.mockReturnValueOnce(failingWatch);
+  }
+  compacted.reject(error);
+
+  await changed.promise;
+  await expect.poll(() => troubles).toEqual([error]);
+  expect(mirror.get('a/1')?.value).toBe('new');
+});
+
 it('cannot be read once an error has ended it, even if it is closed afterwards', async () => {
   const kv = (await startStore()).connect();
   const mirror = await kv.mirror('', { onChange: () => expect.fail('a bug') });

@@ -88,7 +88,12 @@ describe('backup', () => {
   });
 
   it('begins anew when its revision is forgotten, and leaves the old file when all are', async () => {
-    const once = changingStore(10, (write, page) => (page === 1 ? fill(write, 20) : undefined));
+    const changeLastKey = (write: WriteKey): void => {
+      for (let i = 0; i < 20; i += 1) write('k01499', String(i));
+    };
+    const once = changingStore(10, (write, page) =>
+      page === 1 ? changeLastKey(write) : undefined,
+    );
     fill(once.write, 1_500);
     expect(await cli(['backup', file], { cluster: once.cluster })).toMatchObject({
       exit: 0,
@@ -96,7 +101,7 @@ describe('backup', () => {
     });
 
     const old = readFileSync(file);
-    const always = changingStore(10, (write) => fill(write, 20));
+    const always = changingStore(10, changeLastKey);
     fill(always.write, 1_500);
     const run = await cli(['backup', file], { cluster: always.cluster });
     expect(run).toMatchObject({ exit: 1, err: expect.stringContaining('is compacted') });

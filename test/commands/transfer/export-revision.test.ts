@@ -46,9 +46,18 @@ describe('export of a store that changes', () => {
     expect(keys.filter((key) => key.endsWith('x'))).toEqual([]);
   });
 
+  it('continues in the present when only other keys have changed', async () => {
+    const cluster = changing(10, (write) => {
+      for (let i = 0; i < 20; i += 1) write('k0000', String(i));
+    });
+    const run = await cli(['export', '-'], { cluster });
+    expect(run).toMatchObject({ exit: 0, err: expect.stringContaining('at revision 2500') });
+    expect(run.out.match(/"old"/g)).toHaveLength(2_500);
+  });
+
   it('begins a file anew when its revision is forgotten', async () => {
     const cluster = changing(10, (write, page) => {
-      if (page === 1) for (let i = 0; i < 20; i += 1) write('k0000', String(i));
+      if (page === 1) for (let i = 0; i < 20; i += 1) write('k2499', String(i));
     });
     const path = join(dir, 'a.ndjson');
     const run = await cli(['export', path], { cluster });
@@ -61,14 +70,14 @@ describe('export of a store that changes', () => {
 
   it('gives up honestly when every revision is forgotten, and leaves the old file', async () => {
     const always = (write: WriteKey): void => {
-      for (let i = 0; i < 20; i += 1) write('k0000', String(i));
+      for (let i = 0; i < 20; i += 1) write('k2499', String(i));
     };
 
     const path = join(dir, 'a.ndjson');
     writeFileSync(path, 'old');
     const run = await cli(['export', path], { cluster: changing(10, always) });
     expect(run.exit).toBe(1);
-    expect(run.err).toContain('is compacted');
+    expect(run.err).toContain('the keys changed faster than they were read');
     expect([readFileSync(path, 'utf8'), readdirSync(dir)]).toEqual(['old', ['a.ndjson']]);
     const piped = await cli(['export', '-'], { cluster: changing(10, always) });
     expect(piped).toMatchObject({
@@ -88,7 +97,7 @@ it.each(['ndjson', 'tsv'])(
   'ends a failed %s export to a stream with a line that --prune refuses',
   async (format) => {
     const cluster = changing(10, (write) => {
-      for (let i = 0; i < 20; i += 1) write('k0000', String(i));
+      for (let i = 0; i < 20; i += 1) write('k2499', String(i));
     });
 
     const { out } = await cli(['export', '-', '--format', format], { cluster });

@@ -1,13 +1,12 @@
 /** Sends one transaction of a plan, and finds out what became of it if its reply is lost. */
 
-import { RpcError } from '../../../base/errors.ts';
+import { isCompacted, RpcError } from '../../../base/errors.ts';
 import type { CallOptions, KvClient } from '../../../client/kv-client.ts';
-import { readRangePages } from '../../../client/range-pages.ts';
+import { readRangePages } from '../../../client/reading/range-reader.ts';
 import type { KeyRange, TransactionResult } from '../../../client/transaction.ts';
 import { singleKeyRange } from '../../../protocol/keys/key-order.ts';
 import { type Batch, countKeys, createPlanBudget, isResultOf, keyOfStep } from './plan.ts';
 import { readKeys } from './read-keys.ts';
-import { isCompacted } from './selection.ts';
 
 /** The keys that one revision changed. */
 export interface WrittenKeys {

@@ -8,6 +8,7 @@
  * history.
  */
 
+import { isCompacted } from '../../../base/errors.ts';
 import { quoteConsoleShellWord } from '../../../base/text/quote.ts';
 import { formatWithCommas } from '../../../base/text/wording.ts';
 import type { CallOptions, KvClient } from '../../../client/kv-client.ts';
@@ -32,7 +33,7 @@ import {
   sumOf,
 } from './plan.ts';
 import { isExpiredLease, planWrites } from './revert-plan.ts';
-import { isCompacted, visitSelection } from './selection.ts';
+import { visitSelection } from './selection.ts';
 
 export interface Stop {
   /** With `unknown`, the first pending batch may have been applied. */

@@ -3,6 +3,7 @@
  * since.
  */
 
+import { isCompacted } from '../../../base/errors.ts';
 import { formatWithCommas } from '../../../base/text/wording.ts';
 import type { CallOptions, KvClient } from '../../../client/kv-client.ts';
 import { singleKeyRange } from '../../../protocol/keys/key-order.ts';
@@ -13,7 +14,6 @@ import { inquiryOptions } from './batch.ts';
 import type { Run } from './executor.ts';
 import { sumOf } from './plan.ts';
 import type { Revert } from './revert-plan.ts';
-import { isCompacted } from './selection.ts';
 
 /** A longer line is hard to check and to copy. */
 const MAX_NAMED_KEYS = 50;

@@ -1,5 +1,5 @@
 /**
- * Plans of deletes, copies and renames. A plan is read at one revision, so that it can be shown
+ * Plans of deletes, copies and renames. A plan selects its keys at one revision, and can be shown
  * before executor.ts applies it. Each write of a single key holds only if that key is still as the
  * plan saw it.
  */
@@ -10,10 +10,11 @@ import { quoteConsoleShellWord } from '../../../base/text/quote.ts';
 import { storedByteLength } from '../../../base/text/stored-value.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type { CallOptions, KvClient } from '../../../client/kv-client.ts';
-import { readRangePages, toKeyBounds } from '../../../client/range-pages.ts';
+import { readRangePages } from '../../../client/reading/range-reader.ts';
 import type { KeyRange } from '../../../client/transaction.ts';
 import type { ClusterDriver } from '../../../cluster/driver.ts';
 import { findKeyProblem } from '../../../protocol/keys/key-order.ts';
+import { resolveKeyRange } from '../../../protocol/keys/key-range.ts';
 import type { KeyValue } from '../../../protocol/keys/key-value.ts';
 import { readKeys } from './read-keys.ts';
 import { type KeySelection, visitSelection } from './selection.ts';
@@ -197,13 +198,13 @@ export async function planRangeDelete(
     replacedBytes: 0,
   });
 
-  let part = partFrom(toKeyBounds(range).start);
+  let part = partFrom(resolveKeyRange(range).start);
   let revision = 0;
   const parts = [part];
   const query = { ...range, keysOnly: reads === 'keys', countOnly: reads === 'count' };
   for await (const page of reads === 'nothing'
     ? []
-    : readRangePages(kv, query, options, undefined, false)) {
+    : readRangePages(kv, query, { ...options, isPinned: false })) {
     revision = page.revision;
     if (reads === 'count') part.keyCount = page.count;
     for (const each of page.kvs) {
@@ -288,7 +289,8 @@ export async function planCopy(
     targets.add(target);
   }
 
-  const existing = await readKeys(kv, [...targets], { ...options, revision }, createPlanBudget());
+  // Each write is guarded by the version that was read, so the targets need no history.
+  const existing = await readKeys(kv, [...targets], options, createPlanBudget());
   const changes = moves.flatMap(({ source, from, target }): Batch => {
     const put = putStep(target, source, dropsLeases);
     const deletion = deletionOf(source, from);

@@ -4,7 +4,7 @@
  */
 
 import type { CallOptions, KvClient } from '../../../client/kv-client.ts';
-import { readRangePages, retryReadWhenCompacted } from '../../../client/range-pages.ts';
+import { readRangePages, retryReadWhenCompacted } from '../../../client/reading/range-reader.ts';
 import type { KeyValue } from '../../../protocol/keys/key-value.ts';
 import { createPlanBudget, deletionOf, type Plan, type PlannedChange, sizeOf } from './plan.ts';
 

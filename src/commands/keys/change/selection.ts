@@ -1,8 +1,7 @@
 /** Reads the keys that a change applies to. */
 
-import { RpcError } from '../../../base/errors.ts';
 import type { KvClient, ReadOptions } from '../../../client/kv-client.ts';
-import { readRangePages } from '../../../client/range-pages.ts';
+import { pinRanges, readRangePages } from '../../../client/reading/range-reader.ts';
 import type { KeyRange } from '../../../client/transaction.ts';
 import { compareKeys, singleKeyRange, smallestKeyAfter } from '../../../protocol/keys/key-order.ts';
 import type { KeyValue } from '../../../protocol/keys/key-value.ts';
@@ -23,9 +22,6 @@ export interface KeySelection {
 export const rangeOf = ({ name, isPrefix }: KeySelection): KeyRange =>
   isPrefix ? { prefix: name } : singleKeyRange(name);
 
-export const isCompacted = (error: unknown): boolean =>
-  error instanceof RpcError && error.kind === 'COMPACTED';
-
 /**
  * Calls `visit` once for each key, with the outermost selection that has it. Resolves with the
  * revision of all these reads.
@@ -36,26 +32,33 @@ export async function visitSelection(
   options: ReadOptions,
   visit: (kv: KeyValue, from: KeySelection) => void,
 ): Promise<number> {
+  const parts = selections
+    .toSorted((a, b) => compareKeys(a.name, b.name) || Number(b.isPrefix) - Number(a.isPrefix))
+    .map((from) => {
+      const { match, prefix } = parseListSearch(from.search ?? '');
+      const range = from.isPrefix && prefix.startsWith(from.name) ? { prefix } : rangeOf(from);
+      return { from, match, range };
+    });
+
+  const isSeveral = parts.length > 1;
+  const ranges = parts.map(({ range }) => range);
+  const pins = isSeveral ? await pinRanges(kv, ranges, options) : [];
   const visited = new Set<string>();
-  let reading = options;
-  for (const from of selections.toSorted(
-    (a, b) => compareKeys(a.name, b.name) || Number(b.isPrefix) - Number(a.isPrefix),
-  )) {
-    const { match, prefix } = parseListSearch(from.search ?? '');
-    const range = from.isPrefix && prefix.startsWith(from.name) ? { prefix } : rangeOf(from);
-    for await (const page of readRangePages(kv, range, reading)) {
-      reading = { ...options, revision: page.revision };
+  let revision = options.revision ?? 0;
+  for (const [at, { from, match, range }] of parts.entries()) {
+    for await (const page of readRangePages(kv, range, { ...options, ...pins[at] })) {
+      ({ revision } = page);
       for (const each of page.kvs) {
         if (visited.has(each.key) || match(each) === null || from.except?.includes(each.key)) {
           continue;
         }
-        if (selections.length > 1) visited.add(each.key);
+        if (isSeveral) visited.add(each.key);
         visit(each, from);
       }
     }
   }
 
-  return reading.revision ?? 0;
+  return revision;
 }
 
 /**

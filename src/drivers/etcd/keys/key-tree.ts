@@ -4,7 +4,7 @@
  */
 import { storedByteLength } from '../../../base/text/stored-value.ts';
 import type { KvClient } from '../../../client/kv-client.ts';
-import { readRangePages } from '../../../client/range-pages.ts';
+import { readRangePages } from '../../../client/reading/range-reader.ts';
 import type { KeyStorageUsageByPrefix } from '../../../cluster/driver.ts';
 import { prefixRangeEnd, smallestKeyAfter } from '../../../protocol/keys/key-order.ts';
 import { prefixFinder } from '../../../protocol/keys/usage.ts';
@@ -28,7 +28,7 @@ interface Row {
  * the keys.
  */
 export async function readEtcdKeyTreeLevel(
-  kv: Pick<KvClient, 'range'>,
+  kv: Pick<KvClient, 'range' | 'call'>,
   parent: string,
 ): Promise<KeyStorageUsageByPrefix> {
   const prefixOf = prefixFinder(parent, SEPARATORS);
@@ -63,7 +63,7 @@ export async function readEtcdKeyTreeLevel(
 
 /** Reads every value of the level, since etcd reports no sizes. The largest prefix comes first. */
 export async function measureEtcdKeyTreeLevel(
-  kv: Pick<KvClient, 'range'>,
+  kv: Pick<KvClient, 'range' | 'call'>,
   parent: string,
   signal?: AbortSignal,
 ): Promise<KeyStorageUsageByPrefix> {

@@ -11,7 +11,7 @@ import { fsyncDir, rename } from '../../../base/file-system.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
 import type { SavedCopy } from '../../../cluster/driver.ts';
 import { type BackupSummary, copyIntoBackup } from '../../../cluster/keys/backup-copy.ts';
-import { PAGE_DEADLINE_MS } from '../../../cluster/keys/revision-reader.ts';
+import { PAGE_DEADLINE_MS } from '../../../cluster/keys/copy-revision.ts';
 import type { MemberStatus } from '../../../protocol/status/status.ts';
 import { hiddenStemOf, reserveTemporaryPath } from '../../system/temporary.ts';
 import { nameSavedFile, savedFilesFolder } from '../folder/saved-files.ts';

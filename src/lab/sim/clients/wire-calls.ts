@@ -6,7 +6,7 @@ import { LIMITS } from '../../../base/limits.ts';
 import type { RouteOptions } from '../../../client/call.ts';
 import { mapWrite } from '../../../client/call-errors.ts';
 import type { KvClient, ReadOptions } from '../../../client/kv-client.ts';
-import { readRangePages } from '../../../client/range-pages.ts';
+import { readRangePages } from '../../../client/reading/range-reader.ts';
 import { decodeSwap, decodeWireKeyValues, encodeWireValue } from '../../../client/values.ts';
 import type {
   RpcMethodName,

@@ -8,7 +8,7 @@ import type { RandomSource } from '../../../base/random.ts';
 import { poll } from '../../../base/wait.ts';
 import type { NodeConnection } from '../../../client/connection/connection.ts';
 import { dialNode } from '../../../client/connection/dial.ts';
-import { readRangePages } from '../../../client/range-pages.ts';
+import { readRangePages } from '../../../client/reading/range-reader.ts';
 import { parseRpcResult } from '../../../protocol/calls/check.ts';
 import type { KeyValue } from '../../../protocol/keys/key-value.ts';
 import type { MemberStatus } from '../../../protocol/status/status.ts';

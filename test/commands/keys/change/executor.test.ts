@@ -5,7 +5,7 @@
 
 import { expect, it } from 'vitest';
 import { createSeededRandom, type RandomSource } from '../../../../src/base/random.ts';
-import { readRangePages } from '../../../../src/client/range-pages.ts';
+import { readRangePages } from '../../../../src/client/reading/range-reader.ts';
 import type { KeptKey } from '../../../../src/commands/keys/change/plan.ts';
 import { historyLimitsFor } from '../../../../src/protocol/keys/history.ts';
 import { VirtualClients } from '../../../support/virtual-clients.ts';

@@ -1,4 +1,5 @@
 /** The token `app` works beside another application, whose keys and values contain MARK. */
+
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { textToBytes } from '../../../../src/base/byte-text.ts';
@@ -6,8 +7,8 @@ import { createSeededRandom } from '../../../../src/base/random.ts';
 import { ClusterClient } from '../../../../src/client/cluster-client.ts';
 import { dialNode } from '../../../../src/client/connection/dial.ts';
 import { Locks } from '../../../../src/client/lock/locks.ts';
-import { readRangePages } from '../../../../src/client/range-pages.ts';
-import { copyRevision } from '../../../../src/cluster/keys/revision-reader.ts';
+import { readRangePages } from '../../../../src/client/reading/range-reader.ts';
+import { copyRevision } from '../../../../src/cluster/keys/copy-revision.ts';
 import { connectByUrls } from '../../../../src/drivers/native/open-driver.ts';
 import {
   RPC_METHODS,
@@ -18,6 +19,7 @@ import { METHOD_NAMES, type MethodName } from '../../../../src/protocol/etcd/ser
 import { runShellLine } from '../../../../src/shell/run-line.ts';
 import { RPC_NEEDS } from '../../../../src/store/net/access/rpc-needs.ts';
 import { ETCD_NEEDS } from '../../../../src/store/net/etcd-api/needs.ts';
+import { withPageRows } from '../../../support/short-pages.ts';
 import { bytes, EtcdNodes, tokenOf } from '../etcd-api/nodes.ts';
 
 const lineOf = (name: string, rules: string): string =>
@@ -339,10 +341,10 @@ describe('a limited token', { timeout: 60_000 }, () => {
     const run = (line: string) => runShellLine(line, { driver, marked: [], cursor: null, signal });
     try {
       for (const rows of [1, 2, 3]) {
-        expect(await keysOf(readRangePages(driver.kv, {}, {}, rows))).toEqual(readable);
-        expect(await keysOf(readRangePages(driver.kv, { reverse: true }, {}, rows))).toEqual(
-          readable.toReversed(),
-        );
+        expect(await keysOf(readRangePages(withPageRows(driver.kv, rows), {}))).toEqual(readable);
+        expect(
+          await keysOf(readRangePages(withPageRows(driver.kv, rows), { reverse: true })),
+        ).toEqual(readable.toReversed());
       }
       expect(await driver.kv.range({ start: 'y' })).toMatchObject({ count: 0 });
       await expect(driver.kv.range({ prefix: 'x/b/' })).rejects.toMatchObject(FORBIDDEN);

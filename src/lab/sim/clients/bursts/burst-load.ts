@@ -3,7 +3,7 @@ import type { NodeId } from '../../../../base/brand.ts';
 import { sleep } from '../../../../base/clock.ts';
 import { RpcError } from '../../../../base/errors.ts';
 import type { RandomSource } from '../../../../base/random.ts';
-import { copyRevision } from '../../../../cluster/keys/revision-reader.ts';
+import { copyRevision } from '../../../../cluster/keys/copy-revision.ts';
 import type { RangeResult } from '../../../../protocol/keys/key-value.ts';
 import type { SimCluster } from '../../machine/cluster.ts';
 import { drawMs, type MillisecondRange } from '../../machine/disk.ts';
