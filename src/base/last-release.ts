@@ -1,2 +1,2 @@
 /** The release before this one. Its nodes and those of this release can form a cluster. */
-export const LAST_RELEASE = '0.14.0';
+export const LAST_RELEASE = '0.15.0';

@@ -1,7 +1,6 @@
 /**
- * The steps that install.sh gives to the executable. With Node, it runs scripts that do the same
- * (install-script.ts). The script and the executable may come from different releases, so a step
- * keeps its name, its arguments and its output.
+ * The steps that install.sh gives to the program (install-script.ts). The two may come from
+ * different releases, so a step keeps its name, its arguments and its output.
  */
 import { readFileSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
@@ -45,6 +44,7 @@ export async function runInstallStepCommand({ io, args }: CliCommandInvocation):
   }
 }
 
+/** A restored log begins at a high index, so a log that ends before it lacks the restored data. */
 function findProblem({ nodes }: StatusJson, restoredIndex: number): string {
   const { id } = readConfig('node.json');
   const own = nodes?.find((node) => node.id === id);

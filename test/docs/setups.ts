@@ -56,9 +56,9 @@ export const SETUPS: Readonly<Record<string, readonly Setup[]>> = {
     {
       before: 'sh upgrade.sh n1 host1',
       lines: [
-        'raftkv-tui can-stop n1 --wait 1m --cluster ./prod && scp raftkv-tui-0.14.0.tgz host1: && scp raftkv-tui-0.14.0.tgz host2: && scp raftkv-tui-0.14.0.tgz host3:',
-        switchAllTo('0.14.0'),
-        "raftkv-tui can-stop n1 --wait 1m --cluster ./prod && { raftkv-tui transfer n3 --cluster ./prod; raftkv-tui status --cluster ./prod | grep 'n3 leads  version 0.14.0'; }",
+        'raftkv-tui can-stop n1 --wait 1m --cluster ./prod && scp raftkv-tui-0.15.0.tgz host1: && scp raftkv-tui-0.15.0.tgz host2: && scp raftkv-tui-0.15.0.tgz host3:',
+        switchAllTo('0.15.0'),
+        "raftkv-tui can-stop n1 --wait 1m --cluster ./prod && { raftkv-tui transfer n3 --cluster ./prod; raftkv-tui status --cluster ./prod | grep 'n3 leads  version 0.15.0'; }",
       ],
     },
   ],

@@ -9,11 +9,6 @@ export const MAX_FAULT_COMMAND_LENGTH = 512;
  * dropped.
  */
 export const MAX_LINK_FAULT_UNDO_STEPS = 32;
-/**
- * Release 0.14.0 reads the whole ledger as empty if a previous setting has more rules. A larger
- * setting is stored without rules, and `undo` builds them from its command.
- */
-export const MAX_REPLACED_LINK_RULES = 2;
 
 export function parseStoredFault(fault: StoredFault): ActiveFault {
   const { kind, command, nodes, former } = fault;

@@ -3,15 +3,12 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { ActiveFaultRules } from '../../protocol/fault/plan.ts';
 import type { ActiveFault, StoredFault } from '../driver.ts';
-import {
-  MAX_LINK_FAULT_UNDO_STEPS,
-  MAX_REPLACED_LINK_RULES,
-  parseStoredFault,
-} from './active-fault.ts';
+import { MAX_LINK_FAULT_UNDO_STEPS, parseStoredFault } from './active-fault.ts';
 import { buildFaultRules, type ClusterFaultKind } from './cluster-faults.ts';
 import { haveSameLinks } from './link-faults.ts';
 import { parseFault } from './parse-fault.ts';
 
+/** `undo` builds the rules from the command. Release 0.15.0 requires `links`, which stays empty. */
 type ReplacedFault = Pick<LedgerEntry, 'command' | 'links' | 'until'>;
 
 /**
@@ -93,8 +90,7 @@ export function addOrReplaceLinkFault(
   if (old === undefined) return addFaultToLedger(ledger, fault);
 
   const { command, until } = old;
-  const links = old.links.length > MAX_REPLACED_LINK_RULES ? [] : old.links;
-  const replaced = [...(old.replaced ?? []), { command, links, until }].slice(
+  const replaced = [...(old.replaced ?? []), { command, links: [], until }].slice(
     -MAX_LINK_FAULT_UNDO_STEPS,
   );
 

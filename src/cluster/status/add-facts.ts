@@ -1,5 +1,5 @@
 /**
- * Recordings and the nodes of the last release state some facts only in a sentence. This loader adds
+ * Recordings and logs of earlier releases state some facts only in a sentence. This loader adds
  * the fields for them where a status, a log line, a log row or an event comes in. It adds none that
  * the sentence does not prove, and every pattern must keep matching the stored texts. It also
  * removes advice that does not apply to a member of a running cluster.

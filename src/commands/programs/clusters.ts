@@ -93,7 +93,7 @@ export const CLUSTER_PROGRAMS = [
       'init --node n1=host1:7000 --node n2=host2:7000 --node n3=host3:7000 --out prod',
       'init --for systemd --node n1=host1:7000 --node n2=host2:7000 --node n3=host3:7000 --out prod',
       'init --for compose --out dev',
-      'init --for kubernetes --manual-rollout --namespace shop --image registry.example.org/raftkv-tui:0.15.0 --out kv',
+      'init --for kubernetes --manual-rollout --namespace shop --image registry.example.org/raftkv-tui:0.16.0 --out kv',
     ],
     effect: 'reads',
   }),

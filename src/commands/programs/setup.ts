@@ -55,7 +55,7 @@ export const SETUP_PROGRAMS = [
   program('install-step', {
     params: [param('<step>', 'the name of the step'), param('[argument...]', 'its arguments')],
     group: 'this program',
-    summary: 'Run a step of install.sh on a machine without Node.',
+    summary: 'Run a step of install.sh.',
     examples: ['install-step identity node.json'],
     isHidden: true,
     effect: 'reads',

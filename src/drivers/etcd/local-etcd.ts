@@ -29,7 +29,6 @@ import { findEtcdExit, findFailedEtcdStarts } from '../../hosting/local/processe
 import { proxiedMemberAccess } from '../../hosting/local/processes/node-access.ts';
 import { findNodeProcess } from '../../hosting/local/processes/processes.ts';
 import { connectMembers, reviveProxy } from '../../hosting/local/processes/proxy-control.ts';
-import { needsProxy, readEtcdMembers } from '../../hosting/local/processes/proxy-settings.ts';
 import {
   assertMajorityAvailable,
   findEndedNodes,
@@ -188,7 +187,10 @@ interface LocalMembersOptions {
 class LocalEtcdMembers implements LocalEtcdMemberController {
   readonly handlers: ActionHandlers = {
     'process-faults': (action) => this.#runFault(action),
-    'link-faults': (action) => this.#assertProxied().then(() => this.#runFault(action)),
+    'link-faults': async (action) => {
+      this.#assertProxied();
+      return this.#runFault(action);
+    },
     'stop-cluster': () => this.#stop(),
   };
   readonly #options: LocalMembersOptions;
@@ -208,18 +210,8 @@ class LocalEtcdMembers implements LocalEtcdMemberController {
   }
 
   /** A member without a proxy would still reach a member that is cut off. */
-  async #assertProxied(): Promise<void> {
+  #assertProxied(): void {
     const { dir, file, own, caller } = this.#options;
-    const direct = (await readEtcdMembers(dir))
-      .filter((member) => member.pid !== null && !needsProxy(member))
-      .map(({ id }) => id);
-    if (direct.length > 0) {
-      const restart = cliCommandForCluster(dir, `fault restart ${direct.join(',')}`);
-      throw new ClusterError(
-        `Link faults need a proxy in front of each member, and an older release started ${direct.join(', ')} without one. Restart with: ${restart}`,
-      );
-    }
-
     const ownUrls = listLocalMembers(file).flatMap(({ id, peerUrls }) =>
       own.has(id) ? peerUrls : [],
     );

@@ -202,10 +202,6 @@ export class ClusterWatch {
     return this.#probes.settle((cause) => which === 'all' || cause !== 'silent');
   }
 
-  async awaitPastEvents(): Promise<void> {
-    await Promise.all([...this.#nodes.values()].map((node) => node.awaitPastEvents()));
-  }
-
   #noteAnswer(id: NodeId): void {
     const { statuses } = this.#options;
     statuses.updateNode(id, {

@@ -176,7 +176,6 @@ export class NativeDriver implements ClusterDriver {
     const status = this.#statuses.status.nodes.find(({ id }) => id === leader)?.status ?? null;
     if (status !== null && (await this.#members.onStatus(status))) await this.#pollAll(timeoutMs);
     await this.#watch.awaitAnswers('prompt');
-    await this.#watch.awaitPastEvents();
   };
 
   /**

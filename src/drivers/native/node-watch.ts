@@ -1,13 +1,10 @@
 /** Subscribes to one node's events, and again after its connection was lost. */
 import type { NodeId } from '../../base/brand.ts';
-import { RpcError } from '../../base/errors.ts';
 import type { ClusterClient } from '../../client/cluster-client.ts';
 import { isOtherCluster } from '../../client/connection/cluster-pin.ts';
 import type { NodeEvent, NodeEventTopic } from '../../protocol/status/status.ts';
 
 const TOPICS: readonly NodeEventTopic[] = ['raft', 'status', 'fault', 'lease'];
-/** A node of release 0.14.0 refuses a whole subscription that names any other topic. */
-const RELEASED_TOPICS: readonly NodeEventTopic[] = ['raft', 'status', 'fault'];
 const FIRST_PAUSE_MS = 50;
 const LONGEST_PAUSE_MS = 1_000;
 const SUBSCRIBE_MS = 2_000;
@@ -35,7 +32,6 @@ export class NodeWatch {
   #connected = false;
   #lost = false;
   #stopped = false;
-  #repeated: Promise<void> = Promise.resolve();
   /**
    * A new subscription repeats earlier events. Time is compared too, since sequence numbers restart
    * with a process. The events of leases have their own numbers.
@@ -49,14 +45,6 @@ export class NodeWatch {
 
   get connected(): boolean {
     return this.#connected;
-  }
-
-  /**
-   * A node sends its past events before it answers a later call, unless it has refused the first
-   * subscription. This resolves once the second has ended.
-   */
-  awaitPastEvents(): Promise<void> {
-    return this.#repeated;
   }
 
   /**
@@ -82,12 +70,7 @@ export class NodeWatch {
     this.#connecting = true;
     this.#lost = false;
     try {
-      await this.#subscribe(TOPICS).catch((error: unknown) => {
-        if (!(error instanceof RpcError) || error.kind !== 'INVALID_PARAMS') throw error;
-        const repeated = this.#subscribe(RELEASED_TOPICS);
-        this.#repeated = repeated.catch(() => {});
-        return repeated;
-      });
+      await this.#subscribe();
       this.#connecting = false;
       // The connection to the node may have closed before the response to the subscription was
       // processed. It is then opened again later.
@@ -103,11 +86,11 @@ export class NodeWatch {
     }
   }
 
-  #subscribe(topics: readonly NodeEventTopic[]): Promise<void> {
+  #subscribe(): Promise<void> {
     const { client, node } = this.#options;
     return client.subscribe(
       node,
-      topics,
+      TOPICS,
       { onEvent: (event) => this.#onEvent(event), onEnd: () => this.#onEnd() },
       { deadlineMs: SUBSCRIBE_MS, retry: false },
     );

@@ -14,18 +14,6 @@ import { SYSTEMD } from '../../cluster/platform/platform-commands.ts';
 
 export const NODE_ARGUMENTS = `node --config ${CONFIG_DIR}/node.json`;
 
-/**
- * Reads `status --json`, and prints what is wrong with this machine's node. A restored log begins
- * at a high index, so a node whose log ends before that index does not have the restored data.
- */
-const FIND_PROBLEM = `
-  const { id } = require(path.resolve("node.json"));
-  const own = JSON.parse(fs.readFileSync(0, "utf8") || "{}").nodes?.find((node) => node.id === id);
-  if (!own?.role) console.log("it does not answer");
-  else if (own.lastIndex < Number(process.argv[1])) console.log("it lacks the restored data");
-  else if (own.halted) console.log("it has halted");
-`;
-
 export const INSTALL_SCRIPT = `#!/bin/sh
 # Installs the node of this folder as the service raftkv, or updates its files. It never replaces data. Run it as root.
 ${REWRITTEN}
@@ -60,15 +48,12 @@ else
   unit=$(sed "s|^ExecStart=.*|ExecStart=$* ${NODE_ARGUMENTS}|" raftkv.service)
 fi
 runner=$1
-[ $# = 2 ] && has_node=true || has_node=false
+script=\${2-}
+step() { "$runner" \${script:+"$script"} install-step "$@"; }
 
-# Usage: step NAME FLAG SCRIPT ARGUMENT. Node runs the script, since the program may be a release without install-step.
-step() { if $has_node; then "$runner" "$2" "$3" "$4"; else "$runner" install-step "$1" "$4"; fi; }
-
-identity() { step identity -p 'const { id, clusterId } = require(process.argv[1]); id + " of the cluster " + clusterId' "$1"; }
-new=$(identity ./node.json)
+new=$(step identity ./node.json)
 # A damaged node.json is replaced. The node itself refuses the data of another node.
-old=$(identity ${CONFIG_DIR}/node.json 2>/dev/null) || old=$new
+old=$(step identity ${CONFIG_DIR}/node.json 2>/dev/null) || old=$new
 [ "$old" = "$new" ] ||
   fail "Nothing was changed: this machine has $old, not $new. To replace it, stop the service, and move ${CONFIG_DIR} and ${DATA_DIR} aside."
 systemctl is-active --quiet raftkv && was_running=true || was_running=false
@@ -77,7 +62,7 @@ systemctl is-active --quiet raftkv && was_running=true || was_running=false
 restored_index=0
 if [ -n "$(ls -A data 2>/dev/null)" ]; then
   found=$("$@" inspect data --json) || fail "Nothing was changed: $PWD/data is damaged. Copy the folder again."
-  restored_index=$(step last-index -p 'String(JSON.parse(process.argv[1]).log.last)' "$found")
+  restored_index=$(step last-index "$found")
   # The service would mount the volume over the copy.
   for dir in ${STATE_DIR} ${DATA_DIR}; do
     if findmnt --fstab --mountpoint $dir >/dev/null 2>&1 && ! mountpoint -q $dir; then
@@ -88,7 +73,7 @@ fi
 
 is_changed=false
 # The order of the fields does not matter.
-step same-config -e 'assert.deepStrictEqual(require(path.resolve("node.json")), require(process.argv[1]))' ${CONFIG_DIR}/node.json 2>/dev/null ||
+step same-config ${CONFIG_DIR}/node.json 2>/dev/null ||
   is_changed=true
 printf '%s\\n' "$unit" | cmp -s - ${UNIT_FILE} || is_changed=true
 install -d -o raftkv -g raftkv -m 700 ${CONFIG_DIR}
@@ -137,7 +122,7 @@ sync -f ${CONFIG_DIR} "$unit_dir"
 
 systemctl daemon-reload
 if $was_running; then
-  # A start runs this check by itself. Releases without it exit with another code.
+  # A start runs this check by itself. Only exit code 78 says that the node could not start.
   found=$(as_raftkv "$@" ${NODE_ARGUMENTS} --check 2>&1) || [ $? != 78 ] ||
     fail "The files of $new are installed, but it could not start again with them: $found"
 elif ! systemctl enable --quiet --now raftkv; then
@@ -150,7 +135,7 @@ fi
 if ! $was_running || [ "$restored_index" != 0 ]; then
   for pause in 0 1 2 2; do
     sleep $pause
-    problem=$("$@" status --json --cluster ${CONFIG_DIR} 2>/dev/null | step problem -e '${FIND_PROBLEM}' "$restored_index")
+    problem=$("$@" status --json --cluster ${CONFIG_DIR} 2>/dev/null | step problem "$restored_index")
     [ -n "$problem" ] || break
   done
   case $problem in
@@ -172,7 +157,7 @@ elif $is_changed; then
 else
   echo "Updated $new."
 fi
-if $has_node && [ -x ${EXECUTABLE_FILE} ] && is_executable ${EXECUTABLE_FILE}; then
+if [ -n "$script" ] && [ -x ${EXECUTABLE_FILE} ] && is_executable ${EXECUTABLE_FILE}; then
   echo "The service runs $2, not ${EXECUTABLE_FILE}. To change that, see: raftkv-tui help executable" >&2
 fi
 rm -f $unreported

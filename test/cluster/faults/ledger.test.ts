@@ -144,7 +144,7 @@ describe('the ledger', () => {
     ]);
   });
 
-  it('stores a replaced set as release 0.14.0 can read it, and restores all its links', async () => {
+  it('stores a replaced set without its rules, and restores all its links', async () => {
     const slow = (command: string): Omit<LedgerEntry, 'id'> => ({
       ...fault('link', ALL),
       command,

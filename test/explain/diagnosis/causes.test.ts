@@ -29,7 +29,7 @@ const three = withAll(
     operatorDir: './prod',
     nodes: local.nodes.map((node) => ({ ...node, url: `wss://host-${node.id}:7000/` })),
   },
-  { version: '0.14.0', wallTime: FAKE_NOW },
+  { version: '0.15.0', wallTime: FAKE_NOW },
 );
 
 /** Changes the links that match, which are written as `n1>n3`. */

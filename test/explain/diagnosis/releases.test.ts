@@ -13,8 +13,8 @@ const running = (...versions: string[]): ClusterStatus =>
     dir: null,
   } as ClusterStatus);
 
-it.each(['0.8.0', '0.13.0'])('names a node of %s as unsupported', (version) => {
-  expect(examine(running('0.15.0', '0.15.0', version), [], AUDIT)).toMatchObject([
+it.each(['0.8.0', '0.14.0'])('names a node of %s as unsupported', (version) => {
+  expect(examine(running('0.16.0', '0.16.0', version), [], AUDIT)).toMatchObject([
     { kind: 'versions', nodes: ['n3'], fix: expect.stringContaining('upgrade n3') },
   ]);
 });
@@ -30,7 +30,7 @@ it('advises to upgrade unsupported nodes together, and not one at a time', () =>
 });
 
 it('only notes a node of the last release', () => {
-  expect(examine(running('0.15.0', '0.15.0', '0.14.0'), [], AUDIT)).toMatchObject([
+  expect(examine(running('0.16.0', '0.16.0', '0.15.0'), [], AUDIT)).toMatchObject([
     { kind: 'versions', nodes: [], text: expect.stringContaining('different versions') },
   ]);
 });
@@ -47,7 +47,7 @@ it('names a node that its peers refuse as too old, and blames no other', () => {
   };
   const cluster = ['n1', 'n2'].reduce(
     (sofar, id) => withNode(sofar, id, {}, { links: [link] }),
-    running('0.15.0', '0.15.0', '0.6.0'),
+    running('0.16.0', '0.16.0', '0.6.0'),
   );
 
   expect(examine(cluster).filter(({ severity }) => severity === 'error')).toMatchObject([

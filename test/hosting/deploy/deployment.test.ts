@@ -62,6 +62,8 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(root, { recursive: true }));
 
+const PROGRAM = join(import.meta.dirname, '../../../bin/raftkv-tui.js');
+
 it('puts the names of a load balancer into every certificate, also those of later members', async () => {
   await init('--node n1=host1:7000 --host-name KV.example.org --host-name 2001:db8::0:1');
   expect(await cli('renew --host-name 10.0.0.9 --cluster', at(''))).toMatchObject({ exit: 0 });
@@ -143,8 +145,8 @@ it('asks for a restart only if the values in node.json differ', async () => {
 
   const isChangedFrom = (installed: string): string => {
     writeFileSync(join(root, 'node.json'), installed);
-    const script = `runner=$1 has_node=true\n${comparison}echo $is_changed`;
-    return spawnSync('sh', ['-euc', script, 'sh', process.execPath], {
+    const script = `runner=$1 script=$2\n${comparison}echo $is_changed`;
+    return spawnSync('sh', ['-euc', script, 'sh', process.execPath, PROGRAM], {
       cwd: at('n1'),
       encoding: 'utf8',
     }).stdout.trim();

@@ -12,7 +12,6 @@ import {
   MAX_ACTIVE_FAULTS,
   MAX_FAULT_COMMAND_LENGTH,
   MAX_LINK_FAULT_UNDO_STEPS,
-  MAX_REPLACED_LINK_RULES,
 } from '../../../cluster/faults/active-fault.ts';
 import { CLUSTER_FAULT_KINDS } from '../../../cluster/faults/cluster-faults.ts';
 import { MAX_LINK_FAULT_RULES, MAX_NODE_FAULT_RULES } from '../../../protocol/fault/plan-limits.ts';
@@ -123,7 +122,7 @@ export const activeFaultLedgerSchema = lazyValue(() =>
             .array(
               z.strictObject({
                 command: z.string().max(MAX_FAULT_COMMAND_LENGTH),
-                links: z.array(linkFaultSchema()).max(MAX_REPLACED_LINK_RULES),
+                links: z.array(linkFaultSchema()),
                 until: z.int().min(0).nullable(),
               }),
             )

@@ -32,9 +32,7 @@ export interface ProxyReport {
   readonly blocked: readonly NodeId[];
 }
 
-/** A member that release 0.3.0 or older has started listens on its peer port itself. */
-export const needsProxy = ({ pid, peerPort, listenPort }: ProxiedMember): boolean =>
-  pid !== null && peerPort !== listenPort;
+export const needsProxy = ({ pid }: ProxiedMember): boolean => pid !== null;
 
 /** Empty for a cluster of this store, and for a folder that no longer exists. */
 export async function readEtcdMembers(dir: string): Promise<readonly ProxiedMember[]> {

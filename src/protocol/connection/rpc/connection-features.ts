@@ -24,8 +24,7 @@ const BATCH_CALLS = 'x-raftkv-batch-calls';
 export const BATCH_WRITES_HEADER = 'x-raftkv-batch-writes';
 const SHARED_NOTICES = 'x-raftkv-shared-notices';
 const BINARY_KEYS = 'x-raftkv-binary-keys';
-const FAILED_STARTS = 'x-raftkv-failed-starts';
-export const PENDING_PONGS_HEADER = 'x-raftkv-pending-pongs';
+const PENDING_PONGS_HEADER = 'x-raftkv-pending-pongs';
 
 /** Headers of a client's WebSocket upgrade request that tell the server what the client accepts. */
 export const CLIENT_FEATURE_HEADERS = {
@@ -40,8 +39,6 @@ export const SERVER_FEATURE_HEADERS = {
   [FRAME_BYTES]: `${LIMITS.frameBytes}`,
   [BATCH_CALLS]: `${LIMITS.batchCalls}`,
   [BATCH_WRITES_HEADER]: `${LIMITS.batchWrites}`,
-  // The last release reports a failed start only to a node that sends this.
-  [FAILED_STARTS]: '1',
 } as const;
 
 export interface ConnectionFeatures {

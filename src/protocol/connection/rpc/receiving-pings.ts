@@ -6,14 +6,11 @@
 import type { FrameSocket } from '../socket.ts';
 import { connectionFeatures } from './connection-features.ts';
 
-/** Older clients ignore the text of a ping. */
 export const RECEIVING = 'receiving';
 export const RECEIVING_EVERY_MS = 100;
-/** The default of `ws`, which clients up to release 0.7.0 have. */
+/** The default of `ws`, for a client that does not state its limit. */
 const ASSUMED_PENDING_PONGS = 60;
-/**
- * Makes that limit last longer. Those clients look for another node after 500 ms without a ping.
- */
+/** Makes that limit last longer. */
 const SPARING_EVERY_MS = 300;
 /**
  * These are left for the pings of `LivenessMonitor`, and last beyond the longest deadline of a

@@ -1,4 +1,4 @@
-/** A real node meets a peer that answers handshakes as 0.14.0 and older releases do. */
+/** A real node meets a peer that answers handshakes without a protocol number. */
 
 import { once } from 'node:events';
 import { expect, it, onTestFinished } from 'vitest';
@@ -13,7 +13,6 @@ import { CLUSTER, FakeNode, TOKENS } from '../../../support/fake-node.ts';
 const n1 = asNodeId('n1');
 const n2 = asNodeId('n2');
 const MESSAGE = { type: 'timeout-now', from: n1, to: n2, term: asTerm(3) } as const;
-const LAST_RELEASE_HEADERS = { 'x-raftkv-pending-pongs': '16' };
 
 function dialAsPeer(url: string, headers: Record<string, string>): WebSocket {
   const socket = new WebSocket(url, {
@@ -58,40 +57,33 @@ async function meetPeerWithoutNumber() {
     await node.stop();
   });
 
-  const connected = Promise.all([once(peer, 'connection'), once(seen, 'open')]);
+  const warned = once(seen, 'warn');
   transport.start();
-  const [[incoming]] = await connected;
-  return { transport, node, seen, dropped, incoming: incoming as WebSocket };
+  await warned;
+  return { transport, node, peer, seen, dropped };
 }
 
 it('refuses an older handshake, and says which node to upgrade', async () => {
   const { node } = await meetPeerWithoutNumber();
-  const [, response] = await once(dialAsPeer(node.url, {}), 'unexpected-response');
+  const [, response] = await once(
+    dialAsPeer(node.url, { 'x-raftkv-pending-pongs': '16' }),
+    'unexpected-response',
+  );
 
   expect(response.headers['x-raftkv-refusal']).toBe('old-release');
   expect((await response.toArray()).join('')).toContain('upgrade n2');
 });
 
-it('sends nothing to a peer without a number until its own handshake has passed', async () => {
-  const { transport, node, dropped, incoming } = await meetPeerWithoutNumber();
+it('sends nothing to such a peer and reports it, until that peer is upgraded', async () => {
+  const { transport, node, peer, seen, dropped } = await meetPeerWithoutNumber();
   transport.send(MESSAGE);
   expect(dropped).toEqual([MESSAGE]);
-
-  const [response] = await once(dialAsPeer(node.url, LAST_RELEASE_HEADERS), 'upgrade');
-  expect(response.headers['x-raftkv-protocol']).toBe('1');
-  transport.send(MESSAGE);
-  expect(String(await once(incoming, 'message'))).toContain('timeout');
-});
-
-it('hangs up on a refused peer and reports it, until that peer is upgraded', async () => {
-  const { transport, node, seen } = await meetPeerWithoutNumber();
-  const warned = once(seen, 'warn');
-  transport.refuseOldPeer(n2);
-  await warned;
   expect(transport.links()).toMatchObject([{ connected: false, refusalKind: 'old-release' }]);
 
+  peer.on('headers', (headers) => headers.push('x-raftkv-protocol: 1'));
   const opened = once(seen, 'open');
-  dialAsPeer(node.url, LAST_RELEASE_HEADERS);
+  const [response] = await once(dialAsPeer(node.url, { 'x-raftkv-protocol': '1' }), 'upgrade');
+  expect(response.headers['x-raftkv-protocol']).toBe('1');
   await opened;
   expect(transport.links()).toMatchObject([{ connected: true }]);
   expect(transport.links()[0]).not.toHaveProperty('refusal');
