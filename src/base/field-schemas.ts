@@ -49,6 +49,21 @@ export const wallClockTimeSchema = branded<WallClockTime>(
 );
 export const millisecondsSchema = branded<Millis>(z.number().describe('Milliseconds.'));
 
+/**
+ * A URL with one of these schemes, as `URL` reads it. `z.url` refuses some spellings that users have
+ * stored and that nodes connect to, such as a backslash after the port.
+ */
+export function createUrlSchema(...schemes: readonly string[]): z.ZodString {
+  const hasScheme = (url: string): boolean =>
+    schemes.some((scheme) => URL.parse(url)?.protocol === `${scheme}:`);
+  const beginnings = schemes.map((scheme) => `${scheme}://`).join(' or ');
+  return z
+    .string()
+    .overwrite((url) => url.trim().replaceAll(/[\t\n\r]/g, ''))
+    .refine(hasScheme, `is not a URL that begins with ${beginnings}`)
+    .meta({ format: 'uri' });
+}
+
 type Problem = { readonly kind: ErrorKind; readonly message: string };
 
 function textProblem(text: string, limitBytes: number): Problem | null {

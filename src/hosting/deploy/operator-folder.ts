@@ -11,6 +11,7 @@
 import { join, resolve } from 'node:path';
 import { z } from 'zod';
 import { ClusterError } from '../../base/cluster-error.ts';
+import { createUrlSchema } from '../../base/field-schemas.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { assertUnix } from '../../base/platform.ts';
 import type { SettingsRecord } from '../../cluster/settings.ts';
@@ -34,7 +35,7 @@ export const ConnectionConfig = z.strictObject({
   clusterName: z.string().min(1).max(64),
   clusterId: z.string().regex(/^[0-9a-f]{32}$/),
   members: z
-    .array(z.strictObject({ id: z.string().min(1), url: z.url({ protocol: /^wss$/ }) }))
+    .array(z.strictObject({ id: z.string().min(1), url: createUrlSchema('wss') }))
     .min(1)
     .max(LIMITS.maxNodes),
   settings: SharedNodeSettings,

@@ -4,6 +4,7 @@
 import { z } from 'zod';
 import {
   nonNegativeIntSchema as count,
+  createUrlSchema,
   type Inferred,
   logIndexSchema,
   nodeIdSchema,
@@ -19,7 +20,7 @@ export const clusterIdSchema = lazyValue(() => z.string().regex(/^[0-9a-f]{32}$/
 const entryIdSchema = lazyValue(() => z.object({ index: logIndexSchema, term: raftTermSchema }));
 const nodeIdsSchema = lazyValue(() => z.array(nodeIdSchema).readonly());
 const memberSchema = lazyValue(() =>
-  z.object({ id: nodeIdSchema, url: z.url({ protocol: /^wss?$/ }) }),
+  z.object({ id: nodeIdSchema, url: createUrlSchema('ws', 'wss') }),
 );
 
 export const successorSchema = lazyValue(() =>

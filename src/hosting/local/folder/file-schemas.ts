@@ -5,6 +5,7 @@
 
 import { z } from 'zod';
 import { ClusterError } from '../../../base/cluster-error.ts';
+import { createUrlSchema } from '../../../base/field-schemas.ts';
 import { findJsonSyntaxProblem } from '../../../base/json-problem.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { lazyValue } from '../../../base/once.ts';
@@ -54,7 +55,7 @@ export const ClusterConfig = z.strictObject({
     .array(
       z.strictObject({
         id: nodeName,
-        url: z.url({ protocol: /^(?:ws|http)$/ }),
+        url: createUrlSchema('ws', 'http'),
         port: z.int().min(1).max(65_535),
         peerPort: z.int().min(1).max(65_535).optional(),
         /**

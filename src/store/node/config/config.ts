@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { asNodeId } from '../../../base/brand.ts';
+import { createUrlSchema } from '../../../base/field-schemas.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { MembershipConfiguration } from '../../../protocol/raft/log-entry.ts';
 import type { ClusterSettings } from '../../../protocol/status/status.ts';
@@ -41,8 +42,7 @@ export const NodeConfig = z.strictObject({
   etcdApi: z
     .strictObject({
       port: z.int().min(1).max(65_535).describe('The port, at the address `listen.host`.'),
-      url: z
-        .url({ protocol: /^https?$/ })
+      url: createUrlSchema('http', 'https')
         .optional()
         .describe(
           "Where clients reach it, for the list of members. Default: the host of this member's `url`, with `port`.",
@@ -70,9 +70,9 @@ export const NodeConfig = z.strictObject({
     .array(
       z.strictObject({
         id: z.string().describe('The name of a member.'),
-        url: z
-          .url({ protocol: /^wss?$/ })
-          .describe('Where peers and clients reach it: `wss://HOST:PORT`, or `ws://` without TLS.'),
+        url: createUrlSchema('ws', 'wss').describe(
+          'Where peers and clients reach it: `wss://HOST:PORT`, or `ws://` without TLS.',
+        ),
       }),
     )
     .min(1)
