@@ -15,6 +15,7 @@ import {
   type AuthenticatedCaller,
   PEER_HANDSHAKE_HEADERS,
 } from '../../../src/store/net/handshake-authenticator.ts';
+import { PROTOCOL_HEADERS } from '../../../src/store/net/peers/protocol.ts';
 import { type NodeWebSocketServer, startWebSocketServer } from '../../../src/store/net/server.ts';
 import { accessTokens } from '../../support/access-tokens.ts';
 import { CLUSTER, MEMBERS, TOKENS } from '../../support/fake-node.ts';
@@ -88,6 +89,7 @@ function callAsPeer(
 ): Promise<RpcSocket> {
   const headers = {
     [PEER_HANDSHAKE_HEADERS.cluster]: CLUSTER,
+    ...PROTOCOL_HEADERS,
     [PEER_HANDSHAKE_HEADERS.node]: node,
     [PEER_HANDSHAKE_HEADERS.target]: 'n1',
   };

@@ -8,6 +8,7 @@ import { RpcSocket } from '../../../../src/protocol/connection/rpc/rpc-socket.ts
 import type { RaftMessage } from '../../../../src/protocol/raft/messages.ts';
 import { PEER_HANDSHAKE_HEADERS } from '../../../../src/store/net/handshake-authenticator.ts';
 import { type DiskGate, PeerTransport } from '../../../../src/store/net/peers/peer-transport.ts';
+import { PROTOCOL_HEADERS } from '../../../../src/store/net/peers/protocol.ts';
 import { closedDoor } from '../../../support/closed-door.ts';
 import { CLUSTER, FakeNode, TOKENS } from '../../../support/fake-node.ts';
 
@@ -385,6 +386,7 @@ describe('a bad peer', () => {
     const closed = Promise.withResolvers<number>();
     const headers = {
       [PEER_HANDSHAKE_HEADERS.cluster]: CLUSTER,
+      ...PROTOCOL_HEADERS,
       [PEER_HANDSHAKE_HEADERS.node]: 'n2',
       [PEER_HANDSHAKE_HEADERS.target]: 'n1',
     };
