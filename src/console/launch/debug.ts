@@ -1,6 +1,7 @@
 /** `debug [COUNT | SCENARIO]`: the console on a virtual cluster whose time the user owns. */
 
 import { LIMITS } from '../../base/limits.ts';
+import { escapeForTerminal } from '../../base/safe.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { parseIntegerInRange } from '../../commands/flag.ts';
 import type { CliCommandInvocation } from '../../commands/terminal/io.ts';
@@ -9,8 +10,11 @@ import { DebugDriver } from '../../lab/debug/debug-driver.ts';
 import { exerciseOf, loadScenario, resumeExercise } from '../../lab/debug/load-scenario.ts';
 import { DebugSession } from '../../lab/debug/session.ts';
 import { Timeline } from '../../lab/debug/timeline.ts';
+import { OTHER_TIMING } from '../../lab/scenario/run-hash.ts';
 import { SYSTEM_TIMERS } from '../frame/feed.ts';
 import { hasInteractiveTerminal, preloadConsole, runFullScreenConsole } from './open-console.ts';
+
+const EXIT_UNPLAYED_STEP = 5;
 
 export async function runDebugCommand(
   invocation: CliCommandInvocation<'debug' | 'learn'>,
@@ -24,11 +28,17 @@ export async function runDebugCommand(
   }
 
   void preloadConsole(invocation);
-  const session = new DebugSession(await open());
+  const timeline = await open();
+  const session = new DebugSession(timeline);
   const driver = new DebugDriver(session);
   const timers = { ...SYSTEM_TIMERS, wall: () => session.timeline.run.env.now };
   try {
-    return await runFullScreenConsole(invocation, driver, { timers });
+    const exitCode = await runFullScreenConsole(invocation, driver, { timers });
+    if (timeline.unplayedSteps.length === 0) return exitCode;
+
+    const lines = [...timeline.unplayedSteps, OTHER_TIMING];
+    invocation.io.err.write(`${lines.map(escapeForTerminal).join('\n')}\n`);
+    return exitCode === 0 ? EXIT_UNPLAYED_STEP : exitCode;
   } finally {
     await driver.close();
   }

@@ -5,6 +5,7 @@
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { SCENARIO_TIMEOUT_MS } from '../scenario/interpreter.ts';
+import { isRunOfOtherRelease } from '../scenario/run-hash.ts';
 import type { ScenarioLine, ScenarioScript } from '../scenario/script.ts';
 import { specOfCommand } from '../scenario/statement.ts';
 import { Exercise } from './exercise.ts';
@@ -17,9 +18,10 @@ const ANSWER_MS = 600_000;
 /**
  * Returns a timeline at its beginning. Of an exercise, only the statements before the first goal
  * are played, and they cannot be taken back. Throws a UsageError that names the line which cannot
- * be played.
+ * be played, but leaves such a line out of a run that another release has saved.
  */
-export async function loadScenario({ blocks, file, title }: ScenarioScript): Promise<Timeline> {
+export async function loadScenario(script: ScenarioScript): Promise<Timeline> {
+  const { blocks, file, title } = script;
   const sentences = blocks.flatMap((block) => block.sentences);
   const cluster = sentences.find(({ statement }) => statement.type === 'cluster')?.text ?? '';
   const firstGoal = sentences.findIndex(
@@ -27,7 +29,7 @@ export async function loadScenario({ blocks, file, title }: ScenarioScript): Pro
   );
 
   let timeline = await Timeline.open(cluster);
-  await loadAll(timeline, file, firstGoal < 0 ? sentences : sentences.slice(0, firstGoal));
+  await loadAll(timeline, script, firstGoal < 0 ? sentences : sentences.slice(0, firstGoal));
   if (firstGoal < 0) {
     await timeline.back(() => false);
   } else {
@@ -56,21 +58,27 @@ export async function resumeExercise(
   const setup = formatMoves(timeline.setup, new Map());
   const sentences = saved.blocks.flatMap((block) => block.sentences).slice(1);
   if (setup.some((line, i) => sentences[i]?.text !== line)) return loadScenario(saved);
-  await loadAll(timeline, saved.file, sentences.slice(setup.length));
+  await loadAll(timeline, saved, sentences.slice(setup.length));
   return timeline;
 }
 
 async function loadAll(
   timeline: Timeline,
-  file: string,
+  script: ScenarioScript,
   sentences: readonly ScenarioLine[],
 ): Promise<void> {
   for (const sentence of sentences) {
-    await load(timeline, sentence).catch((error: unknown) => {
-      if (timeline.run.violation === null) {
-        throw new UsageError(`${file}:${sentence.line}: ${errorMessageOf(error)}`);
-      }
-    });
+    try {
+      await load(timeline, sentence);
+    } catch (error) {
+      if (timeline.run.violation !== null) return;
+      const { line, text } = sentence;
+      const cause = errorMessageOf(error);
+      if (!isRunOfOtherRelease(script)) throw new UsageError(`${script.file}:${line}: ${cause}`);
+
+      timeline.unplayedSteps.push(`${script.file}:${line}: ${text}: ${cause}`);
+      await timeline.act(`say Line ${line} cannot be played in this release: ${text}`);
+    }
     if (timeline.run.violation !== null) return;
   }
 }

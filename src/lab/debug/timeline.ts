@@ -6,6 +6,7 @@ import { basename } from 'node:path';
 import { setImmediate as otherWork } from 'node:timers/promises';
 import { UsageError } from '../../base/usage-error.ts';
 import type { MessageLog } from '../../cluster/trace/message-log.ts';
+import { formatRunHash } from '../scenario/run-hash.ts';
 import { DebugRun } from './debug-run.ts';
 import type { Exercise } from './exercise.ts';
 import { formatMoves, formatWait, type Move, STEP, type StatementMove } from './moves.ts';
@@ -41,6 +42,8 @@ export class Timeline {
   rewinds = 0;
   title = '';
   exercise: Exercise | null = null;
+  /** Why each of the steps that were left out of another release's run could not be played. */
+  readonly unplayedSteps: string[] = [];
 
   private constructor(cluster: string, setup: readonly Move[], run: DebugRun) {
     this.#cluster = cluster;
@@ -129,7 +132,7 @@ export class Timeline {
       ...formatWait(waitedMs),
       'hash',
       '----',
-      env.hash(),
+      formatRunHash(env.hash()),
     ];
 
     return `${lines.join('\n')}\n`;

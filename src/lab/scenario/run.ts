@@ -3,13 +3,14 @@
  * file.
  */
 
-import { isDeepStrictEqual } from 'node:util';
 import { InvariantViolation } from '../../base/assert.ts';
+import { UsageError } from '../../base/usage-error.ts';
 import { Cast } from './cast.ts';
 import { ScenarioContext } from './context.ts';
 import type { ScenarioEnvironment, ScenarioEnvironmentFactory } from './environment.ts';
 import { ScenarioInterpreter } from './interpreter.ts';
 import { ScenarioNames } from './names.ts';
+import { isRunOfOtherRelease, matchesExpectedLine, OTHER_TIMING } from './run-hash.ts';
 import type { ScenarioBlock, ScenarioLine, ScenarioScript } from './script.ts';
 import { ScenarioFailure, ScenarioScriptError } from './script-error.ts';
 import { describeRoles } from './show.ts';
@@ -134,19 +135,22 @@ class ScenarioRun {
 
   compare({ expected, line }: ScenarioBlock, output: readonly string[]): void {
     const wanted = expected ?? [];
-    if (isDeepStrictEqual(wanted, output) || isDeepStrictEqual(wanted, this.#legacyOutput)) return;
+    const isWanted = (lines: readonly string[]): boolean =>
+      lines.length === wanted.length &&
+      wanted.every((each, at) => matchesExpectedLine(each, lines[at] ?? ''));
+    if (isWanted(output) || isWanted(this.#legacyOutput)) return;
 
     const seen = [
       ...wanted.map((each) => `expected  ${each}`),
       ...output.map((each) => `actual    ${each}`),
     ];
 
-    throw new ScenarioFailure(
-      this.#script.file,
-      line,
-      'the output differs from the expected output',
-      seen,
-    );
+    throw this.#failure(line, 'the output differs from the expected output', seen);
+  }
+
+  #failure(line: number, problem: string, seen: readonly string[]): ScenarioFailure {
+    const cause = isRunOfOtherRelease(this.#script) ? [OTHER_TIMING] : [];
+    return new ScenarioFailure(this.#script.file, line, problem, [...seen, ...cause]);
   }
 
   async #execute({ statement, line, text }: ScenarioLine): Promise<readonly string[]> {
@@ -159,7 +163,7 @@ class ScenarioRun {
       }
       const { lines, legacyLines, problem } = await this.#interpreter.play(statement);
       if (problem !== null) {
-        throw new ScenarioFailure(file, line, `${text}: ${problem}`, await this.#withRoles(lines));
+        throw this.#failure(line, `${text}: ${problem}`, await this.#withRoles(lines));
       }
       this.#legacyOutput.push(...legacyLines);
       return lines;
@@ -167,6 +171,10 @@ class ScenarioRun {
       if (error instanceof ScenarioFailure || error instanceof ScenarioScriptError) throw error;
       if (error instanceof InvariantViolation) {
         throw new ScenarioFailure(file, line, 'an invariant was violated', [error.message]);
+      }
+      // The line was right in the release that has saved it.
+      if (error instanceof UsageError && isRunOfOtherRelease(this.#script)) {
+        throw this.#failure(line, `${text}: ${error.message}`, []);
       }
       ScenarioScriptError.within(file, line, () => {
         throw error;

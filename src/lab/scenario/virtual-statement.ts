@@ -98,7 +98,8 @@ export const VIRTUAL_VERBS = [
   {
     name: 'hash',
     usage: ['hash'],
-    summary: 'virtual time only: print a hash of the whole run and of the state of all nodes',
+    summary:
+      'virtual time only: print a hash of the whole run and of the state of all nodes, which only the same release compares',
     parse: (rest: string): VirtualStatement | undefined =>
       rest === '' ? { type: 'hash' } : undefined,
   },

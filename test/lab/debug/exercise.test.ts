@@ -208,12 +208,11 @@ describe('the large steps', () => {
 
 const SAVED = join(import.meta.dirname, 'saved-by-0.3.0');
 
-it.each(readdirSync(SAVED))('plays and opens %s, which release 0.3.0 saved', async (name) => {
+it.each(readdirSync(SAVED))('opens %s, which release 0.3.0 saved', async (name) => {
   const script = scriptOf(join(SAVED, name));
-  // A release may change the timing, and with it the hash in the last line.
-  const { failure } = await runScenarioScript(script, (shape) => VirtualEnvironment.open(shape), {
-    update: true,
-  });
-  expect(failure).toBeNull();
-  expect((await loadScenario(script)).moves.length).toBeGreaterThan(60);
+  const { moves, unplayedSteps } = await loadScenario(script);
+  expect(moves.length).toBeGreaterThan(60);
+
+  const { failure } = await runScenarioScript(script, (shape) => VirtualEnvironment.open(shape));
+  expect(failure?.message.split('\n')[0]).toBe(unplayedSteps[0]);
 });

@@ -8,6 +8,7 @@ import { loadScenario, requestName } from '../../../src/lab/debug/load-scenario.
 import { DebugSession } from '../../../src/lab/debug/session.ts';
 import { Timeline } from '../../../src/lab/debug/timeline.ts';
 import { runScenarioScript } from '../../../src/lab/scenario/run.ts';
+import { formatRunHash } from '../../../src/lab/scenario/run-hash.ts';
 import { parseScenarioScript } from '../../../src/lab/scenario/script.ts';
 import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-environment.ts';
 import { formatFlightStatement } from '../../../src/lab/scenario/virtual-statement.ts';
@@ -158,7 +159,7 @@ describe('a timeline', () => {
           VirtualEnvironment.open(shape),
         );
         expect(failure).toBeNull();
-        expect(outputs.at(-1)).toEqual([timeline.run.env.hash()]);
+        expect(outputs.at(-1)).toEqual([formatRunHash(timeline.run.env.hash())]);
         const opened = await loadScenario(script);
         await forwardTo(opened, opened.moves.length);
         expect(stateOf(opened)).toEqual(stateOf(timeline));

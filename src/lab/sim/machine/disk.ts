@@ -59,7 +59,6 @@ export class SimDisk {
   readonly unfinished = new Set<PendingSimDiskOperation>();
   #stuck: PendingSimDiskOperation[] = [];
   #slowMs: MillisecondRange | null = null;
-  #preloaded: string | null = null;
   #hung = false;
   #full: DiskFullness | null = null;
   #isDetached = false;
@@ -129,12 +128,6 @@ export class SimDisk {
       this.failed ||
       [...this.unfinished].some(({ path }) => path.includes(name) || path === DATA_DIR)
     );
-  }
-
-  /** Gives the folder one file whose operations take no time and draw no random number. */
-  preload(path: string, bytes: Buffer): void {
-    this.#preloaded = path;
-    this.#memory.put(path, bytes);
   }
 
   slow(span: MillisecondRange | null): void {
@@ -246,8 +239,7 @@ export class SimDisk {
   #schedule(step: PendingSimDiskOperation): void {
     const memory = this.#memory;
     this.unfinished.add(step);
-    const durationMs = step.path === this.#preloaded ? 0 : this.#duration(step.operation);
-    this.#options.queue.after(durationMs, () => {
+    this.#options.queue.after(this.#duration(step.operation), () => {
       if (memory === this.#memory) this.#options.enter(() => this.#due(memory, step));
     });
   }
