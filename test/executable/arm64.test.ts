@@ -8,11 +8,10 @@ import { ROOT } from '../docs/pages.ts';
 import { freshHome, until } from '../process/in-home.ts';
 import { runCommand } from '../process/run-command.ts';
 import { needs } from '../support/programs.ts';
-import { RUNS_LONG_SEARCHES } from '../support/search-size.ts';
 
 const home = freshHome();
 
-it.runIf(RUNS_LONG_SEARCHES)(
+it.runIf(process.env['NODE_RELEASE']?.includes('linux-arm64'))(
   'builds the file for arm64, whose node serves under qemu',
   needs('qemu-aarch64'),
   async () => {

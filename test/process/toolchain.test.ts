@@ -1,7 +1,7 @@
 /**
  * The packed package works with the tools of its users. test/toolchain is their project, copied out
- * of the checkout. Only full searches install its tools from the registry; `npm test` uses the Node
- * and the vitest of the checkout.
+ * of the checkout. Only full searches install its tools from the registry; `npm test` uses the
+ * vitest of the checkout.
  */
 import { execFile } from 'node:child_process';
 import { cp, mkdtemp, realpath, rm, symlink, writeFile } from 'node:fs/promises';
@@ -113,14 +113,6 @@ withTools('tells a test that was bundled to leave the package external', async (
   expect(await run(process.execPath, ['bundled.mjs'])).toContain('leave raftkv-tui external');
 });
 
-type Runtime = readonly [name: string, path: () => string, version: string];
-const OLDEST_NODE: Runtime = [
-  'the oldest supported Node',
-  () => join(project, 'node_modules/node/bin/node'),
-  'v26.0.0',
-];
-const OWN_NODE: Runtime = ['the Node of the checkout', () => process.execPath, process.version];
-
 type Runner = readonly [name: string, args: readonly string[]];
 const vitestWith = (pool: string): Runner => [
   `vitest with ${pool}`,
@@ -139,11 +131,9 @@ const RUNNERS: readonly Runner[] = [
   ['node:test', ['--test', '--test-reporter', 'tap', 'node.test.mjs']],
 ];
 
-describe.each(searchCases([OLDEST_NODE, OWN_NODE], [OWN_NODE]))('on %s', (_, node, version) => {
-  beforeAll(async () => void expect((await run(node(), ['--version'])).trim()).toBe(version));
-
+describe('a program of the project', () => {
   it.each(searchCases(RUNNERS, [vitestWith('vmThreads')]))('fails over in %s', async (_, args) => {
-    const output = await run(node(), args, { NODE_OPTIONS: '--require ./loader.cjs' });
+    const output = await run(process.execPath, args, { NODE_OPTIONS: '--require ./loader.cjs' });
     expect(output).toMatch(/Tests:? +1 passed|1 passing|# pass 1/);
   });
 
@@ -170,7 +160,12 @@ describe.each(searchCases([OLDEST_NODE, OWN_NODE], [OWN_NODE]))('on %s', (_, nod
     ).toBe('');
 
     expect(
-      await run(node(), [name, format], { RAFTKV_HOME: (await cluster()).home }, elsewhere),
+      await run(
+        process.execPath,
+        [name, format],
+        { RAFTKV_HOME: (await cluster()).home },
+        elsewhere,
+      ),
     ).toBe(`${format}\n`);
   });
 });
