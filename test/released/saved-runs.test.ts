@@ -54,7 +54,7 @@ describe('the hash of a saved run', () => {
     const failure = await play(
       `cluster 3\nput x 00000000000002\n----\nOK\n\nget x\n----\n${OTHER}\n`,
     );
-    expect(failure?.message).toContain('actual    00000000000002');
+    expect(failure?.message).toMatch(/actual +"?00000000000002/);
   });
 
   it.each(['drop snapshot from n1 to n2', 'propose x=1 to n2'])(

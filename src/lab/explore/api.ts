@@ -29,7 +29,7 @@ export interface ExploreOptions {
   readonly faults?: readonly ExploreFaultKind[];
   /** The number of runs with several faults, after all single faults. Default 100. */
   readonly combinations?: number;
-  /** Determines the latencies, the combinations, `Math.random` and random ids. Default 1. */
+  /** Determines the times of the disks, the combinations, `Math.random` and random ids. Default 1. */
   readonly seed?: number;
   /**
    * The search starts no further run after this much real time. Default: 20,000, once each kind was

@@ -13,6 +13,7 @@ import { loadScenario } from '../../../src/lab/debug/load-scenario.ts';
 import { DebugSession } from '../../../src/lab/debug/session.ts';
 import { Timeline } from '../../../src/lab/debug/timeline.ts';
 import { runScenarioScript } from '../../../src/lab/scenario/run.ts';
+import { formatRunHash } from '../../../src/lab/scenario/run-hash.ts';
 import { parseScenarioScript } from '../../../src/lab/scenario/script.ts';
 import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-environment.ts';
 import { ConsoleBench, has, StandingClock } from '../../support/console-bench.ts';
@@ -99,7 +100,7 @@ async function open(
         VirtualEnvironment.open(shape),
       );
       expect(failure).toBeNull();
-      expect(outputs.at(-1)).toEqual([session.timeline.run.env.hash()]);
+      expect(outputs.at(-1)).toEqual([formatRunHash(session.timeline.run.env.hash())]);
     },
   };
 }

@@ -32,7 +32,7 @@ const PROGRAMS = {
   setpriv: '',
   chown: '',
   findmnt: 'exit 1',
-  node: 'case $2 in *log.last*) echo 7 ;; *clusterId*) echo n1 of the cluster 1 ;; esac',
+  node: 'case $3 in last-index) echo 7 ;; identity) echo n1 of the cluster 1 ;; esac',
   systemctl: '[ $1 != is-active ] || $IS_RUNNING',
   install: `${STEP}; command -p install $(echo "$*" | sed 's/-[og] raftkv//g')`,
   mv: `while [ $# -gt 2 ] && [ -e "$1" ]; do eval "mv $1 \\\${$#}" || exit; shift; done; ${STEP}; command -p mv "$@"`,
