@@ -137,7 +137,7 @@ describe('start-up', () => {
 
     // Commands use these small modules, which open no socket and start no process.
     const allowed = /\/(?:connect-problem|client-name|etcd-data-lost|active-fault)\.ts$/;
-    const ofCluster = ['launch', 'processes', 'faults', 'watch'].map((name) => `cluster/${name}`);
+    const ofCluster = ['launch', 'processes', 'faults'].map((name) => `hosting/local/${name}`);
 
     for (const name of [
       'console',
@@ -145,6 +145,7 @@ describe('start-up', () => {
       'store/net',
       'store/node',
       'store/offline',
+      'drivers/native',
       ...ofCluster,
     ]) {
       const folder = resolve(import.meta.dirname, '../../src', name);
