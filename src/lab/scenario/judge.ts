@@ -5,7 +5,7 @@ import { majority } from '../../base/majority.ts';
 import type { ObservedNode } from '../../cluster/driver.ts';
 import { describeSplitVote } from '../../cluster/trace/split-vote.ts';
 import { listVoters } from '../../explain/connectivity.ts';
-import type { LogRow } from '../../protocol/status/status.ts';
+import { findAppliedTerm, type LogRow } from '../../protocol/status/status.ts';
 import { isLogAtLeastAsUpToDate } from '../../store/raft/log/log.ts';
 import type { ScenarioCondition, ScenarioNodeState } from './condition.ts';
 import { describeEntry, type ScenarioContext } from './context.ts';
@@ -87,10 +87,7 @@ function isLed({ status: cluster }: ScenarioContext, candidates: readonly NodeId
   const newest = Math.max(
     ...cluster.nodes.filter(({ state }) => state === 'up').map(({ status }) => status?.term ?? 0),
   );
-  return (
-    leader.term === newest &&
-    leader.tail.terms[leader.commitIndex - leader.tail.first] === leader.term
-  );
+  return leader.term === newest && findAppliedTerm(leader) === leader.term;
 }
 
 function agree(views: readonly ObservedNode[]): boolean {

@@ -89,3 +89,11 @@ export function problemSignature(status: MemberStatus): string {
     [status.connections?.hasRefusedLately, status.watches?.hasRefusedLately],
   ]);
 }
+
+/** A node of release 0.15.0 reports only the terms of its last entries, which may lack this one. */
+export function findAppliedTerm(status: MemberStatus): MemberStatus['appliedTerm'] {
+  const { appliedIndex, appliedTerm, lastIndex, lastTerm, tail } = status;
+  return (
+    appliedTerm ?? (appliedIndex === lastIndex ? lastTerm : tail.terms[appliedIndex - tail.first])
+  );
+}

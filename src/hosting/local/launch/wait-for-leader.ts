@@ -8,6 +8,7 @@ import type { ClusterClient } from '../../../client/cluster-client.ts';
 import { toActiveFault } from '../../../cluster/faults/ledger.ts';
 import { isVerdict } from '../../../protocol/status/halt.ts';
 import {
+  findAppliedTerm,
   hasDamagedLog,
   type MemberStatus,
   whyNotServing,
@@ -279,17 +280,8 @@ export function findBestElectionCandidate(
  * A leader answers reads and writes once it has committed and applied an entry of its own term
  * (Raft §8).
  */
-export function isServingLeader({
-  role,
-  tail,
-  term,
-  commitIndex,
-  appliedIndex,
-}: MemberStatus): boolean {
-  if (role !== 'leader') return false;
-  return (
-    tail.terms[commitIndex - tail.first] === term && tail.terms[appliedIndex - tail.first] === term
-  );
+export function isServingLeader(status: MemberStatus): boolean {
+  return status.role === 'leader' && findAppliedTerm(status) === status.term;
 }
 
 /**

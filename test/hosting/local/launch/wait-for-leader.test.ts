@@ -49,11 +49,12 @@ describe('a cluster that serves', () => {
 
   it.each([
     [base, true],
-    [{ ...base, commitIndex: 4 }, false],
+    [{ ...base, appliedTerm: 3, tail: { first: 6, terms: [] } }, true],
+    [{ ...base, appliedTerm: 2, appliedIndex: 4 }, false],
     [{ ...base, appliedIndex: 4 }, false],
     [{ ...base, appliedIndex: 3 }, false],
     [{ ...base, role: 'follower' }, false],
-    [{ ...base, commitIndex: 0, tail: { first: 1, terms: [] } }, false],
+    [{ ...base, commitIndex: 0, appliedIndex: 0, tail: { first: 1, terms: [] } }, false],
   ])(
     'has a leader that has committed and applied an entry of its own term: %j',
     (given, serves) => {

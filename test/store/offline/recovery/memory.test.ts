@@ -204,6 +204,17 @@ describe('saved memory', () => {
     expect((await recover(copy))[0]).toBe(source);
   });
 
+  it('is used if a leader that had not committed since its election held back later entries', async () => {
+    await writeNode(data('n1'), 'n1', [1, 1, 1, 2]);
+    const log = join(data('n1'), 'wal', '00000001.log');
+    const bytes = readFileSync(log);
+    bytes.write('?', bytes.indexOf('k2'));
+    writeFileSync(log, bytes);
+
+    const copy = { ...save('n2', [1, 1, 1], 3_500), heldUntil: 4_000, nodeTerm: asTerm(2) };
+    expect((await recover(markRunSince(copy)))[0]).toBe('memory of n2');
+  });
+
   it('shows older copies beside a leader whose log ends with a write that was held back', async () => {
     await writeNode(data('n1'), 'n1', [1, 1, 1, 1]);
     for (const id of ['n2', 'n3']) await writeNode(data(id), id, [1, 1]);
