@@ -311,7 +311,7 @@ export interface LastCopies {
   readonly saved: readonly SavedCopy[];
   /** Sentences that name the saved files. */
   readonly notes: readonly string[];
-  /** One sentence for each node that could not be asked or saved. */
+  /** One sentence for each node that could not be asked or saved, and for unsaved entries. */
   readonly failures: readonly string[];
   /**
    * Call it once the stop has ended or was given up, since writes wait until then. Resolves with

@@ -146,7 +146,7 @@ it('saves a paused node, and both doctor and a failed start lead to a recovery f
   expect((await cli(cluster, 'start 3 --detach')).err).toContain('raftkv-tui recover');
   expect(readList(cluster).copies).toMatchObject([{ file, appliedTime: expect.any(Number) }]);
 
-  const { err } = await cli(cluster, 'start --detach');
+  const { err } = await cli(cluster, 'start --detach --yes');
   expect(readList(cluster)).toMatchObject({ copies: [], earlierCopies: [{ file }] });
   expect(await cli(cluster, 'recover')).toMatchObject({
     exit: 2,
@@ -287,7 +287,7 @@ it('offers no second cluster after a harmless restart, and the next stop ends th
 
 it('names a saved file only as a backup once the cluster has served again', async () => {
   const cluster = await stopWithOlderCopy({ isPaused: false });
-  await cli(cluster, 'start --detach');
+  await cli(cluster, 'start --detach --yes');
   await cli(cluster, 'stop');
   rmSync(clusterFilePaths.data(cluster.dir, 'n1'), { recursive: true });
   expect(await cli(cluster, 'recover --yes')).toMatchObject({
@@ -319,15 +319,25 @@ async function stopWithOlderCopy({ isPaused }: { isPaused: boolean }) {
   return cluster;
 }
 
+it('does not start from an older copy without consent, and advises the recovery that keeps all keys', async () => {
+  const cluster = await stopWithOlderCopy({ isPaused: false });
+  const refused = await cli(cluster, 'start --detach');
+  expect(refused.exit).toBe(2);
+  expect(await follow(cluster, refused.err)).toEqual(['recover', 'start']);
+  expect((await cli(cluster, 'get key')).out).toBe('newer');
+});
+
 it('saves a paused node whose files were replaced, and a start from the older copy says how to get the keys back', async () => {
   const cluster = await stopWithOlderCopy({ isPaused: true });
-  const started = await cli(cluster, 'start --detach');
+  const started = await cli(cluster, 'start --detach --yes');
   expect(started).toMatchObject({
     exit: 0,
     err: expect.stringMatching(
       /revision 2 .* but the store has only revision 1.*any writes made since/s,
     ),
   });
+  await cli(cluster, 'stop');
+  expect((await cli(cluster, 'start --detach')).exit).toBe(0);
   await follow(cluster, started.err);
   expect((await cli(cluster, 'get key')).out).toBe('newer');
 });
@@ -417,7 +427,7 @@ it('waits for a halted node that is busy, and says so if a node never answers', 
   });
 });
 
-it('warns of entries that no saved node has applied', async () => {
+it('needs consent to drop entries that no saved node has applied', async () => {
   const cluster = await testCluster({ nodes: 3 });
   const leader = asNodeId(await cluster.leader());
   const client = await cluster.client();
@@ -427,9 +437,12 @@ it('warns of entries that no saved node has applied', async () => {
   for (const id of ids(3)) await until(async () => (await client.status(id)).lastIndex > lastIndex);
   for (const id of ids(3)) deleteLog(cluster, id);
   await until(async () => (await client.status(leader)).halted !== undefined);
-  expect((await cli(cluster, 'stop')).err.match(/that .* had not applied/g)).toEqual([
-    'that n1, n2 and n3 had not applied',
-  ]);
+  expect(await cli(cluster, 'stop')).toMatchObject({
+    exit: 2,
+    err: expect.stringContaining('that n1, n2 and n3 had not applied'),
+  });
+  expect((await findNodeProcess(cluster.dir, leader)).state).toBe('up');
+  expect((await cli(cluster, 'stop --yes')).exit).toBe(0);
 });
 
 it('saves a node that loses its log during a start that fails', async () => {

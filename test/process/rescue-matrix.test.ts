@@ -240,7 +240,7 @@ describe('a local cluster', () => {
     const advised = (await askDoctor(site)).map(({ command }) => wordsOf(command ?? '')[0]);
     expect(advised).toEqual(isHarmless ? ['fault'] : ['stop', 'recover', 'start']);
 
-    const { err } = await site.run('stop');
+    const { err } = await site.run('stop', '--yes');
     await writers.stop();
     const lines = advisedLines(err);
     expect(
@@ -273,7 +273,7 @@ describe('a local cluster', () => {
       : whileWritesArrive(site, writers.acknowledged, restart));
     if (cell[0] === 'a damaged vote') expect(restarted.err).not.toContain('restore');
 
-    const advised = advisedLines((await site.run('stop')).err);
+    const advised = advisedLines((await site.run('stop', '--yes')).err);
     await writers.stop();
     for (const line of advised.length > 0 ? advised : ['start --detach']) await type(site, line);
     await expectKeys(site, [...early, ...writers.acknowledged]);
@@ -287,10 +287,11 @@ describe('a local cluster', () => {
   )('keeps every write after %s on %i of %i nodes, and a failed start', async (...cell) => {
     const site = await createSite(cell[2]);
     const { early, writers } = await causeUnderWrites(site, cell);
-    await whileWritesArrive(site, writers.acknowledged, () => site.run('stop'));
+    await whileWritesArrive(site, writers.acknowledged, () => site.run('stop', '--yes'));
     await writers.stop();
 
-    const started = await site.run('start', '--detach');
+    expect((await site.run('start', '--detach')).exit).toBe(2);
+    const started = await site.run('start', '--detach', '--yes');
     expect(started.exit).toBe(1);
     for (const line of advisedLines(started.err)) await type(site, line);
     await expectKeys(site, [...early, ...writers.acknowledged]);

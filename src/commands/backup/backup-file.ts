@@ -25,6 +25,8 @@ const PART_BYTES = 256 * 1_024;
 export interface Streams {
   readonly input: NodeJS.ReadableStream;
   readonly err: TextSink;
+  /** Rejects to refuse a data folder that lacks entries. Otherwise a warning is printed. */
+  readonly confirmIncomplete?: (problem: string) => Promise<void>;
 }
 
 /** If the file is compressed, the parts add up to more than its size. */
@@ -50,9 +52,15 @@ export function loadBackupFile(
   return readBackupFile(path, io, new BackupLoader());
 }
 
-async function* readParts(path: string, { err }: Streams): AsyncGenerator<Buffer> {
+async function* readParts(
+  path: string,
+  { err, confirmIncomplete }: Streams,
+): AsyncGenerator<Buffer> {
   if (!isDataFolder(path)) return yield* createReadStream(path, { highWaterMark: PART_BYTES });
-  const warn = (text: string): void => void err.write(`warning: ${escapeForTerminal(text)}\n`);
+  const warn = async (problem: string): Promise<void> => {
+    await confirmIncomplete?.(problem);
+    err.write(`warning: ${escapeForTerminal(problem)}\n`);
+  };
   for await (const bytes of encodeDataFolder(path, warn)) {
     for (let at = 0; at < bytes.length; at += PART_BYTES) yield bytes.subarray(at, at + PART_BYTES);
   }

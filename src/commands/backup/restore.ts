@@ -24,6 +24,7 @@ import { describeMachineFolders } from '../manage/init.ts';
 import { warnOfFolderSettings, warnOfLocalSettings } from '../manage/setting-warnings.ts';
 import { clusterSelectionFromOptions } from '../manage/stop.ts';
 import { nodeSettings } from '../node-flags.ts';
+import { requireUserConsent } from '../terminal/ask.ts';
 import { installInterruptHandler } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
@@ -181,10 +182,20 @@ interface LoadedBackup {
 }
 
 async function load(
-  { io, args, flags }: CliCommandInvocation<'restore'>,
+  invocation: CliCommandInvocation<'restore'>,
   formerQuota: number | null = null,
 ): Promise<LoadedBackup> {
-  const { machine, description } = await loadBackupFile(args[0] ?? '-', io);
+  const { io, args, flags } = invocation;
+  const confirmIncomplete = (problem: string): Promise<void> =>
+    requireUserConsent(invocation, {
+      level: 1,
+      text: 'the restored cluster may lack acknowledged writes',
+      details: [problem],
+    });
+  const { machine, description } = await loadBackupFile(args[0] ?? '-', {
+    ...io,
+    confirmIncomplete,
+  });
   const settings = nodeSettings({
     ...flags,
     quota: flags.quota ?? description.quotaBytes ?? formerQuota,

@@ -16,10 +16,13 @@ import { readStoppedNodeData } from './stopped-node.ts';
 
 export const isDataFolder = (path: string): boolean => existsSync(join(path, 'wal'));
 
-/** Like a recovery, it includes the end of the log, which may never have been committed. */
+/**
+ * Like a recovery, it includes the end of the log, which may never have been committed.
+ * `onIncomplete` rejects to refuse a folder that lacks entries.
+ */
 export async function* encodeDataFolder(
   path: string,
-  warn: (text: string) => void,
+  onIncomplete: (problem: string) => Promise<void>,
 ): AsyncGenerator<Buffer> {
   const found = await readStoppedNodeData(path);
   const { disk, problem } = readCondition(found);
@@ -30,7 +33,7 @@ export async function* encodeDataFolder(
   }
 
   if (found.hardState?.repairFrom != null) {
-    warn(
+    await onIncomplete(
       `${path} is INCOMPLETE: its node has lost log entries, and their repair has not finished. Use the folder of another node if you can, or run recover, which also reads the entries in quarantine/.`,
     );
   }

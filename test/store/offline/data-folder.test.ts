@@ -13,15 +13,19 @@ async function writeFolder() {
   return { home, dir };
 }
 
-it('accepts the folder of a node under repair with a warning', async () => {
+it('accepts the folder of a node under repair with a warning, and restores it only with consent', async () => {
   const { home, dir } = await writeFolder();
   expect(await cli(['backup', '--verify', dir])).toMatchObject({ exit: 0, err: '' });
   const segment = join(dir, 'wal', '00000001.log');
   writeFileSync(segment, readFileSync(segment, 'latin1').replace('k3', 'k9'), 'latin1');
   await startAndStopNode(dir, 'n1');
+  expect(await cli(['restore', dir, '1', '--home', home])).toMatchObject({
+    exit: 2,
+    err: expect.stringMatching(/is INCOMPLETE.*--yes/s),
+  });
   for (const command of [
     ['backup', '--verify', dir],
-    ['restore', dir, '1', '--home', home],
+    ['restore', dir, '1', '--home', home, '--yes'],
   ]) {
     expect(await cli(command)).toMatchObject({
       exit: 0,

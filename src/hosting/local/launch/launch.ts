@@ -14,6 +14,7 @@ import { etcdWalPath } from '../folder/etcd-config.ts';
 import type { ClusterConfig } from '../folder/file-schemas.ts';
 import { cliCommandForCluster } from '../folder/home.ts';
 import { clearLedger, readLedger, writeLedger } from '../folder/ledger-file.ts';
+import { hasMemoryList } from '../folder/memory-list.ts';
 import {
   type ClusterSelector,
   findCluster,
@@ -31,6 +32,9 @@ import { syncProxy } from '../processes/proxy-control.ts';
 import { assertMajorityAvailable, type UnavailableNode } from '../processes/unavailable-nodes.ts';
 import { replaceOccupiedNodePorts } from '../processes/usable-ports.ts';
 import { type LocalClusterEngine, type PortOptions, STORE_ENGINE } from './engine.ts';
+
+/** No node has any data left, or the disks may have less than a stop has saved from memory. */
+export type StartLoss = 'all-data' | 'saved-memory';
 
 export interface StartClusterOptions extends ClusterSelector, PortOptions {
   /** Number of nodes of a new cluster, 1 to 9; default 5. An existing cluster keeps its number. */
@@ -78,8 +82,8 @@ export interface StartClusterOptions extends ClusterSelector, PortOptions {
    * it.
    */
   readonly beforeChange?: () => void;
-  /** Called before a cluster starts whose nodes have all lost their data. Rejects to forbid it. */
-  readonly beforeEmptyStart?: () => Promise<void>;
+  /** Called before a stopped cluster starts without keys that it has had. Rejects to forbid it. */
+  readonly beforeLoss?: (loss: StartLoss, dir: string) => Promise<void>;
   /**
    * Aborts the start of the cluster: the nodes that it has launched are stopped, and the returned
    * promise rejects.
@@ -173,7 +177,8 @@ async function launchMissing(
   }
 
   const wasEmptied = wasDown && hasLostAllData(dir, found);
-  if (wasEmptied) await options.beforeEmptyStart?.();
+  if (wasEmptied) await options.beforeLoss?.('all-data', dir);
+  else if (wasDown) await confirmSavedMemory(dir, found, options);
   if (!wasDown) options.beforeChange?.();
   if (created === null) await assertNoRunningClusterCopy(dir, found, processes);
   const { file: withPorts, blocked } =
@@ -217,6 +222,17 @@ async function launchMissing(
   }
 
   return { file, launched, problems, wasDown, wasEmptied };
+}
+
+/** A usual start has no list of saved memory, and must not wait for its reader to load. */
+async function confirmSavedMemory(
+  dir: string,
+  config: ClusterConfig,
+  { beforeLoss, signal }: StartClusterOptions,
+): Promise<void> {
+  if (beforeLoss === undefined || !hasMemoryList(dir)) return;
+  const { needsSavedMemory } = await import('../saving/next-steps.ts');
+  if (await needsSavedMemory(dir, config, { signal })) await beforeLoss('saved-memory', dir);
 }
 
 /**

@@ -1,16 +1,18 @@
 /** Saves the nodes whose memory may be the last copy of the data, before a command stops them. */
 import type { NodeId } from '../../../base/brand.ts';
 import { errorMessageOf } from '../../../base/cluster-error.ts';
+import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun, joinWithConjunction } from '../../../base/text/wording.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
 import type { LastCopies, SavedCopy } from '../../../cluster/driver.ts';
 import {
+  findAppliedTerm,
   hasHarmfulDamage,
-  type MemberStatus,
   whyNotServing,
 } from '../../../protocol/status/status.ts';
+import { mayHoldLog } from '../../../store/offline/data-files.ts';
 import type { SavedMemory } from '../../../store/offline/recovery/memory-schema.ts';
-import { readUncheckedClusterConfig } from '../folder/directory.ts';
+import { clusterFilePaths, readUncheckedClusterConfig } from '../folder/directory.ts';
 import type { ClusterConfig } from '../folder/file-schemas.ts';
 import { hasMemoryList } from '../folder/memory-list.ts';
 import { createLocalClusterClient } from '../processes/local-client.ts';
@@ -76,7 +78,7 @@ async function reviewList(
   if (!hasMemoryList(dir)) return [];
 
   const { prepareNextSteps } = await import('./next-steps.ts');
-  const none = { saved: [], memory: [], warnings: [], lastRuns: [], isHarmless: true };
+  const none = { saved: [], memory: [], lastRuns: [], isHarmless: true };
   return prepareNextSteps(dir, config, none, signal);
 }
 
@@ -106,27 +108,29 @@ async function saveEndangered(
 
   const saved = copies.map(({ copy }) => copy);
   const placed = (await Promise.all(copies.map((copy) => placeInLog(rescue, copy)))).flat();
-  const warnings = members.some(isLeader) ? [] : warnOfUnapplied(copies);
   const lastRuns = readLastRuns(dir, config);
   const isHarmless = !endangered.some((each) => hasLostData(each) || hasHarmfulDamage(each.status));
+  const mayDropEntries =
+    !isHarmless && !members.some(isLeader) && hasLostMajority(rescue, endangered);
+  const unapplied = mayDropEntries ? describeUnapplied(copies) : [];
   return {
     saved,
     notes: endangered.flatMap((member) =>
       saved.filter(({ node }) => node === member.id).map((copy) => describeSaved(member, copy)),
     ),
-    failures: [...silent.map(describeSilent), ...unheld.map(describeUnheld), ...failures],
+    failures: [
+      ...silent.map(describeSilent),
+      ...unheld.map(describeUnheld),
+      ...failures,
+      ...unapplied,
+    ],
     finish: async (until = rescue.signal) => {
       const wasHeldToTheEnd = silent.length + unheld.length === 0 && (await hold.haveAllEnded());
       const held = wasHeldToTheEnd ? { heldUntil: Date.now() } : {};
       const memory = placed.map((copy) => ({ ...copy, ...held }));
       await hold.release();
       await rescue.undo();
-      return prepareNextSteps(
-        dir,
-        config,
-        { saved, memory, warnings, lastRuns, isHarmless },
-        until,
-      );
+      return prepareNextSteps(dir, config, { saved, memory, lastRuns, isHarmless }, until);
     },
   };
 }
@@ -161,31 +165,40 @@ async function placeInLog(
   const { appliedIndex: index, divergence, durableIndex, halted, life } = status;
   if (divergence?.stopped === true || halted?.cause === 'log-conflict') return [];
 
-  // The status has the terms of only the last entries, which may all be writes that the hold keeps
-  // back. The log has the applied entry, unless that is compacted.
   const options = { deadlineMs: BUSY_TIMEOUT_MS, retry: false, signal };
   const [entry] = await client.logRows(copy.node, index, 1, options).catch(() => []);
-  const term = entry?.term ?? findAppliedTerm(status);
+  const term = findAppliedTerm(status) ?? entry?.term;
   if (term === undefined) return [];
 
   const applied = { index, term };
-  return [{ ...copy, savedAt, life, applied, appliedTime: entry?.time, durableIndex }];
+  return [
+    {
+      ...copy,
+      savedAt,
+      life,
+      applied,
+      nodeTerm: status.term,
+      appliedTime: entry?.time,
+      durableIndex,
+    },
+  ];
 }
-
-const findAppliedTerm = ({
-  appliedIndex,
-  lastIndex,
-  lastTerm,
-  tail,
-}: MemberStatus): MemberStatus['lastTerm'] | undefined =>
-  appliedIndex === lastIndex ? lastTerm : tail.terms[appliedIndex - tail.first];
 
 /** A leader applies each write before it acknowledges it. */
 const isLeader = ({ status }: RunningMember): boolean =>
   status?.role === 'leader' && whyNotServing(status) === null;
 
+/** An acknowledged write is on a majority of the disks, so it outlasts the loss of fewer. */
+function hasLostMajority({ config, dir }: Rescue, endangered: readonly RunningMember[]): boolean {
+  const lost = config.nodes.filter(
+    ({ id }) =>
+      endangered.some((each) => each.id === id) || !mayHoldLog(clusterFilePaths.data(dir, id)),
+  );
+  return lost.length >= majority(config.nodes.length);
+}
+
 /** A follower applies a write only after its leader has acknowledged it. */
-function warnOfUnapplied(copies: readonly SavedNode[]): readonly string[] {
+function describeUnapplied(copies: readonly SavedNode[]): readonly string[] {
   const lastSaved = Math.max(...copies.map(({ status }) => status.appliedIndex));
   const ahead = copies.map(({ status }) => status).filter(({ lastIndex }) => lastIndex > lastSaved);
   if (ahead.length === 0) return [];
@@ -194,7 +207,7 @@ function warnOfUnapplied(copies: readonly SavedNode[]): readonly string[] {
   const entries = formatCountWithNoun(count, 'log entry', 'log entries');
   const nodes = joinWithConjunction(ahead.map(({ id }) => id));
   return [
-    `warning: the saved memory lacks ${entries} that ${nodes} had not applied. An acknowledged write among them is lost, unless a disk has it.`,
+    `the saved memory lacks ${entries} that ${nodes} had not applied; an acknowledged write among them is lost, unless a disk has it`,
   ];
 }
 

@@ -34,8 +34,6 @@ export interface SavedNodes {
   readonly saved: readonly SavedCopy[];
   /** Those of them that have every acknowledged write that their nodes had applied. */
   readonly memory: readonly SavedMemory[];
-  /** They matter only if the disks cannot continue. */
-  readonly warnings: readonly string[];
   /** The last start of each disk when the nodes were saved. */
   readonly lastRuns: readonly string[];
   /** Whether a start repairs all their damage. */
@@ -52,11 +50,8 @@ export async function prepareNextSteps(
   nodes: SavedNodes,
   signal?: AbortSignal,
 ): Promise<readonly string[]> {
-  const { isHarmless, saved, warnings } = nodes;
-  const asBackup =
-    saved.length === 0 || isHarmless
-      ? []
-      : [...warnings, ...adviseSecondCluster(dir, config, saved)];
+  const { isHarmless, saved } = nodes;
+  const asBackup = saved.length === 0 || isHarmless ? [] : adviseSecondCluster(dir, config, saved);
   try {
     return await withClusterFolderLock(dir, async () => {
       if (await isClusterDown(dir, config)) return handOver(dir, config, nodes, signal);
@@ -85,7 +80,7 @@ async function addWhileRunning(
 async function handOver(
   dir: string,
   config: ClusterConfig,
-  { lastRuns, memory: latest, saved, warnings }: SavedNodes,
+  { lastRuns, memory: latest, saved }: SavedNodes,
   signal: AbortSignal | undefined,
 ): Promise<readonly string[]> {
   // A restarted node may have ended again.
@@ -106,8 +101,8 @@ async function handOver(
   await writeSavedMemory(dir, config, memory).catch((error: unknown) => {
     if (added.length > 0) throw error;
   });
-  if (verdict === 'interrupted') return [...warnings, adviseCheck(dir)];
-  return [...warnings, ...(verdict === 'empty' ? adviseRestore(dir, config) : adviseRecovery(dir))];
+  if (verdict === 'interrupted') return [adviseCheck(dir)];
+  return verdict === 'empty' ? adviseRestore(dir, config) : adviseRecovery(dir);
 }
 
 const listDataDirs = (dir: string, { nodes }: ClusterConfig): ReadonlyMap<string, string> =>
@@ -133,6 +128,16 @@ export async function findNextStep(dir: string, options?: FolderReadOptions): Pr
   return verdict === 'lost' || (verdict === 'unreadable' && memory.length > 0)
     ? 'recover'
     : 'start';
+}
+
+/** Whether a start could serve less than a stop has saved. Call it while no node runs. */
+export async function needsSavedMemory(
+  dir: string,
+  config: ClusterConfig,
+  options?: FolderReadOptions,
+): Promise<boolean> {
+  if ((await readSavedMemory(dir, config)).length === 0) return false;
+  return (await findNextStep(dir, options)) === 'recover';
 }
 
 export function adviseRestore(dir: string, { createdAt, nodes }: ClusterConfig): readonly string[] {

@@ -117,7 +117,7 @@ it('names the newest backup while a node runs, and only for a second cluster', a
     keys: 1,
     revision,
   }));
-  const nodes = { saved, memory: [], warnings: [], lastRuns: [], isHarmless: false };
+  const nodes = { saved, memory: [], lastRuns: [], isHarmless: false };
   const advice = await prepareNextSteps(cluster.dir, file, nodes);
   expect(advice.join('\n')).toMatch(/restore at-9\.backup 1 --cluster default-2(?!.*--replace)/);
 });
@@ -148,7 +148,7 @@ it('reads no further log once it is interrupted', async () => {
 it('advises doctor if the check after a stop is interrupted', async () => {
   const { cluster, file } = await openSingleNode();
   await cluster.stopNode('n1');
-  const nodes = { saved: [], memory: [], warnings: [], lastRuns: [], isHarmless: true };
+  const nodes = { saved: [], memory: [], lastRuns: [], isHarmless: true };
   expect(await prepareNextSteps(cluster.dir, file, nodes, AbortSignal.abort())).toEqual([
     expect.stringMatching(/was interrupted.*run: raftkv-tui doctor/),
   ]);
