@@ -26,6 +26,8 @@ export interface FakeIoOptions {
   /** Opens the cluster that the flags name, instead of a fake one. */
   readonly opensRealClusters?: boolean;
   readonly tty?: boolean;
+  /** Whether `input` comes from a terminal. */
+  readonly isInputTyped?: boolean;
   /** Runs at each write to standard output, as the time that a slow reader takes. */
   readonly onOutput?: () => void;
   readonly input?: string | Uint8Array | Buffer;
@@ -67,7 +69,10 @@ export async function cli(
   const cluster = options.cluster ?? fakeCluster();
   const out = new Sink(options.tty === true, options.onOutput);
   const err = new Sink(options.tty === true);
-  const input = Object.assign(new PassThrough(), { isTTY: false, setRawMode: () => {} });
+  const input = Object.assign(new PassThrough(), {
+    isTTY: options.isInputTyped === true,
+    setRawMode: () => {},
+  });
   input.end(options.input ?? '');
   const io: CliIo = {
     out,

@@ -252,9 +252,8 @@ describe('a cluster on the command line', () => {
     const second = await run(['import', file, '--skip-bad', '--json']);
     expect(second.exit).toBe(0);
     expect(JSON.parse(second.out)).toMatchObject({
-      imported: 100,
+      imported: 300,
       bad: 1,
-      resumedAt: 200,
       complete: true,
     });
 

@@ -1,7 +1,5 @@
 /** Records one of each other kind of file that users keep. */
-import assert from 'node:assert/strict';
-import { globSync, renameSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { globSync } from 'node:fs';
 import { ReleasedCluster } from './released-cluster.ts';
 import { packFiles, type Sample } from './sample.ts';
 
@@ -12,7 +10,6 @@ export const PREFERENCES = {
   colon: 'required',
   'keys.undo': 'z',
 };
-export const IMPORTED_ROWS = 3;
 
 const TEXTS = {
   'db/host': 'ä 漢 😀',
@@ -26,16 +23,6 @@ export interface ExpectedFiles {
   readonly texts: Readonly<Record<string, string>>;
   /** The keys of the backup, as `kv.range` has returned them. */
   readonly kvs: readonly { readonly key: string; readonly base64?: string }[];
-}
-
-function interruptImport(cluster: ReleasedCluster): void {
-  const rows = Array.from({ length: IMPORTED_ROWS }, (_, at) => `row/${at}\tvalue\n`);
-  writeFileSync(join(cluster.root, 'import.tsv'), `${rows.join('')}a line without a value\n`);
-  cluster.run('import import.tsv', 1);
-
-  const [checkpoint] = globSync('import-*.json', { cwd: cluster.folder });
-  assert(checkpoint !== undefined, 'The import has left no checkpoint.');
-  renameSync(join(cluster.folder, checkpoint), join(cluster.root, 'checkpoint.json'));
 }
 
 export async function recordFiles(program: string): Promise<Sample<ExpectedFiles>> {
@@ -56,7 +43,6 @@ export async function recordFiles(program: string): Promise<Sample<ExpectedFiles
   const { kvs } = await call<Pick<ExpectedFiles, 'kvs'>>('kv.range', {});
   cluster.run('backup keys.backup');
 
-  interruptImport(cluster);
   cluster.run('fault link n1 n2 --delay 20ms');
   cluster.run('init --for systemd --node n1=host1:7000 --node n2=host2:7000 --out prod');
   for (const [name, value] of Object.entries(PREFERENCES)) {
@@ -67,7 +53,7 @@ export async function recordFiles(program: string): Promise<Sample<ExpectedFiles
   cluster.run('fault restart n1 --yes');
 
   const patterns = [
-    '{export.*,import.tsv,checkpoint.json,keys.backup}',
+    '{export.*,keys.backup}',
     'config/**/*.json',
     'home/default/{cluster.json,faults.json,n1/node.json}',
     'home/default/n1/data/{features,peer-disks}.json',

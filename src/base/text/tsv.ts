@@ -8,7 +8,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
   '\r': '\\r',
   '\\': '\\\\',
 };
-const ORIGINALS: Readonly<Record<string, string>> = { t: '\t', n: '\n', r: '\r', '\\': '\\' };
+const ORIGINALS: Readonly<Record<string, string>> = { t: '\t', n: '\n', r: '\r' };
 
 export function formatTsvRow(fields: readonly string[]): string {
   return fields
@@ -17,13 +17,18 @@ export function formatTsvRow(fields: readonly string[]): string {
 }
 
 /**
- * Parses a row of tab-separated text into its fields. A backslash before any other character than
- * those of an escape is kept, so that files without escapes are read unchanged.
+ * Also escapes what `import` would refuse: a leading quote, which may be a spreadsheet's, and a run
+ * of zero bytes, which may be damage.
  */
-export function parseTsvRow(row: string): readonly string[] {
-  return row
-    .split('\t')
-    .map((field) =>
-      field.replace(/\\([tnr\\])/g, (_, letter: string) => ORIGINALS[letter] ?? letter),
-    );
+export function formatExportedTsvRow(fields: readonly string[]): string {
+  return formatTsvRow(fields).replace(/(?<=^|\t)"|(?<=\0)\0/g, '\\$&');
+}
+
+/** Any other backslash is kept, so that files without escapes are read unchanged. */
+export function unescapeTsvCell(cell: string): string {
+  if (!cell.includes('\\')) return cell;
+  return cell.replace(
+    /\\[tnr\\\0]|^\\"/g,
+    (found) => ORIGINALS[found.charAt(1)] ?? found.charAt(1),
+  );
 }

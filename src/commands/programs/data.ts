@@ -43,15 +43,13 @@ export const DATA_PROGRAMS = [
       ),
     ],
     group: 'data',
-    summary: 'Import keys from a file. An interrupted import continues where it stopped.',
+    summary: 'Import keys from a file, which is checked to its end before anything is written.',
     flags: {
       format: flag.choice(
         "the format (default: detected from the file's name and content)",
         IMPORT_FORMATS,
       ),
-      dryRun: flag.switch(
-        'write nothing; show the format, the first records and what would change',
-      ),
+      dryRun: flag.switch('write nothing; show the format, the first keys and what would change'),
       prefix: flag.key('add this prefix to every key'),
       flatten: flag.switch('make a key of each nested value in YAML or JSON, such as db/host'),
       document: flag.once(
@@ -68,7 +66,10 @@ export const DATA_PROGRAMS = [
         'with --prune: write nothing if more than this many keys would be deleted (default: half of those under --prefix)',
       ),
       fullKeys: flag.switch(
-        'with --prune: the keys in the file already begin with --prefix, as those of an export do',
+        'the keys in the file already begin with --prefix, as those of an export do',
+      ),
+      forcePrefix: flag.switch(
+        'add --prefix even if it lacks a separator, or the keys already begin with it',
       ),
       encoding: flag.text(
         'such as gbk or windows-1252 (default: that of the byte-order mark, or UTF-8)',
@@ -77,11 +78,8 @@ export const DATA_PROGRAMS = [
       headerRows: flag.integer(
         'rows of titles and headers above the data in CSV or TSV, empty ones not counted',
       ),
-      keyColumn: flag.text(
-        'the column with the keys (CSV: default key; TSV: the first row is a header)',
-        'name',
-      ),
-      valueColumn: flag.text('the column with the values (CSV: default value)', 'name'),
+      keyColumn: flag.text('the column with the keys in CSV or TSV (default: key)', 'name'),
+      valueColumn: flag.text('the column with the values (default: value)', 'name'),
       separator: flag.text(
         'the separator of CSV cells, or tab (default: detected in the first rows)',
         'character',
@@ -93,7 +91,6 @@ export const DATA_PROGRAMS = [
         'import faster, in transactions of up to 128 records that share a revision',
       ),
       skipBad: flag.switch('report bad records and continue'),
-      restart: flag.switch('start from the beginning instead of continuing'),
       deadline: flag.duration('time limit for one write, elections included').default('60s'),
     },
     overrides: { prune: ['inFlight', 'skipBad'] },

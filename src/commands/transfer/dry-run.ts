@@ -1,16 +1,9 @@
-/**
- * `import --dry-run`: compares the whole file with the store. It changes neither keys nor
- * checkpoints.
- */
+/** `import --dry-run`: compares the whole file with the store. Only a terminal gets values. */
 
-import { isNonUtf8ByteText } from '../../base/byte-text.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { describeChange } from '../../base/text/change-rows.ts';
-import { parseKubernetesObjectName } from '../../base/text/kubernetes-object.ts';
-import { describeStoredBinaryValue } from '../../base/text/stored-value.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import type { CallOptions, KvClient } from '../../client/kv-client.ts';
-import { encodeWireValue } from '../../client/values.ts';
 import type { ClusterDriver } from '../../cluster/driver.ts';
 import type { KeyValue } from '../../protocol/keys/key-value.ts';
 import { KEY_OVERHEAD_BYTES, MAX_PLAN_BYTES } from '../keys/change/plan.ts';
@@ -18,7 +11,6 @@ import { visitKeys } from '../keys/change/read-keys.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
 import { ProgressBar } from '../terminal/progress-bar.ts';
-import type { ImportPosition } from './checkpoint.ts';
 import { excerpt, type ImportRecord, type Item } from './formats/items.ts';
 import type { ImportReader } from './import-reader.ts';
 import { KeyTags } from './key-tags.ts';
@@ -66,7 +58,7 @@ interface StoredKeys {
 /** Counts and shows each key once, by its last record. */
 class Comparison {
   readonly counts: Record<Change, number> = { new: 0, changed: 0, unchanged: 0 };
-  readonly first = new Map<string, ImportRecord & { readonly change: Change }>();
+  readonly first = new Map<string, Change>();
   readonly #keys = new KeyTags();
   /** The rows of the first keys that differ; null if they are not shown. */
   readonly #rows: Record<'new' | 'changed', Map<string, readonly string[]>> | null;
@@ -85,7 +77,7 @@ class Comparison {
       if (earlier !== undefined) this.counts[earlier] -= 1;
       this.counts[change] += 1;
       if (this.first.size < MAX_SHOWN || this.first.has(record.key)) {
-        this.first.set(record.key, { ...record, change });
+        this.first.set(record.key, change);
       }
     }
   }
@@ -142,11 +134,7 @@ class Comparison {
 export async function dryRun(
   invocation: CliCommandInvocation<'import'>,
   { kv, dialect }: ClusterDriver,
-  {
-    reader,
-    tally,
-    start,
-  }: { readonly reader: ImportReader; readonly tally: Tally; readonly start: ImportPosition },
+  { reader, tally }: { readonly reader: ImportReader; readonly tally: Tally },
   signal: AbortSignal,
 ): Promise<number> {
   const { io, globals, flags } = invocation;
@@ -157,7 +145,7 @@ export async function dryRun(
   const compareGroup = (): Promise<void> =>
     comparison.add(group.take(), kv, { deadlineMs: flags.deadline, signal });
   try {
-    for await (const batch of reader.items(false, dialect)) {
+    for await (const batch of reader.items(dialect)) {
       group.add(countRecords(batch, tally));
       if (signal.aborted || tally.stoppedBy !== null) break;
       if (group.isFull) await compareGroup();
@@ -173,7 +161,7 @@ export async function dryRun(
   tally.end(complete);
   const { format, encoding } = reader;
   const { counts } = comparison;
-  const first = [...comparison.first.values()];
+  const first = Array.from(comparison.first, ([key, change]) => ({ key, change }));
   const records = tally.read - bad;
   const figures = Object.entries({ ...counts, duplicated: duplicates, bad }).map(
     ([name, count]) => `${formatWithCommas(count)} ${name}`,
@@ -183,14 +171,11 @@ export async function dryRun(
     `read as ${format} (${encoding}); a dry run writes nothing`,
     ...(showsChanges
       ? comparison.listRows()
-      : first.map(
-          ({ change, key, value }) => `  ${change.padEnd(9)}  ${excerpt(key)} = ${show(value)}`,
-        )),
+      : first.map(({ change, key }) => `  ${change.padEnd(9)}  ${excerpt(key)}`)),
     `${formatCountWithNoun(tally.read, 'record')}: ${figures.join(', ')}`,
     ...tally.lines(),
   ];
 
-  const shown = first.map(({ key, value, change }) => ({ key, ...encodeWireValue(value), change }));
   await printLinesOrJson(
     io,
     globals,
@@ -203,16 +188,10 @@ export async function dryRun(
       records,
       ...counts,
       ...tally.json(),
-      first: shown,
+      first,
     },
     showsChanges,
   );
-
-  if (start.records > 0) {
-    io.err.write(
-      `the import would continue after line ${formatWithCommas(start.line)}; these counts are those of --restart\n`,
-    );
-  }
 
   if (complete) return 0;
   const skip = tally.canSkip ? '; --skip-bad skips bad records' : '';
@@ -224,11 +203,6 @@ export async function dryRun(
   io.err.write(`raftkv-tui: ${escapeForTerminal(why)}\n`);
   return 1;
 }
-
-const show = (value: string): string =>
-  isNonUtf8ByteText(value) || parseKubernetesObjectName(value) !== null
-    ? describeStoredBinaryValue(value)
-    : excerpt(value);
 
 /** Counts the items, and returns the records that an import would write before it stops. */
 function countRecords(items: Iterable<Item>, tally: Tally): readonly ImportRecord[] {

@@ -4,12 +4,14 @@ import { isNonUtf8ByteText, textToBytes } from '../../base/byte-text.ts';
 import { beginsLikeUtf16 } from '../../base/text/decoding.ts';
 import { quoteConsoleShellWord } from '../../base/text/quote.ts';
 import { describeStoredBinaryValue } from '../../base/text/stored-value.ts';
-import { formatTsvRow, parseTsvRow } from '../../base/text/tsv.ts';
+import { formatExportedTsvRow, unescapeTsvCell } from '../../base/text/tsv.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { encodeWireValue } from '../../client/values.ts';
 import type { KeyValue } from '../../protocol/keys/key-value.ts';
 import type { EXPORT_FORMATS } from '../programs/data.ts';
-import { isPlainHeader } from './formats/header.ts';
+import { identifyBinary, isBackup } from './formats/binary.ts';
+import { isDetectedAsTsv } from './formats/detect.ts';
+import { isDataRow, parseHeader, repeats } from './formats/header.ts';
 import {
   againstAnyChange,
   againstFormulas,
@@ -34,6 +36,8 @@ export interface ExportFileSyntax {
   readonly tail: string;
 }
 
+const COLUMNS = ['key', 'value'];
+
 const SHAPES: Readonly<Record<ExportFormat, ExportFileSyntax>> = {
   ndjson: { head: '', row: (kv) => `${jsonRecordOf(kv)}\n`, between: '', tail: '' },
   tsv: { head: tsvHead, row: tsvRow, between: '', tail: '' },
@@ -55,7 +59,8 @@ const SHAPES: Readonly<Record<ExportFormat, ExportFileSyntax>> = {
 
 /** Used if a value is not UTF-8: a plain object of keys and values could not mark it as base64. */
 const JSON_ARRAY: ExportFileSyntax = {
-  head: '[',
+  // The space tells an import that the values are not base64, whatever they look like.
+  head: '[ ',
   row: (kv) => `\n${jsonRecordOf(kv)}`,
   between: ',',
   tail: '\n]\n',
@@ -124,19 +129,33 @@ export function needsAllKeysBeforeExport(format: ExportFormat): boolean {
 }
 
 export function needsEscaping(format: ExportFormat, { key, value }: KeyValue): boolean {
-  if (format === 'csv') return againstFormulas(key) !== 'none' || againstFormulas(value) !== 'none';
+  if (format === 'csv') {
+    const cells = [key, value];
+    return repeats(cells, COLUMNS) || cells.some((cell) => againstFormulas(cell) !== 'none');
+  }
   return format === 'json' && (isNonUtf8ByteText(value) || isNonUtf8ByteText(key));
 }
 
-/** An import would drop a first U+FEFF or header, and refuse what looks like UTF-16. */
-function tsvHead(rows: string): string {
-  const first = rows.slice(0, rows.indexOf('\n') + 1);
-  const misleads = rows.startsWith('\ufeff') || beginsLikeUtf16(Buffer.from(rows.slice(0, 2)));
-  return (misleads ? '\ufeff' : '') + (isPlainHeader(parseTsvRow(first)) ? first : '');
+/** TSV has a header only if an import would not read its first rows as data. */
+function tsvHead(text: string): string {
+  const bytes = Buffer.from(text);
+  const rows = text.split('\n').map((line) => line.split('\t'));
+  const isPlainText =
+    !text.startsWith('\ufeff') &&
+    !beginsLikeUtf16(bytes) &&
+    !isBackup(bytes) &&
+    identifyBinary(bytes, 'utf-8') === null;
+  const isData =
+    isDetectedAsTsv({ text, isComplete: true }) &&
+    isDataRow(rows[0]?.map(unescapeTsvCell) ?? []) &&
+    rows.every((row) => parseHeader(row, { key: null, value: null }) === null);
+  return text === '' || (isPlainText && isData) ? '' : `${COLUMNS.join('\t')}\n`;
 }
 
+/** An empty third cell tells the record `key`, `value` from a repeated header. */
 function tsvRow(kv: KeyValue): string {
-  return `${formatTsvRow([kv.key, textOf(kv, 'TSV')])}\n`;
+  const cells = [kv.key, textOf(kv, 'TSV')];
+  return `${formatExportedTsvRow(repeats(cells, COLUMNS) ? [...cells, ''] : cells)}\n`;
 }
 
 function csvRow(kv: KeyValue): string {

@@ -24,7 +24,7 @@ export function formatAdvice(
       : importOutputOf(advice.converter, flagWords.includes('--prune'));
 
   const readsFileItself = template.includes('import FILE');
-  const path = file?.path ?? (readsFileItself ? '-' : 'FILE');
+  const path = file ?? (readsFileItself ? '-' : 'FILE');
   const flags = flagWords
     .filter((word) => readsFileItself || !word.startsWith('--encoding='))
     .filter((word) => word !== '--dry-run' || !template.endsWith(word));

@@ -19,9 +19,10 @@ import { detectFormat } from './formats/detect.ts';
 import { findJsonWarning, isSequence } from './formats/detect-json.ts';
 import { envParser } from './formats/env.ts';
 import { readFlatJson } from './formats/flat-json.ts';
-import { hasNames, mayHaveHeader, styleOfHeader } from './formats/header.ts';
+import { hasNames, styleOfHeader } from './formats/header.ts';
 import {
   type Advice,
+  type Batches,
   describeInvalidLine,
   fatal,
   type ImportFormat,
@@ -42,11 +43,6 @@ import { GzipError } from './gzip.ts';
 import { formatAdvice, unpackedName } from './import-advice.ts';
 import type { ImportByteSource } from './import-source.ts';
 
-type Batches = AsyncIterable<readonly Item[]> | Iterable<readonly Item[]>;
-
-/** These can turn out to be unfit far from their beginning, so a file is checked to its end first. */
-const CHECKED_FIRST: readonly ImportFormat[] = ['properties', 'etcd', 'consul'];
-
 /** Null means that it is detected. */
 export interface ReadOptions extends CsvOptions {
   readonly format: ImportFormat | null;
@@ -56,6 +52,7 @@ export interface ReadOptions extends CsvOptions {
   /** The number of the YAML document. Null if the file must have only one. */
   readonly document: number | null;
   readonly prunes: boolean;
+  readonly skipBad: boolean;
   readonly prefix: string;
   /** The flags of the command, which advice repeats. */
   readonly flagWords?: readonly string[];
@@ -64,19 +61,20 @@ export interface ReadOptions extends CsvOptions {
 export interface ImportReader {
   readonly format: ImportFormat;
   readonly encoding: string;
-  /** All that decides how the file becomes records, as checkpoints store it. */
-  readonly settings: string;
-  /** Whether 0.1.0, whose checkpoints have no settings, can have read the file in this way. */
-  readonly isPlain: boolean;
-  /**
-   * After a warning, the only item is a problem. A resumed import has already written those rows,
-   * and continues.
-   */
-  items(isResumed: boolean, dialect: Dialect | undefined): Batches;
+  /** What is wrong with the beginning of the file. The only item is then this problem. */
+  readonly warning: ImportWarning | null;
+  /** Only a regular file can be read more than once. */
+  items(dialect: Dialect | undefined): AsyncIterable<readonly Item[]>;
 }
 
 export function readOptions(flags: ProgramFlags['import']): ReadOptions {
   const { format, raw, trim, flatten, document, skipBad, headerRows } = flags;
+  if (flags.fullKeys && flags.forcePrefix) {
+    throw new UsageError('--full-keys and --force-prefix contradict each other', {
+      next: 'leave one out',
+    });
+  }
+
   const separator = flags.separator?.replace(/^(\\t|tab)$/i, '\t') ?? null;
   if (separator !== null && !/^[^"\r\n]$/u.test(separator)) {
     throw new UsageError(`--separator cannot be "${separator}"`, {
@@ -97,6 +95,7 @@ export function readOptions(flags: ProgramFlags['import']): ReadOptions {
     format,
     encoding,
     isFormatNamed: format !== null,
+    storesRepeatedHeader: format !== null && headerRows !== null,
     separator,
     raw,
     trim,
@@ -160,48 +159,31 @@ export async function openReader(
   const input = { source, sample, encoding, markBytes };
   const isQuoted = detected === 'tsv' && hasQuotedHeader(sample, options);
   const format = isQuoted ? 'csv' : detected;
-  const parser = await openParser(
-    format,
-    input,
-    isQuoted ? { ...options, separator: '\t' } : options,
-  );
+  const settled = isQuoted ? { ...options, separator: '\t' } : options;
+  const parser = await openParser(format, input, settled);
   const invalid = assumesUtf8 && !options.skipBad ? await findInvalidLine(input) : null;
   const warning = invalid ?? parser.warning ?? null;
-  const damage =
-    warning === null && CHECKED_FIRST.includes(format) && !options.prunes
-      ? await findFatalProblem(format, input, options)
-      : null;
-  const { raw, columns, separator } = options;
-  const extra = listFurtherSettings(options, parser);
+
+  let readings = 0;
+  async function* read(): AsyncGenerator<readonly Item[]> {
+    readings += 1;
+    if (warning !== null) return yield [stopAt(warning)];
+    if (readings === 1) return yield* parser.batches;
+
+    const again = await source.reopen();
+    try {
+      yield* (await openParser(format, { ...input, source: again }, settled)).batches;
+    } finally {
+      again.close();
+    }
+  }
+
   return {
     format,
     encoding,
-    settings: JSON.stringify([format, encoding, raw, columns, separator, ...extra]),
-    isPlain:
-      ['ndjson', 'tsv', 'json'].includes(format) && encoding === 'utf-8' && extra.length === 0,
-    items: (isResumed, { hasByteKeys = false } = {}) => {
-      const refusal = damage ?? (isResumed ? null : warning);
-      return refusal === null
-        ? finish(parser.batches, options.prefix, hasByteKeys)
-        : [[stopAt(refusal)]];
-    },
+    warning,
+    items: ({ hasByteKeys = false } = {}) => finish(read(), options.prefix, hasByteKeys),
   };
-}
-
-function listFurtherSettings(options: ReadOptions, parser: Parser): readonly unknown[] {
-  const { columns, prefix, headerRows } = options;
-
-  // Without these two flags, the settings equal those that 0.2.0 stores.
-  const extra = prefix === '' && headerRows === null ? [] : [prefix, headerRows];
-  // Release 0.3.0 counted such a header as a record, so its checkpoints do not apply.
-  if (parser.hasPlainHeader === true && headerRows === null && !hasNames(columns)) {
-    extra.push('header');
-  }
-
-  if (parser.trims === true) extra.push('trim');
-  if (options.flatten) extra.push('flatten');
-  if (options.document !== null) extra.push(`document ${options.document}`);
-  return extra;
 }
 
 /** Then a spreadsheet has written the table, which is CSV with tabs. */
@@ -229,25 +211,6 @@ const warningOf = ({ line, fault }: InvalidTextError): ImportWarning => ({
   line,
   message: describeInvalidLine(fault),
 });
-
-/** Reads a file to its end without writing. A pipe can be read only once, and is not checked. */
-async function findFatalProblem(
-  format: ImportFormat,
-  input: Input,
-  options: ReadOptions,
-): Promise<ImportWarning | null> {
-  const source = await input.source.reopen?.();
-  if (source === undefined) return null;
-  try {
-    const { batches } = await openParser(format, { ...input, source }, options);
-    for await (const batch of finish(batches, '', false)) {
-      for (const item of batch) if (item.type === 'problem' && item.isFatal === true) return item;
-    }
-    return null;
-  } finally {
-    source.close();
-  }
-}
 
 function refuseUnusedOptions(format: ImportFormat, options: ReadOptions): void {
   const { raw, flatten, document, columns, separator, headerRows } = options;
@@ -277,8 +240,6 @@ interface Input extends TextEncoding {
 interface Parser {
   readonly batches: Batches;
   readonly warning?: ImportWarning | null;
-  readonly hasPlainHeader?: boolean;
-  readonly trims?: boolean;
 }
 
 async function openParser(
@@ -295,7 +256,6 @@ async function openParser(
       encoding === 'utf-8' && zeroCheck === null ? source.bytes(markBytes) : toUtf8(text),
       parser,
       lineEnd,
-      markBytes,
     );
 
   switch (format) {
@@ -314,9 +274,8 @@ async function openParser(
     case 'tsv': {
       const table = sampleTsv(sample, options.raw);
       return {
-        batches: lines(tsvParser(table, options, options.raw)),
+        batches: lines(tsvParser(table, options)),
         warning: checkFirstRows(table, options),
-        hasPlainHeader: mayHaveHeader(table),
       };
     }
     case 'csv': {
@@ -324,13 +283,7 @@ async function openParser(
       const { readCsv, sampleCsv } = await import('./formats/csv.ts');
       const table = sampleCsv(sample, options);
       if (typeof table === 'string') return { batches: [[stopAt({ line: 1, message: table })]] };
-      const { trims } = table;
-      const settled = { ...options, isFormatNamed: options.isFormatNamed || trims };
-      return {
-        batches: readCsv(text, table, settled),
-        warning: checkFirstRows(table, settled),
-        trims,
-      };
+      return { batches: readCsv(text, table, options), warning: checkFirstRows(table, options) };
     }
     case 'yaml':
       return { batches: readYaml(withLineFeeds(text), options) };
@@ -344,7 +297,7 @@ async function openParser(
   }
 }
 
-const stopAt = ({ line, message }: ImportWarning): Item => ({ ...fatal(message), line, end: 0 });
+const stopAt = ({ line, message }: ImportWarning): Item => ({ ...fatal(message), line });
 
 async function* toUtf8(pieces: AsyncIterable<string>): AsyncGenerator<Uint8Array> {
   for await (const piece of pieces) yield Buffer.from(piece);
@@ -391,15 +344,15 @@ async function* finish(
 
 function admitBeyondLimits(item: Item): Item {
   return item.type === 'problem' && item.forEtcd !== undefined
-    ? { ...item.forEtcd, line: item.line, end: item.end }
+    ? { ...item.forEtcd, line: item.line }
     : item;
 }
 
 function withPrefix(item: Item, prefix: string, hasByteKeys: boolean): Item {
   if (item.type !== 'record') return item;
-  const { key, line, end } = item;
+  const { key, line } = item;
   const refusal = hasByteKeys ? null : findKeyProblem(prefix + key);
   return refusal === null
     ? { ...item, key: prefix + key }
-    : { ...problem(`with the prefix, ${refusal.detail}`, key), line, end };
+    : { ...problem(`with the prefix, ${refusal.detail}`, key), line };
 }

@@ -9,11 +9,8 @@ import { MAX_RECORD_LENGTH } from './formats/items.ts';
 import { GzipError, unpackIfGzipped } from './gzip.ts';
 
 export interface ImportByteSource {
-  /**
-   * Identifies the import file so that an interrupted import can be resumed; null for pipes,
-   * devices and standard input.
-   */
-  readonly file: { readonly path: string; readonly stats: Stats } | null;
+  /** The path of a regular file; null for pipes, devices and standard input. */
+  readonly file: string | null;
   /** If so, `bytes` and `head` are the unpacked bytes. */
   readonly isGzipped: boolean;
   /** Reads the source once, from an offset within `head`. */
@@ -24,8 +21,8 @@ export interface ImportByteSource {
    */
   readonly head: Buffer;
   readonly isComplete: boolean;
-  /** Opens the source once more, from its beginning. Null unless it is a file. */
-  readonly reopen: (() => Promise<ImportByteSource>) | null;
+  /** Opens a file once more, from its beginning. Rejects if it has changed. */
+  reopen(): Promise<ImportByteSource>;
   close(): void;
 }
 
@@ -61,7 +58,7 @@ export async function openImportSource(
 
   // An interrupt by the user ends the import's wait for a process that writes to the pipe.
   signal.addEventListener('abort', stop, { once: true });
-  const file = stats?.isFile() === true ? { path, stats } : null;
+  const file = stats?.isFile() === true ? path : null;
   const refuse = (error: unknown): never => {
     stop();
     throw error instanceof GzipError
@@ -92,7 +89,13 @@ export async function openImportSource(
     bytes,
     head,
     isComplete: pending === null,
-    reopen: file === null ? null : () => openImportSource(path, stats, input, signal),
+    reopen: async () => {
+      const now = statImportFile(path);
+      if (now?.ino !== stats?.ino || now?.size !== stats?.size || now?.mtimeMs !== stats?.mtimeMs) {
+        throw new Error(`${path} has changed while it was checked, so nothing was written`);
+      }
+      return openImportSource(path, stats, input, signal);
+    },
     close: stop,
   };
 }

@@ -5,7 +5,6 @@ import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.t
 import { type CommandErrorJson, commandResultFromError, failureOf } from '../failure.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
-import type { ImportPosition } from './checkpoint.ts';
 import { excerpt } from './formats/items.ts';
 import type { ImportReader } from './import-reader.ts';
 import type { Importer } from './importer.ts';
@@ -15,8 +14,6 @@ export interface ImportSummaryInput {
   readonly importer: Importer;
   readonly tally: Tally;
   readonly reader: ImportReader;
-  readonly start: ImportPosition;
-  readonly canResume: boolean;
   readonly elapsedMs: number;
 }
 
@@ -25,8 +22,8 @@ export async function printImportSummary(
   result: ImportSummaryInput,
 ): Promise<number> {
   const { io, globals } = invocation;
-  const { importer, tally, reader, start, elapsedMs } = result;
-  const { imported, failure, position } = importer;
+  const { importer, tally, reader, elapsedMs } = result;
+  const { imported, failure, line } = importer;
   const failed = failure === null ? null : commandResultFromError(failure, true);
   const error = failed && failureOf(failed);
   const complete = !importer.stopped && tally.stoppedBy === null;
@@ -40,8 +37,7 @@ export async function printImportSummary(
   await printLinesOrJson(io, globals, lines, {
     imported,
     ...tally.json(),
-    resumedAt: start.records,
-    line: position.line,
+    line,
     complete,
     format: reader.format,
     seconds: elapsedMs / 1_000,
@@ -62,33 +58,24 @@ function describeError({ message, next, outcome }: CommandErrorJson['error']): s
   return next === null ? text : `${text} (${next})`;
 }
 
-/**
- * Says where and why an incomplete import stopped, how many records it imported, and how to
- * continue.
- */
-function stopText({
-  importer,
-  tally: { stoppedBy, canSkip },
-  canResume,
-}: ImportSummaryInput): string {
-  const { failure, failedRecord, imported, isCancelled, position } = importer;
+/** Says where and why an incomplete import stopped, and how many records it has written. */
+function stopText({ importer, tally: { stoppedBy, canSkip } }: ImportSummaryInput): string {
+  const { failure, failedRecord, imported, isCancelled, line } = importer;
   const place =
     failedRecord === null
       ? ''
       : `the write of line ${formatWithCommas(failedRecord.line)} (key ${excerpt(failedRecord.key)}) failed: `;
 
-  const stopped = `stopped after line ${formatWithCommas(position.line)}`;
+  const stopped = `stopped after line ${formatWithCommas(line)}`;
   const error =
     failure === null || isCancelled ? null : failureOf(commandResultFromError(failure, true));
   let why = `${stopped}: interrupted`;
   if (error !== null) why = `${stopped}: ${place}${describeError(error)}`;
   else if (stoppedBy !== null) why = describeBad(stoppedBy);
-  const resume = canResume ? 'the same command continues from there' : 'a pipe cannot be resumed';
   const unknown =
     isCancelled || error?.outcome === 'unknown' ? ', and perhaps some that were in flight' : '';
-  const written = `${formatCountWithNoun(imported, 'record')} ${imported === 1 ? 'was' : 'were'} written${unknown}; ${resume}`;
-  const result =
-    failure === null && position.records === 0 && imported === 0 ? 'nothing was written' : written;
+  const written = `${formatCountWithNoun(imported, 'record')} ${imported === 1 ? 'was' : 'were'} written${unknown}${stoppedBy === null ? '; to finish, repeat the import' : ''}`;
+  const result = failure === null && imported === 0 ? 'nothing was written' : written;
   const skip =
     failure === null && stoppedBy !== null && canSkip ? '; --skip-bad skips bad records' : '';
   return `raftkv-tui: ${why}; ${result}${skip}`;

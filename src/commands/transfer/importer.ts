@@ -1,5 +1,5 @@
 /**
- * Writes imported records with many in flight, and tracks up to which position of the file all of
+ * Writes imported records with many in flight, and tracks up to which line of the file all of
  * them are acknowledged. Each write is a group of consecutive records: a batch of puts, a
  * transaction, or a single put.
  *
@@ -14,7 +14,6 @@ import { clamp } from '../../base/numbers.ts';
 import type { PutBatch, RouteOptions } from '../../client/call.ts';
 import type { GrantedLease, KvClient } from '../../client/kv-client.ts';
 import { encodeWireValue } from '../../client/values.ts';
-import { IMPORT_START_POSITION, type ImportPosition, type VerificationKey } from './checkpoint.ts';
 import type { ImportRecord, Place, SourceLease } from './formats/items.ts';
 import { ImportPace } from './import-pace.ts';
 
@@ -24,21 +23,14 @@ export interface KeyValueImportOptions {
   readonly transactions?: boolean;
   readonly deadlineMs: number;
   readonly signal: AbortSignal;
-  readonly start: ImportPosition;
-  /**
-   * A key written by the interrupted import that is being resumed. It shows that the cluster is
-   * still the same.
-   */
-  readonly witness?: VerificationKey | null;
 }
 
 /** Enough to keep the nodes busy while their disks sync. More would only delay other clients. */
 export const MAX_TRANSACTIONS_IN_FLIGHT = 8;
 
 interface Slot {
-  readonly position: Omit<ImportPosition, 'records'>;
+  readonly line: number;
   done: boolean;
-  written?: VerificationKey;
 }
 
 interface Entry {
@@ -80,8 +72,7 @@ export class Importer {
   #waiting: (() => void) | null = null;
   #inFlight = 0;
   #inFlightUnits = 0;
-  #position: ImportPosition;
-  #witness: VerificationKey | null;
+  #line = 0;
   #imported = 0;
   #failure: unknown = null;
   #isCancelled = false;
@@ -103,21 +94,11 @@ export class Importer {
       : options.inFlight;
 
     this.#pace = new ImportPace(kv.runtime.clock.now());
-    this.#position = options.start ?? IMPORT_START_POSITION;
-    this.#witness = options.witness ?? null;
   }
 
-  /** The position in the import file up to which all records are acknowledged. */
-  get position(): ImportPosition {
-    return this.#position;
-  }
-
-  /**
-   * The import's newest write up to `position`, saved in the checkpoint to identify the cluster;
-   * null before the first write.
-   */
-  get witness(): VerificationKey | null {
-    return this.#witness;
+  /** The line of the file up to which all records are acknowledged. */
+  get line(): number {
+    return this.#line;
   }
 
   get imported(): number {
@@ -154,7 +135,7 @@ export class Importer {
     if (this.#group !== null && !fits(item, this.#group, this.#pace.groupUnits)) await this.flush();
     if (this.stopped) return;
 
-    const slot: Slot = { position: { offset: item.end, line: item.line }, done: false };
+    const slot: Slot = { line: item.line, done: false };
     this.#slots.push(slot);
     this.#group ??= { first: item, entries: [], keys: new Set(), units: 0 };
     this.#group.entries.push({ record: item, slot });
@@ -182,12 +163,9 @@ export class Importer {
     if (!this.stopped) void this.#write(group, writes);
   }
 
-  /**
-   * Marks an invalid record of the import file as finished, so that the checkpoint's position can
-   * advance past it.
-   */
-  skip(item: Place): void {
-    this.#slots.push({ position: { offset: item.end, line: item.line }, done: true });
+  /** Lets `line` advance past an item that is not written. */
+  skip({ line }: Place): void {
+    this.#slots.push({ line, done: true });
     this.#advance();
   }
 
@@ -223,7 +201,6 @@ export class Importer {
 
   #noteOutcome({ record, slot }: Entry, outcome: Outcome | undefined): void {
     if (outcome?.status === 'fulfilled') {
-      slot.written = { key: record.key, revision: outcome.value.revision };
       slot.done = true;
       this.#imported += 1;
     } else {
@@ -345,8 +322,7 @@ export class Importer {
   #advance(): void {
     let slot = this.#slots[this.#head];
     while (slot?.done === true) {
-      this.#position = { ...slot.position, records: this.#position.records + 1 };
-      this.#witness = slot.written ?? this.#witness;
+      this.#line = slot.line;
       this.#head += 1;
       slot = this.#slots[this.#head];
     }

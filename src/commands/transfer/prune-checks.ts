@@ -87,7 +87,7 @@ export function refuseNeighbours(
   if (/[/:]$/.test(prefix) || deleted.length === 0) return;
 
   const keys = [...records.keys(), ...deleted];
-  const folder = [`${prefix}/`, `${prefix}:`].find((each) =>
+  const folder = [`${prefix}/`, `${prefix}:`, `${prefix}.`].find((each) =>
     keys.some((key) => key.startsWith(each)),
   );
 

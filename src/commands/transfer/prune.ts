@@ -1,7 +1,4 @@
-/**
- * `import --prune`: makes the keys of a prefix equal to a file. It plans the change as `copy` does,
- * and needs no checkpoint.
- */
+/** `import --prune`: makes the keys of a prefix equal to a file. It plans the change as `copy` does. */
 
 import { escapeForTerminal } from '../../base/safe.ts';
 import { quoteWordIfNeeded } from '../../base/text/quote.ts';
@@ -59,20 +56,10 @@ interface Report {
   readonly failure: { readonly exit: number; readonly text: string } | null;
 }
 
-export function checkPruneFlags({
-  prune,
-  fullKeys,
-  prefix,
-  maxDeletes,
-}: Invocation['flags']): void {
+export function checkPruneFlags({ prune, prefix, maxDeletes }: Invocation['flags']): void {
   if (maxDeletes !== null && !prune) {
     throw new UsageError('--max-deletes needs --prune', {
       next: 'an import without --prune deletes nothing',
-    });
-  }
-  if (fullKeys && !prune) {
-    throw new UsageError('--full-keys needs --prune', {
-      next: 'to import keys as they are, leave out --prefix',
     });
   }
 
@@ -109,7 +96,7 @@ export async function prune(
     });
   }
 
-  const { records, tally } = await readPruneRecords(invocation, reader, driver.dialect, signal);
+  const { records, tally } = await readPruneRecords(reader, driver.dialect, signal);
 
   const readPlan = (): Promise<PrunePlan> =>
     noticeIfSlow(

@@ -1,6 +1,6 @@
 /** Counts what an import or a dry run reads: records, bad records and remarks. */
 import { formatWithCommas } from '../../base/text/wording.ts';
-import { excerpt, type Item, shorten } from './formats/items.ts';
+import { excerpt, type Item, type Problem, shorten } from './formats/items.ts';
 import { REMARKS, type Remark, type RemarkKind } from './formats/remarks.ts';
 import { KeyTags } from './key-tags.ts';
 
@@ -53,8 +53,11 @@ export class Tally {
     return this.#remarks.get('duplicate')?.records ?? 0;
   }
 
-  /** `isDone`: an earlier run has written or skipped the item. */
-  add(item: Item, isDone = false): void {
+  stopsAt({ isFatal }: Problem): boolean {
+    return isFatal === true || !this.#skipsBad;
+  }
+
+  add(item: Item): void {
     const { line } = item;
     if (item.type !== 'note') this.read += 1;
     if (item.type === 'record' && this.#keys.swap(item.key, 1) !== 0) {
@@ -62,7 +65,7 @@ export class Tally {
     }
     if (item.type !== 'problem') {
       for (const remark of item.remarks ?? []) this.#remark(remark, line);
-    } else if (!isDone || item.isFatal === true) {
+    } else {
       this.#addBad(item);
     }
   }
@@ -94,7 +97,8 @@ export class Tally {
     };
   }
 
-  #addBad({ line, message, key, isFatal }: Item & { readonly type: 'problem' }): void {
+  #addBad(problem: Item & Problem): void {
+    const { line, message, key, isFatal } = problem;
     this.bad += 1;
     this.canSkip = isFatal !== true;
     const bad = {
@@ -103,7 +107,7 @@ export class Tally {
       ...((this.canSkip || this.read > 1) && { record: this.read }),
       ...(key !== undefined && { key }),
     };
-    if (!this.#skipsBad || !this.canSkip) this.stoppedBy = bad;
+    if (this.stopsAt(problem)) this.stoppedBy = bad;
     else if (this.bad <= MAX_REPORTED) this.#report(describeBad(bad));
   }
 

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { formatTsvRow, parseTsvRow } from '../../../src/base/text/tsv.ts';
+import { formatTsvRow, unescapeTsvCell } from '../../../src/base/text/tsv.ts';
 
 describe('tab-separated text', () => {
   it('reads back what it wrote', async () => {
@@ -11,7 +11,7 @@ describe('tab-separated text', () => {
         }),
         (fields) => {
           expect(formatTsvRow(fields)).not.toMatch(/[\n\r]/);
-          expect(parseTsvRow(formatTsvRow(fields))).toEqual(fields);
+          expect(formatTsvRow(fields).split('\t').map(unescapeTsvCell)).toEqual(fields);
         },
       ),
     );

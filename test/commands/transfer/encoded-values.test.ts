@@ -47,7 +47,7 @@ it.each([
       {
         columns: { key: null, value: null },
         headerRows: null,
-        skipBad: false,
+        storesRepeatedHeader: false,
         isFormatNamed: false,
       },
     );
@@ -76,7 +76,7 @@ it.each([
     {
       columns: { key: 'name', value: 'size' },
       headerRows: null,
-      skipBad: false,
+      storesRepeatedHeader: false,
       isFormatNamed: false,
     },
   );

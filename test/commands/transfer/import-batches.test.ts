@@ -3,7 +3,6 @@ import { RpcError } from '../../../src/base/errors.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
 import type { KvClient } from '../../../src/client/kv-client.ts';
 import { createWriteProtection, withWriteGate } from '../../../src/cluster/write-gate.ts';
-import { IMPORT_START_POSITION } from '../../../src/commands/transfer/checkpoint.ts';
 import { Importer, type KeyValueImportOptions } from '../../../src/commands/transfer/importer.ts';
 import type { SimCluster } from '../../../src/lab/sim/machine/cluster.ts';
 import { inCluster } from '../../support/in-cluster.ts';
@@ -26,12 +25,11 @@ async function importAll(
     inFlight: 20,
     deadlineMs: 5_000,
     signal,
-    start: IMPORT_START_POSITION,
     ...options,
   });
 
-  for (const [at, record] of [...records.entries()].slice(importer.position.records)) {
-    await importer.put({ type: 'record', ...record, line: at + 1, end: 0 });
+  for (const [at, record] of records.entries()) {
+    await importer.put({ type: 'record', ...record, line: at + 1 });
   }
 
   await importer.drain();
@@ -62,11 +60,10 @@ async function expectEachOnce(kv: KvClient, importer: Importer, records = RECORD
   expect(importer).toMatchObject({
     failure: null,
     imported: records.length,
-    position: { records: records.length },
+    line: records.length,
   });
   const { kvs, revision } = await kv.range({});
   expect({ kvs, revision }).toMatchObject({ kvs: records, revision: records.length });
-  expect(importer.witness).toEqual({ key: records.at(-1)?.key, revision: kvs.at(-1)?.modRevision });
 }
 
 it('gives each record its own revision, within the limits of a batch', () =>
@@ -96,7 +93,7 @@ const REPEATED: Records = Array.from({ length: 120 }, (_, at) => ({
 }));
 
 async function expectEveryVersion(kv: KvClient, importer: Importer): Promise<void> {
-  expect(importer).toMatchObject({ failure: null, position: { records: REPEATED.length } });
+  expect(importer).toMatchObject({ failure: null, line: REPEATED.length });
   for (const [key, records] of Map.groupBy(REPEATED, (record) => record.key)) {
     const { versions } = await kv.history(key);
     expect(versions.toReversed()).toMatchObject(records.map((record) => ({ kv: record })));
@@ -154,12 +151,12 @@ it('sends no later version of a key after a failure, and resumes to the last one
           ? Promise.reject(new RpcError('STORAGE_FULL'))
           : call(method, params, options),
     );
-    const { failedRecord, position } = await importAll(refusing, REPEATED);
-    expect([failedRecord?.line, position.records]).toEqual([2, 1]);
+    const { failedRecord, line } = await importAll(refusing, REPEATED);
+    expect([failedRecord?.line, line]).toEqual([2, 1]);
     expect((await kv.get('k0')).kv?.value).toBe('0');
 
-    await importAll(kv, REPEATED, { start: position });
-    expect((await kv.get('k0')).kv).toMatchObject({ value: '3', version: 4 });
+    await importAll(kv, REPEATED);
+    expect((await kv.get('k0')).kv).toMatchObject({ value: '3', version: 5 });
   }));
 
 it.each(['before', 'after'])(
@@ -194,39 +191,31 @@ it('names the record that a node has refused, and counts the others of its batch
       failure: { kind: 'TOO_LARGE' },
       failedRecord: { line: 5 },
       imported: 9,
-      position: { records: 4 },
-      witness: { key: 'k1003', revision: 4 },
+      line: 4,
     });
   }));
 
-it('stops at a full quota with a true count, and resumes once there is room', () =>
+it('stops at a full quota with a true count, and can be repeated once there is room', () =>
   inCluster(
     async ({ kv }) => {
       const records = numbered(60, 'x'.repeat(500));
       await kv.put('ballast', 'x'.repeat(50_000));
-      const { failedRecord, failure, imported, position } = await importAll(kv, records, {
+      const { failedRecord, failure, imported, line } = await importAll(kv, records, {
         deadlineMs: 500,
       });
 
       expect(failure).toMatchObject({ kind: 'STORAGE_FULL' });
       expect((await kv.range({ prefix: 'k' })).kvs).toMatchObject(records.slice(0, imported));
-      expect([imported > 0, position.records, failedRecord?.line]).toEqual([
-        true,
-        imported,
-        imported + 1,
-      ]);
+      expect([imported > 0, line, failedRecord?.line]).toEqual([true, imported, imported + 1]);
 
       await kv.compact((await kv.delete('ballast')).revision);
-      expect((await importAll(kv, records, { start: position })).imported).toBe(
-        records.length - imported,
-      );
-
+      expect((await importAll(kv, records)).imported).toBe(records.length);
       expect((await kv.range({})).kvs).toMatchObject(records);
     },
     { quotaBytes: 60_000 },
   ));
 
-it('counts only acknowledged records when it is interrupted, and resumes to the same keys', () =>
+it('counts only acknowledged records when it is interrupted, and can be repeated', () =>
   inCluster(async ({ cluster }) => {
     const interrupt = new AbortController();
     const { kv } = await connect(cluster, async (send) => {
@@ -240,12 +229,12 @@ it('counts only acknowledged records when it is interrupted, and resumes to the 
       isCancelled: true,
       failure: { outcome: 'unknown' },
       imported: 20,
-      position: { records: 20 },
+      line: 20,
     });
 
-    expect(await importAll(kv, RECORDS, { start: importer.position })).toMatchObject({
+    expect(await importAll(kv, RECORDS)).toMatchObject({
       failure: null,
-      imported: 40,
+      imported: 60,
     });
 
     expect((await kv.range({})).kvs).toMatchObject(RECORDS);

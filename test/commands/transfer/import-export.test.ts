@@ -5,10 +5,9 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 
 import { asLogIndex, asTerm } from '../../../src/base/brand.ts';
 import { RpcError } from '../../../src/base/errors.ts';
 import type { KvClient, Written } from '../../../src/client/kv-client.ts';
-import { IMPORT_START_POSITION } from '../../../src/commands/transfer/checkpoint.ts';
 import { Importer } from '../../../src/commands/transfer/importer.ts';
 import { cli } from '../../cli/fake-io.ts';
-import { type FakeCluster, fakeCluster } from '../fake-cluster.ts';
+import { fakeCluster } from '../fake-cluster.ts';
 
 let dir = '';
 beforeEach(() => {
@@ -16,7 +15,6 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(dir, { recursive: true }));
 
-const env = (): Record<string, string> => ({ XDG_STATE_HOME: dir });
 const file = (name: string, text: string): string => {
   writeFileSync(join(dir, name), text);
   return join(dir, name);
@@ -29,7 +27,6 @@ describe('import', () => {
     const cluster = fakeCluster();
     const run = await cli(['import', file('a.ndjson', records(500)), '--json'], {
       cluster,
-      env: env(),
     });
     expect(JSON.parse(run.out)).toMatchObject({ imported: 500, bad: 0, complete: true });
     expect(run).toMatchObject({ exit: 0, err: '' });
@@ -46,173 +43,56 @@ describe('import', () => {
       vi.advanceTimersByTime(30_000);
       return put(key, value, options);
     };
-    const run = await cli(['import', file('a.ndjson', records(1))], { cluster, env: env() });
+    const run = await cli(['import', file('a.ndjson', records(1))], { cluster });
     expect(run.exit).toBe(0);
     expect(run.err.match(/has acknowledged no write for 5 s.*doctor/g)).toHaveLength(1);
   });
 
-  it('continues where it stopped, and starts again when asked to', async () => {
+  it('shares revisions with --transactions, also around a skipped record', async () => {
     const cluster = fakeCluster();
-    const path = file('a.ndjson', `${records(100)}broken\n{"key":"last","value":"x"}\n`);
-    const first = await cli(['import', path], { cluster, env: env() });
-    expect(first.exit).toBe(1);
-    expect(first.err).toContain('line 101: not JSON');
-    const puts: string[] = [];
-    const original = cluster.kv.put.bind(cluster.kv);
-    cluster.kv.put = (key, value, options) => {
-      puts.push(key);
-      return original(key, value, options);
-    };
+    const path = file('a.ndjson', `${records(200)}broken\n${records(3)}`);
+    const run = await cli(['import', path, '--transactions', '--skip-bad', '--json'], { cluster });
 
-    const second = await cli(['import', path, '--skip-bad', '--json'], { cluster, env: env() });
-    expect(JSON.parse(second.out)).toMatchObject({
-      imported: 1,
+    expect(JSON.parse(run.out)).toMatchObject({
+      imported: 203,
       bad: 1,
-      resumedAt: 100,
-      complete: true,
-    });
-
-    expect(puts).toEqual(['last']);
-    expect(readdirSync(join(dir, 'raftkv-tui', 'imports'))).toEqual([]);
-    const third = await cli(['import', path, '--skip-bad', '--json', '--restart'], {
-      cluster,
-      env: env(),
-    });
-
-    expect(JSON.parse(third.out)).toMatchObject({ imported: 101, resumedAt: 0 });
-  });
-
-  it('shares revisions with --transactions, and continues after a bad record', async () => {
-    const options = { cluster: fakeCluster(), env: env() };
-    const argv = [
-      'import',
-      file('a.ndjson', `${records(200)}broken\n${records(3)}`),
-      '--transactions',
-      '--json',
-    ];
-
-    expect(JSON.parse((await cli(argv, options)).out)).toMatchObject({
-      imported: 200,
-      complete: false,
-    });
-
-    const second = await cli([...argv, '--skip-bad'], options);
-    expect(JSON.parse(second.out)).toMatchObject({
-      imported: 3,
-      bad: 1,
-      resumedAt: 200,
       duplicates: 3,
       complete: true,
     });
-
-    expect(await options.cluster.kv.get('k0')).toMatchObject({ revision: 3, kv: { version: 2 } });
+    expect(await cluster.kv.get('k0')).toMatchObject({ revision: 2, kv: { version: 2 } });
   });
 
   it('keeps its flags in the command that converts a file', async () => {
     const flags = ['--dry-run', '--prefix', 'my app/', '--cluster', 'prod'];
-    const toml = await cli(['import', file('a.toml', 'a = 1\n'), ...flags], { env: env() });
+    const toml = await cli(['import', file('a.toml', 'a = 1\n'), ...flags]);
     expect(toml.err).toContain(
       "| raftkv-tui import - --format json --prefix='my app/' --cluster=prod --dry-run\n",
     );
 
     const utf32 = join(dir, 'wide.csv');
     writeFileSync(utf32, Buffer.from([0xff, 0xfe, 0, 0, 0x61, 0, 0, 0]));
-    const wide = await cli(
-      ['import', utf32, '--encoding', 'gbk', '--user', 'ann:secret', ...flags],
-      { env: env() },
-    );
+    const wide = await cli([
+      'import',
+      utf32,
+      '--encoding',
+      'gbk',
+      '--user',
+      'ann:secret',
+      ...flags,
+    ]);
 
     expect(wide.err).toContain(
       "wide.csv) --user=ann --dry-run --prefix='my app/' --cluster=prod\n",
     );
   });
 
-  it('says in a dry run where the import would continue, and keeps the checkpoint', async () => {
-    const options = { cluster: fakeCluster(), env: env() };
-    const path = file('a.ndjson', `${records(2)}broken\n{"key":"last","value":"x"}\n`);
-    await cli(['import', path], options);
-    expect(
-      (await cli(['import', path, '--skip-bad', '--dry-run', '--restart'], options)).err,
-    ).not.toContain('after line 2');
-    expect((await cli(['import', path, '--skip-bad', '--dry-run'], options)).err).toContain(
-      'would continue after line 2',
-    );
-  });
-
   it('remarks on the apostrophes of a spreadsheet export that has lost their column', async () => {
     const remarks = async (text: string) =>
-      JSON.parse((await cli(['import', file('a.csv', text), '--json'], { env: env() })).out)
-        .remarks;
+      JSON.parse((await cli(['import', file('a.csv', text), '--json'])).out).remarks;
     expect(await remarks("key,value\nzip,'007\n")).toMatchObject([
       { kind: 'apostrophe', names: ['zip'] },
     ]);
     expect(await remarks("key,value,apostrophe\nzip,'007,value\nquote,'tis,\n")).toBeUndefined();
-  });
-
-  it('passes over what is done already in a JSON document', async () => {
-    const cluster = fakeCluster();
-    const path = file('a.json', '{"a": "1", "b": "2", "": "no key", "c": "3"}');
-    expect((await cli(['import', path], { cluster, env: env() })).exit).toBe(1);
-    const second = await cli(['import', path, '--skip-bad', '--json'], { cluster, env: env() });
-    expect(JSON.parse(second.out)).toMatchObject({ imported: 1, bad: 1, resumedAt: 2 });
-    expect([...cluster.store.values()].map(({ key, version }) => [key, version])).toEqual([
-      ['a', 1],
-      ['b', 1],
-      ['c', 1],
-    ]);
-  });
-
-  describe('that stopped', () => {
-    const text = `${records(10)}broken\n`;
-    const checkpoint = (): string =>
-      join(dir, 'raftkv-tui', 'imports', readdirSync(join(dir, 'raftkv-tui', 'imports'))[0] ?? '');
-    const again = async (
-      path: string,
-      cluster: FakeCluster,
-      ...options: string[]
-    ): Promise<Record<string, unknown>> =>
-      JSON.parse(
-        (await cli(['import', path, '--skip-bad', '--json', ...options], { cluster, env: env() }))
-          .out,
-      );
-
-    it('begins anew in a cluster that was built anew at the same address', async () => {
-      const path = file('a.ndjson', text);
-      await cli(['import', path], { env: env() });
-      const rebuilt = fakeCluster();
-      // It has as many revisions, and other writes.
-      for (let i = 0; i < 20; i += 1) await rebuilt.kv.put(`other${i}`, 'x');
-      const run = await cli(['import', path, '--skip-bad'], { cluster: rebuilt, env: env() });
-      expect(run.err).toContain(
-        'the cluster lacks the keys of the import that stopped after line 10: starting from the beginning',
-      );
-      expect(rebuilt.store.size).toBe(30);
-    });
-
-    it('begins anew when the file is read in another way', async () => {
-      const cluster = fakeCluster();
-      const path = file('a.tsv', 'id\tname\na\t1\nb\n');
-      await cli(['import', path], { cluster, env: env() });
-      expect(
-        await again(path, cluster, '--key-column', 'id', '--value-column', 'name'),
-      ).toMatchObject({
-        resumedAt: 0,
-        imported: 1,
-      });
-    });
-
-    it('goes on from a checkpoint of the first release, which names no write', async () => {
-      const cluster = fakeCluster();
-      const path = file('a.ndjson', text);
-      await cli(['import', path], { cluster, env: env() });
-      const { offset, line, records: done } = JSON.parse(readFileSync(checkpoint(), 'utf8'));
-      expect([line, done]).toEqual([10, 10]);
-      writeFileSync(checkpoint(), JSON.stringify({ offset, line, records: done }));
-      expect(await again(path, cluster)).toMatchObject({ resumedAt: 10, imported: 0 });
-      await cli(['import', path], { cluster, env: env() });
-      writeFileSync(checkpoint(), JSON.stringify({ offset, line, records: done }));
-      expect(await again(path, fakeCluster())).toMatchObject({ resumedAt: 0, imported: 10 });
-    });
   });
 
   it('stops at a write that fails, and says what is known', async () => {
@@ -220,11 +100,10 @@ describe('import', () => {
     cluster.failWith = new RpcError('NO_QUORUM');
     const run = await cli(['import', file('a.tsv', 'a\t1\nb\t2\n'), '--in-flight', '1'], {
       cluster,
-      env: env(),
     });
     expect(run.exit).toBe(4);
     expect(run.err.trim().split('\n').at(-1)).toMatch(
-      /stopped after line 0: the write of line 1 \(key "a"\) failed: No leader .*; 0 records were written; the same command continues from there$/,
+      /stopped after line 0: the write of line 1 \(key "a"\) failed: No leader .*; 0 records were written; to finish, repeat the import$/,
     );
     expect(cluster.store.size).toBe(0);
   });
@@ -232,10 +111,10 @@ describe('import', () => {
   it('advises only the same command after a write with an unknown outcome', async () => {
     const cluster = fakeCluster();
     vi.spyOn(cluster.kv, 'put').mockRejectedValue(new RpcError('UNKNOWN_OUTCOME'));
-    const run = await cli(['import', file('a.tsv', 'a\t1\n'), '--json'], { cluster, env: env() });
+    const run = await cli(['import', file('a.tsv', 'a\t1\n'), '--json'], { cluster });
     expect(run).toMatchObject({
       exit: 4,
-      err: expect.stringMatching(/\(unknown\) .*the same command continues/),
+      err: expect.stringMatching(/\(unknown\) .*repeat the import/),
     });
 
     expect(run.err).not.toContain('read the key');
@@ -252,15 +131,15 @@ describe('import', () => {
       process.emit('SIGINT', 'SIGINT');
       throw new RpcError('UNKNOWN_OUTCOME');
     });
-    const run = await cli(['import', file('a.tsv', 'a\t1\n')], { cluster, env: env() });
+    const run = await cli(['import', file('a.tsv', 'a\t1\n')], { cluster });
     expect(run.err).toContain(
-      'after line 0: interrupted; 0 records were written, and perhaps some that were in flight; the same',
+      'after line 0: interrupted; 0 records were written, and perhaps some that were in flight; to finish',
     );
   });
 
   it('reads standard input', async () => {
     const cluster = fakeCluster();
-    await cli(['import', '-'], { cluster, input: '{"a": "1", "b": "2"}', env: env() });
+    await cli(['import', '-'], { cluster, input: '{"a": "1", "b": "2"}' });
     expect([...cluster.store.keys()]).toEqual(['a', 'b']);
   });
 });
@@ -283,7 +162,6 @@ describe('Importer', () => {
   const record = (line: number, key: string, value: string) => ({
     type: 'record' as const,
     line,
-    end: line * 10,
     key,
     value,
   });
@@ -292,7 +170,6 @@ describe('Importer', () => {
       inFlight,
       deadlineMs: 1_000,
       signal: new AbortController().signal,
-      start: IMPORT_START_POSITION,
     });
   const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
@@ -303,10 +180,10 @@ describe('Importer', () => {
     await importer.put(record(2, 'b', '1'));
     pending.get('b=1')?.();
     await settle();
-    expect(importer.position).toEqual(IMPORT_START_POSITION);
+    expect(importer.line).toBe(0);
     pending.get('a=1')?.();
     await settle();
-    expect(importer.position).toEqual({ offset: 20, line: 2, records: 2 });
+    expect(importer.line).toBe(2);
   });
 
   it('never lets two writes of one key overtake each other', async () => {
@@ -346,7 +223,7 @@ describe('export', () => {
     const run = await cli(['export', path, '--json'], { cluster: source });
     expect(JSON.parse(run.out)).toMatchObject({ exported: source.store.size, format });
     const copy = fakeCluster();
-    expect(await cli(['import', path], { cluster: copy, env: env() })).toMatchObject({ exit: 0 });
+    expect(await cli(['import', path], { cluster: copy })).toMatchObject({ exit: 0 });
     const content = (store: typeof copy.store): string[][] =>
       [...store.values()].map(({ key, value }) => [key, value]).sort();
     expect(content(copy.store)).toEqual(content(source.store));
@@ -357,7 +234,7 @@ describe('export', () => {
     const cluster = fakeCluster();
     cluster.failWith = new RpcError('NO_QUORUM');
     const path = file('a.ndjson', 'old');
-    expect(await cli(['export', path], { cluster })).toMatchObject({ exit: 4 });
+    expect(await cli(['export', path, '--yes'], { cluster })).toMatchObject({ exit: 4 });
     expect(readFileSync(path, 'utf8')).toBe('old');
     expect(readdirSync(dir)).toEqual(['a.ndjson']);
   });

@@ -2,7 +2,7 @@
  * Configuration files and dumps are stored with their right values, or not at all; the summary
  * names every loss.
  */
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
@@ -27,7 +27,7 @@ afterEach(() => {
 /** `content` null leaves the file as it is. */
 function run(name: string, content: string | Buffer | null, ...flags: string[]): Promise<Run> {
   if (content !== null) writeFileSync(join(dir, name), content);
-  return cli(['import', join(dir, name), ...flags], { cluster, env: { XDG_STATE_HOME: dir } });
+  return cli(['import', join(dir, name), ...flags], { cluster });
 }
 
 const stored = (): object =>
@@ -82,11 +82,12 @@ it.each<[string, string, object]>([
   ['ruled.properties', '#-----\na=1\n# ---\nb=2\n', { a: '1', b: '2' }],
   ['exported.properties', 'key,value\na,1\n', { a: '1' }],
   ['exported.yaml', 'a\t1\n', { a: '1' }],
-  ['prod.env.txt', 'a\tx=1\n', { a: 'x=1' }],
+  ['prod.env.txt', 'a/b\tx=1\n', { 'a/b': 'x=1' }],
   ['aligned.env', 'A\t= 1\nB=2\t# note\n', { A: '1', B: '2' }],
   ['exported.csv', 'key,value\nid,value\nz,1\n', { id: 'value', z: '1' }],
   ['en.csv', 'key,value\nrequired,Required\nok,OK\n', { required: 'Required', ok: 'OK' }],
-  ['types.csv', 'b,bool\na,array\ntext,string\n', { b: 'bool', a: 'array', text: 'string' }],
+  ['types.csv', 'key,value\nstring,int\n键,值\n', { string: 'int', 键: '值' }],
+  ['swapped.tsv', 'Value\tKey\nann\tu1\n', { u1: 'ann' }],
   ['names.csv', 'Name,Value\na,1\n', { a: '1' }],
   ['names.csv', 'name;value;note\na;1;\n', { a: '1' }],
   ['both.csv', 'name,value,key\nAnn,1,a\n', { a: '1' }],
@@ -113,22 +114,12 @@ it.each<[string, string | Buffer, string, object]>([
   ['title.csv', 'Settings,\n,\nkey,value\na,1\n', '--header-rows 2', { a: '1' }],
   ['title.csv', 'Settings, May\nvalue;key\n1;a\n', '--header-rows 2', { a: '1' }],
   ['title.tsv', 'Report\t\n\t\na\t1\nb\t2\n', '--header-rows 1', { a: '1', b: '2' }],
-  ['table', 'a,1\t2\nb,3\n', '--format csv', { a: '1\t2', b: '3' }],
+  ['table', 'a:,1\t2\nb,3\n', '--format csv', { 'a:': '1\t2', b: '3' }],
   ['groups.csv', 'Details,Values\nkey,value\na,1\n', '--header-rows 2', { a: '1' }],
-  ['second.csv', 'key,value\n键,值\na,1\n', '--header-rows 2', { a: '1' }],
-  ['second.csv', 'key,value\nstring,int\na,1\n', '--header-rows 2', { a: '1' }],
-  ['second.csv', 'key,value\nkey,value\na,1\n', '--header-rows 2', { a: '1' }],
+  ['second.csv', 'key,value\nkey,value\n', '--format csv --header-rows 1', { key: 'value' }],
   ['joined.csv', 'key,value\na,1\nkey,value\nb,2\n', '--skip-bad', { a: '1', b: '2' }],
   ['other.csv', 'Setting,Value\na,1\n', '--header-rows 0', { Setting: 'Value', a: '1' }],
-  ['comment.csv', '# May, 2020\na,1\n', '--header-rows 1', { a: '1' }],
-  ['comments.csv', '# Settings\n#\n#-----\n# May\na,1\n', '--header-rows 4', { a: '1' }],
-  ['comments.tsv', '#Version:1\n; by ann\n\na\t1\n', '--header-rows 2', { a: '1' }],
-  ['comments.tsv', `${'# licence\n'.repeat(40)}key\tvalue\na\t1\n`, '--header-rows 41', { a: '1' }],
-  ['comments.csv', `${'# licence\n'.repeat(40)}a,1\n`, '--header-rows 40', { a: '1' }],
-  ['comments.csv', '# one\n# two\nname,size\na,1\n', '--header-rows 3', { a: '1' }],
-  ['comments.csv', '# one\n# two\nSetting,Value\n', '--header-rows 2', { Setting: 'Value' }],
   ['comments.csv', '# colours\n#fff,white\n', '--header-rows 1', { '#fff': 'white' }],
-  ['swapped.tsv', 'Value\tKey\nann\tu1\n', '--header-rows 1', { u1: 'ann' }],
   ['header.tsv', 'setting\tvalue\na\t1\n', '--header-rows 1', { a: '1' }],
   ['.env', 'A="x\\"y"\n', '--raw', { A: '"x\\"y"' }],
   ['other.csv', 'Parameter,Default\na,1\n', '--header-rows 1', { a: '1' }],
@@ -186,8 +177,8 @@ it.each(['{"a":*}', '[{"key":"a","value":*}]', '{"key":"a","value":*}'])(
 
 it.each([
   // The first value in GBK is valid UTF-8 too.
-  ['gbk', 'a,\xd0\xa1\nb,\xb1\xb1\xbe\xa9\n', { a: '小', b: '北京' }],
-  ['windows-1252', 'b,5 \x80\n', { b: '5 €' }],
+  ['gbk', 'key,value\na,\xd0\xa1\nb,\xb1\xb1\xbe\xa9\n', { a: '小', b: '北京' }],
+  ['windows-1252', 'key,value\nb,5 \x80\n', { b: '5 €' }],
 ])('refuses a file in %s until its encoding is named', async (encoding, text, expected) => {
   expect((await run('a.csv', bytes(text))).err).toContain('is not UTF-8');
   expect(stored()).toEqual({});
@@ -203,15 +194,6 @@ it.each<[string, string, string, object]>([
   ['are ignored ("note")', 'a.csv', 'key,note,value\na,x,1\n', { a: '1' }],
   ['are ignored ("flags")', 'a.json', '[{"key":"a","flags":4,"value":"MQ=="}]', { a: '1' }],
   ['holds no records', 'a.csv', 'key,value\n', {}],
-  ['if it is a header', 'a.csv', 'city,river\nBern,Aare\n', { city: 'river', Bern: 'Aare' }],
-  [
-    'if it is a header',
-    'a.tsv',
-    'Country\tDial code\nch\t41\n',
-    { Country: 'Dial code', ch: '41' },
-  ],
-  ['if it is a header', 'a.tsv', 'id\temail\nu1\ta@b\n', { id: 'email', u1: 'a@b' }],
-  ['if it is a record', 'a.tsv', 'key\tvalue\nz\t1\n', { z: '1' }],
   ['single quotes keep it', '.env', 'A="C:\\new\\tmp"', { A: 'C:\new\\tmp' }],
   [
     'not expanded ("A", "B")',
@@ -264,37 +246,12 @@ it('counts each key of a dry run by its last value, and writes nothing', async (
   await run('.env', 'A=1\nB=1\n', '--prefix', 'app/');
   const { out } = await run('.env', 'A=2\nB=2\nC=3\nA=1\n', '--prefix', 'app/', '--dry-run');
   expect(out.split('\n').slice(1, 4)).toEqual([
-    '  unchanged  "app/A" = "1"',
-    '  changed    "app/B" = "2"',
-    '  new        "app/C" = "3"',
+    '  unchanged  "app/A"',
+    '  changed    "app/B"',
+    '  new        "app/C"',
   ]);
   expect(out).toContain('4 records: 1 new, 1 changed, 1 unchanged, 1 duplicated');
   expect(stored()).toEqual({ 'app/A': '1', 'app/B': '1' });
-});
-
-describe('a checkpoint', () => {
-  const resume = async (...flags: string[]): Promise<unknown> =>
-    JSON.parse((await run('a.csv', null, '--skip-bad', '--json', ...flags)).out);
-
-  it('of 0.2.0 resumes after a doubtful row and after a dry run', async () => {
-    await run('a.csv', 'Name,Value\na,1\nbad\na,2\n', '--header-rows', '0');
-    const folder = join(dir, 'raftkv-tui', 'imports');
-    const file = join(folder, readdirSync(folder)[0] ?? '');
-    const reading = '["csv","utf-8",false,{"key":null,"value":null},null]';
-    writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), reading }));
-    expect(await run('a.csv', null, '--dry-run', '--restart')).toMatchObject({ exit: 1 });
-    expect(await resume()).toMatchObject({
-      resumedAt: 2,
-      imported: 1,
-      duplicates: 1,
-      complete: true,
-    });
-  });
-
-  it('does not hold for another prefix', async () => {
-    await run('a.csv', 'a,1\nbad\n');
-    expect(await resume('--prefix', 'x/')).toMatchObject({ resumedAt: 0, imported: 1 });
-  });
 });
 
 describe('the export for spreadsheets', () => {
@@ -413,22 +370,4 @@ it.each<[string, RegExp, string | Buffer]>([
   ['a.xml', /jc --xml .* --format json .* --dry-run$/m, '<a>\n</a>\n'],
 ])('advises a line for %s in which --prune cannot miss a failure', async (name, line, content) => {
   expect((await run(name, content, '--prune', '--prefix', 'app/')).err).toMatch(line);
-});
-
-it.each([
-  [[], ['--flatten'], { 'db/host': 'a' }],
-  [['--flatten'], [], { db: '{"host":"a"}' }],
-])('does not resume an import with %j under %j', async (first, second, expected) => {
-  expect((await run('a.json', '{"db":{"host":"a"},"":1}', ...first)).exit).toBe(1);
-  expect((await run('a.json', null, ...second)).err).toContain('different options');
-  expect(stored()).toMatchObject(expected);
-});
-
-it('resumes the import of a YAML document only under its own number', async () => {
-  await run('a.yaml', 'a: 1\n"": bad\n---\nb: 2\n"": bad\n', '--document', '1');
-  expect((await run('a.yaml', null, '--document', '2')).err).toContain('different options');
-  expect((await run('a.yaml', null, '--document', '2', '--skip-bad')).err).toContain(
-    'continuing after line 4',
-  );
-  expect(stored()).toEqual({ a: '1', b: '2' });
 });

@@ -237,11 +237,11 @@ it.each([
 });
 
 it.each([
-  ['db: {host: a}', '--flatten --prefix shop', 2, /"shopdb\/host"\n.*--prefix=?.?shop\//],
+  ['db: {host: a}', '--flatten --prefix shop', 2, /"shopdb\/host"\n.*--prefix=?.?shop\//s],
   ['db: {host: a}', '--flatten --prefix shop --dry-run', 2, /"shopdb\/host"/],
   ['port: 1', '--prefix config/shop', 2, /"config\/shopport"/],
   ['/port: 1', '--prefix config/shop', 0, /^$/],
-  ['42: a', '--prefix user', 0, /^$/],
+  ['42: a', '--prefix user', 2, /"user42"/],
   ['port: 1', '--flatten --prefix SHOP_', 0, /^$/],
   ['', '--flatten --prefix shop', 0, /^$/],
 ])(

@@ -20,8 +20,7 @@ async function load(name: string, input: string, flags = ''): Promise<Run & { st
   const path = name === '-' ? name : join(dir, name);
   if (name !== '-') writeFileSync(path, input, 'latin1');
   const words = flags === '' ? [] : flags.split(' ');
-  const env = { XDG_STATE_HOME: dir };
-  const run = await cli(['import', path, '--restart', ...words], { cluster, env, input });
+  const run = await cli(['import', path, ...words], { cluster, input });
   const entries = [...cluster.store.values()].map(({ key, value }) => [key, value]);
   return { ...run, store: Object.fromEntries(entries) };
 }
@@ -34,18 +33,13 @@ it.each<[string, string, string, Store]>([
   ['a.csv', '"key", "value"\n"a", "1"\n', '--format csv', { a: '1' }],
   ['a.csv', 'sku; price\na; 15\n', '--header-rows 1', { a: '15' }],
   ['a.csv', 'key,value\nz," 1"\na,"x, y"\n', '', { z: ' 1', a: 'x, y' }],
-  ['a.tsv', 'z\t"a" or "b"\na\t5" wide\n', '', { z: '"a" or "b"', a: '5" wide' }],
-  ['a.csv', 'Germany,Berlin\nFrance,Paris\n', '', { Germany: 'Berlin', France: 'Paris' }],
+  ['a.tsv', '1\t"a" or "b"\na\t5" wide\n', '', { 1: '"a" or "b"', a: '5" wide' }],
   ['a.csv', 'db/host,localhost\ndb/port,1\n', '', { 'db/host': 'localhost', 'db/port': '1' }],
   ['a.csv', 'id,7\nage,5\n', '', { id: '7', age: '5' }],
-  ['a.csv', 'z,\x8c\x63\xbe\xe7\xb2\xe1\n', '--encoding euc-kr', { z: '똠양꿍' }],
-  ['a.csv', 'z,\x88\x62\n', '--encoding big5', { z: '\u00ca\u0304' }],
+  ['a.csv', 'key,value\nz,\x8c\x63\xbe\xe7\xb2\xe1\n', '--encoding euc-kr', { z: '똠양꿍' }],
+  ['a.csv', 'key,value\nz,\x88\x62\n', '--encoding big5', { z: '\u00ca\u0304' }],
   ['a.properties', '#---\na=1\n#---\n', '', { a: '1' }],
   ['a.json', '{"url": "http://a/*"}', '', { url: 'http://a/*' }],
-  // An export may have written these.
-  ['a.tsv', 'a\t"1"\nb\t2\n', '', { a: '"1"', b: '2' }],
-  ['a.tsv', 'mode\tfast\nport\t80\n', '', { mode: 'fast', port: '80' }],
-  ['a.csv', 'key,value\nTotal,5\nb, 2\n', '', { Total: '5', b: ' 2' }],
   ['a.json', '{\n"key": "a",\n"value": "1"\n}\n', '', { key: 'a', value: '1' }],
 ])('reads %s with %j %s', async (name, text, flags, store) => {
   const run = await load(name, text, flags);
@@ -60,7 +54,10 @@ it.each<[string, string, Readonly<Record<string, Store>>]>([
   ],
   ['a.tsv', 'z\t1\na\t"x\ny"\n', { '--format csv': { z: '1', a: 'x\ny' } }],
   ['a.csv', 'z,1\na, 2\n', { '--trim': { z: '1', a: '2' }, '--format csv': { z: '1', a: ' 2' } }],
-  ['a.csv', 'a, "x, y"\n', { '--trim': { a: 'x, y' } }],
+  ['a.csv', '1, "x, y"\n', { '--trim': { 1: 'x, y' } }],
+  ['a.tsv', 'a\t"1"\nb\t2\n', { '--format tsv': { a: '"1"', b: '2' } }],
+  ['a.csv', 'key,value\na, 1\n', { '--trim': { a: '1' } }],
+  ['a.csv', 'key, value\na, \0\0\n', { '--format csv': { a: '\0\0' } }],
   [
     'a.csv',
     'sku,price\nA1,4.50\n',
@@ -71,11 +68,6 @@ it.each<[string, string, Readonly<Record<string, Store>>]>([
   ['a.csv', 'Settings,\na,x\n', { '--header-rows 1': { a: 'x' } }],
   ['a.csv', 'key,value,apostrophe\na,1,\nkey,value,apostrophe\n', { '--skip-bad': { a: '1' } }],
   ['a.csv', 'id,email\nu1,a@b\n', { '--header-rows 1': { u1: 'a@b' } }],
-  [
-    'a.csv',
-    'key,value\na,1\nTotal,1\n',
-    { '--skip-bad': { a: '1' }, '--header-rows 1': { a: '1', Total: '1' } },
-  ],
   ['a.csv', 'z,1\na,\0\0\n', { '--format csv': { z: '1', a: '\0\0' } }],
   ['a.csv', 'a\0,\x001\0\n\0', { '--encoding utf-16le': { a: '1' } }],
   [
@@ -99,15 +91,15 @@ it('lets only --header-rows settle a header', async () => {
   expect([run.exit, run.store]).toEqual([1, {}]);
 });
 
-it('does not take a sorted table with a header of its own for an export', async () => {
+it('does not let --header-rows settle quotes', async () => {
   const run = await load('a.tsv', 'id\tname\nu1\t"Lee, Ann"\n', '--header-rows 1');
   expect([run.exit, run.err, run.store]).toEqual([1, expect.stringContaining('in quotes'), {}]);
 });
 
-it('stops at a sign below the first rows', async () => {
+it('writes nothing if a sign is far below the first rows', async () => {
   const value = 'x'.repeat(70_000);
   const run = await load('a.csv', `key,value\nz,1\ny,${value}\nb, 2\nc,3\n`);
-  expect([run.exit, Object.keys(run.store).sort()]).toEqual([1, ['y', 'z']]);
+  expect([run.exit, run.store]).toEqual([1, {}]);
   expect(run.err).toContain('line 4: a space follows the separator');
 });
 

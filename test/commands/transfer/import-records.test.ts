@@ -27,7 +27,7 @@ async function* pieces<T extends Uint8Array | string>(
 const options = {
   columns: { key: null, value: null },
   headerRows: null,
-  skipBad: false,
+  storesRepeatedHeader: false,
   isFormatNamed: false,
 };
 const lines = (
@@ -38,7 +38,7 @@ const lines = (
   collect(
     readLines(
       pieces(Buffer.from(text), sizes),
-      format === 'tsv' ? tsvParser({ format, rows: [] }, options, false) : { parse: parseRecord },
+      format === 'tsv' ? tsvParser({ format, rows: [] }, options) : { parse: parseRecord },
     ),
   );
 const json = (text: string, sizes?: number[]): Promise<Item[]> =>
@@ -59,7 +59,6 @@ describe('readLines', () => {
       ['é', ''],
     ]);
     expect(items.map((item) => item.line)).toEqual([1, 3, 4]);
-    expect(items.at(-1)?.end).toBe(Buffer.byteLength(text));
   });
 
   it.each([
@@ -97,16 +96,16 @@ describe('readLines', () => {
       ['good', 'x'],
     ]);
 
-    expect(short(await lines(Buffer.from([0xff, 0x0a, 0x61, 0x09, 0x62]), 'tsv'))).toEqual([
+    expect(short(await lines(Buffer.from([0xff, 0x0a, 0x61, 0x09, 0x31]), 'tsv'))).toEqual([
       expect.stringContaining('the line is not UTF-8'),
-      ['a', 'b'],
+      ['a', '1'],
     ]);
   });
 
   it('reports a huge line without keeping it', async () => {
     const huge = Buffer.alloc(MAX_RECORD_LENGTH + 10, 97);
-    const items = await lines(Buffer.concat([huge, Buffer.from('\na\tb\n')]), 'tsv', [1_000_000]);
-    expect(short(items)).toEqual(['the line is too long', ['a', 'b']]);
+    const items = await lines(Buffer.concat([huge, Buffer.from('\na\t1\n')]), 'tsv', [1_000_000]);
+    expect(short(items)).toEqual(['the line is too long', ['a', '1']]);
   });
 
   it('reads the same however the input is cut', async () => {

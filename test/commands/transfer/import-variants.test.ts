@@ -24,9 +24,8 @@ async function imported(
 ): Promise<Run & { store: object }> {
   const cluster = fakeCluster();
   writeFileSync(join(dir, name), content);
-  const run = await cli(['import', join(dir, name), '--restart', ...options], {
+  const run = await cli(['import', join(dir, name), ...options], {
     cluster,
-    env: { XDG_STATE_HOME: dir },
   });
   return {
     ...run,
@@ -134,9 +133,7 @@ describe('CSV', () => {
     const run = await imported('c.csv', text, options);
     expect(run.exit).toBe(1);
     expect(lastLine(run)).toContain(cause);
-    expect(lastLine(run)).toMatch(
-      /; (?:nothing was written|[1-9]\d* records? (?:was|were) written;)/,
-    );
+    expect(lastLine(run)).toContain('; nothing was written');
   });
 
   it.each([
@@ -165,10 +162,6 @@ describe('CSV', () => {
   it('keeps the quoted value of a record whose key looks like a comment', async () => {
     const run = await imported('q.csv', '# a,"1\n# 2"\nb,3\n', ['--header-rows', '0']);
     expect(run.store).toEqual({ '# a': '1\n# 2', b: '3' });
-  });
-
-  it('takes a first row that names no columns for data', async () => {
-    expect((await imported('d.csv', 'key,F5\na,1\n')).store).toEqual({ key: 'F5', a: '1' });
   });
 });
 
@@ -202,7 +195,7 @@ describe('TSV', () => {
   });
 
   it('says that quotes are text', async () => {
-    const run = await imported('d.tsv', '"a"\t"1"\n');
+    const run = await imported('d.tsv', '"a"\t"1"\n', ['--format', 'tsv']);
     expect(run.store).toEqual({ '"a"': '"1"' });
     expect(run.out).toContain('line 1: quotes are part of a cell');
   });
@@ -272,17 +265,17 @@ describe('what cannot be read any further', () => {
   it.each([
     ['cut.csv', 'key,value\na,1\nb,caf\xe9\nc,3\n'],
     ['cut.json', '{\n"a": "1",\n"b": "caf\xe9"\n}\n'],
-  ])('leaves what stands before it: %s', async (name, text) => {
+  ])('leaves nothing of %s', async (name, text) => {
     const run = await imported(name, Buffer.from(text, 'latin1'), ['--encoding', 'utf-8']);
-    expect(run).toMatchObject({ exit: 1, store: { a: '1' } });
+    expect(run).toMatchObject({ exit: 1, store: {} });
     expect(lastLine(run)).toContain('line 3: the line is not UTF-8');
   });
 
   it('stops the import also where bad records are left out', async () => {
     const run = await imported('cut.json', '{\n"a": "1",\n"b": "2', ['--skip-bad']);
-    expect(run).toMatchObject({ exit: 1, store: { a: '1' } });
+    expect(run).toMatchObject({ exit: 1, store: {} });
     expect(lastLine(run)).toMatch(
-      /line 3: the file ends in the middle of a JSON document \(record 2, key "b"\); 1 record was written/,
+      /line 3: the file ends in the middle of a JSON document \(record 2, key "b"\); nothing was written/,
     );
   });
 });

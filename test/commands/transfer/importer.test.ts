@@ -3,7 +3,6 @@ import { expect, it, vi } from 'vitest';
 import { RpcError } from '../../../src/base/errors.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
 import type { KvClient } from '../../../src/client/kv-client.ts';
-import { IMPORT_START_POSITION } from '../../../src/commands/transfer/checkpoint.ts';
 import type { ImportRecord } from '../../../src/commands/transfer/formats/items.ts';
 import { Importer } from '../../../src/commands/transfer/importer.ts';
 import { VirtualClients } from '../../support/virtual-clients.ts';
@@ -18,12 +17,11 @@ async function importAll(
     inFlight,
     deadlineMs: 5_000,
     signal,
-    start: IMPORT_START_POSITION,
     transactions: true,
   });
 
   for (const [at, record] of records.entries()) {
-    await importer.put({ type: 'record', ...record, line: at + 1, end: 0 });
+    await importer.put({ type: 'record', ...record, line: at + 1 });
   }
 
   await importer.drain();
@@ -83,10 +81,6 @@ it('does not count the records of a failed transaction, or any after it, as fini
     vi.spyOn(kv, 'transaction')
       .mockImplementationOnce(transaction)
       .mockRejectedValueOnce(new RpcError('STORAGE_FULL'));
-    const { position, failedRecord, witness } = await importAll(kv, numbered(500));
-    expect([position.records, failedRecord?.line, witness]).toEqual([
-      128,
-      129,
-      { key: 'k127', revision: 1 },
-    ]);
+    const { line, failedRecord } = await importAll(kv, numbered(500));
+    expect([line, failedRecord?.line]).toEqual([128, 129]);
   }));

@@ -98,9 +98,9 @@ it.each([
   ['--prefix app/ --flatten', '{"app":{"A":9}}', 2, 'already begins with the prefix'],
   ['--quiet', 'A=9\n', 2, 'needs a --prefix'],
   ['--prefix=', 'A=9\n', 2, '--prefix is empty'],
-  ['--prefix app', 'A=9\n', 2, 'would delete "apple"'],
+  ['--prefix app', '/A\t9\n', 2, 'would delete "apple"'],
   ['--prefix app --full-keys', 'app/A\t9\n', 2, 'would delete "apple"'],
-  ['--prefix appl', 'A=9\n', 2, 'would delete "apple"'],
+  ['--prefix appl --force-prefix', 'A=9\n', 2, 'would delete "apple"'],
   ['--prefix app/ --full-keys', 'app/A\t9\napple\ty\n', 2, 'does not begin with'],
   ['--prefix app/', 'A\t9\napp/B\t9\n', 2, 'already begins with the prefix'],
 ])('writes nothing for %s with %j', async (flags, input, exit, text) => {

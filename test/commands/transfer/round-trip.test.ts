@@ -21,17 +21,26 @@ const UNITS = [
   ...'\0\t\n\r\\"\',;|{}[]:=+-@ 01antkey\ufeff\u2028\u0085\x1bé中上一😀',
   'key',
   'value',
+  'name',
+  '\0\0',
+  '\\"',
   'sep=',
+  '# ',
+  'the export is incomplete',
   '\\t',
   '\r\n',
   '"}',
 ];
-const text = fc.string({ unit: fc.constantFrom(...UNITS), maxLength: 12 });
+const unit = fc.constantFrom(...UNITS);
+const text = fc.oneof(fc.string({ unit, maxLength: 2 }), fc.string({ unit, maxLength: 12 }));
 const stores = fc.dictionary(
   text.filter((key) => key !== ''),
   text,
   { maxKeys: 8, noNullPrototype: true },
 );
+
+const numbered = (count: number, value: string): Record<string, string> =>
+  Object.fromEntries(Array.from({ length: count }, (_, at) => [`a/${at}`, value]));
 
 /**
  * A row that looks empty, a byte-order mark as text, a key that begins like JSON, rows that look
@@ -47,6 +56,13 @@ const examples: [Record<string, string>][] = [
   [{ '# a': 'b', c: 'd' }],
   [{ '"key"': '"value"', z: '"1"' }],
   [{ 'a\0': ' 1', b: '\0\0' }],
+  [{ key: '"value"', '\ufeffkey': 'value' }],
+  [{ 'a/b': '"1"', name: 'value', value: 'key' }],
+  [{ flags: '0', key: 'YQ==', mod_revision: '1', value: 'aGk=' }],
+  [{ '[1]': '2' }],
+  [{ 'a = b': '# c' }],
+  [{ 'PAR1/': '\x01' }],
+  [{ ...numbered(40, 'x'), key: 'value' }],
 ];
 
 let dir = '';
@@ -73,26 +89,24 @@ describe.each(EXPORT_FORMATS)('%s', (format) => {
     await fc.assert(
       fc.property(stores, async (content) => {
         const source = await clusterOf(content);
-        expect(await cli(['export', path, '--quiet'], { cluster: source })).toMatchObject({
+        expect(await cli(['export', path, '--quiet', '--yes'], { cluster: source })).toMatchObject({
           exit: 0,
           err: '',
         });
 
         const copy = fakeCluster();
-        const run = await cli(['import', path, '--restart'], {
+        const run = await cli(['import', path], {
           cluster: copy,
-          env: { XDG_STATE_HOME: dir },
         });
 
         expect(run).toMatchObject({ exit: 0, err: '' });
         expect(contentOf(copy)).toEqual(contentOf(source));
       }),
-      { seed: 21, numRuns: searchSize(60, 15), examples },
+      { seed: 21, numRuns: searchSize(200, 40), examples },
     );
   });
 
-  it('gives back any store through a pipe, or asks for the format', async () => {
-    let refused = 0;
+  it('gives back any store through a pipe', async () => {
     await fc.assert(
       fc.property(stores, async (content) => {
         const source = await clusterOf(content);
@@ -102,23 +116,23 @@ describe.each(EXPORT_FORMATS)('%s', (format) => {
 
         const copy = fakeCluster();
         const run = await cli(['import', '-'], { cluster: copy, input: out });
-        if (run.exit === 2) {
-          refused += 1;
-          expect(run.err).toContain('--format');
-          expect(
-            await cli(['import', '-', '--format', format], { cluster: copy, input: out }),
-          ).toMatchObject({ exit: 0 });
-        } else {
-          expect(run).toMatchObject({ exit: 0, err: '' });
-        }
-
+        expect(run).toMatchObject({ exit: 0, err: '' });
         expect(contentOf(copy)).toEqual(contentOf(source));
       }),
-      { seed: 22, numRuns: searchSize(60, 15), examples },
+      { seed: 22, numRuns: searchSize(200, 40), examples },
     );
-
-    expect(refused).toBeLessThan(10);
   });
+});
+
+it.each([
+  [{ 'db/host': '"a"' }, 'db/host\t\\"a"\n'],
+  [{ host: 'a' }, 'key\tvalue\nhost\ta\n'],
+  [{}, ''],
+])('gives TSV a header only if it needs one: %j', async (content, expected) => {
+  const { out } = await cli(['export', '-', '--format', 'tsv'], {
+    cluster: await clusterOf(content),
+  });
+  expect(out).toBe(expected);
 });
 
 describe('an export to a terminal', () => {
@@ -149,9 +163,15 @@ describe('values that are not UTF-8', () => {
     const path = join(dir, `bytes.${format}`);
     expect(await cli(['export', path], { cluster: source })).toMatchObject({ exit: 0 });
     const copy = fakeCluster();
-    expect(
-      await cli(['import', path], { cluster: copy, env: { XDG_STATE_HOME: dir } }),
-    ).toMatchObject({ exit: 0, err: '' });
+    expect(await cli(['import', path], { cluster: copy })).toMatchObject({ exit: 0, err: '' });
+    expect(contentOf(copy)).toEqual(contentOf(source));
+  });
+
+  it('come back from JSON after many values that look like base64', async () => {
+    const source = await clusterOf({ ...numbered(1_100, 'aGk='), photo: content.photo });
+    const { out } = await cli(['export', '-', '--format', 'json'], { cluster: source });
+    const copy = fakeCluster();
+    await cli(['import', '-'], { cluster: copy, input: out });
     expect(contentOf(copy)).toEqual(contentOf(source));
   });
 
@@ -160,7 +180,7 @@ describe('values that are not UTF-8', () => {
     async (format) => {
       const path = join(dir, `refused.${format}`);
       writeFileSync(path, 'old');
-      const run = await cli(['export', path], { cluster: await clusterOf(content) });
+      const run = await cli(['export', path, '--yes'], { cluster: await clusterOf(content) });
       expect(run).toMatchObject({ exit: 2, out: '' });
       expect(run.err).toMatch(/the value of "photo" is not text \(.*7 B.*\n.*--format ndjson/);
       expect(readFileSync(path, 'utf8')).toBe('old');
@@ -242,7 +262,7 @@ describe('CSV for spreadsheets', () => {
     );
 
     const copy = fakeCluster();
-    await cli(['import', path], { cluster: copy, env: { XDG_STATE_HOME: dir } });
+    await cli(['import', path], { cluster: copy });
     expect(contentOf(copy)).toEqual(contentOf(source));
   });
 

@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { RpcError } from '../../../src/base/errors.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
-import { IMPORT_START_POSITION } from '../../../src/commands/transfer/checkpoint.ts';
 import { Importer } from '../../../src/commands/transfer/importer.ts';
 
 import {
@@ -222,7 +221,6 @@ it.each([
       inFlight: 256,
       deadlineMs: 60_000,
       signal,
-      start: IMPORT_START_POSITION,
       transactions,
     });
 
@@ -233,7 +231,6 @@ it.each([
           key: `k${line}`,
           value: 'x'.repeat(valueBytes),
           line,
-          end: 0,
         });
       }
     };

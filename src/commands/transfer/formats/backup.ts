@@ -33,7 +33,7 @@ export async function* readBackup(
     for await (const bytes of source) verifier.push(Buffer.from(bytes));
     verifier.end();
   } catch (error) {
-    return yield [{ ...fatal(`not a valid backup: ${errorMessageOf(error)}`), line: 1, end: 0 }];
+    return yield [{ ...fatal(`not a valid backup: ${errorMessageOf(error)}`), line: 1 }];
   }
 
   const ttlsMs = new Map<number, number>();
@@ -51,7 +51,7 @@ export async function* readBackup(
         const value = chunk.subarray(valueAt, valueAt + valueBytes);
         const parsed = withLease(record(key, value), ttlMs === undefined ? null : { id, ttlMs });
         line += 1;
-        items.push({ ...parsed, line, end: 0 });
+        items.push({ ...parsed, line });
       },
     });
     yield items;

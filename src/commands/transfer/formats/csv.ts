@@ -5,7 +5,6 @@ import { propertiesOf } from '../../../base/properties.ts';
 import { countLineEnds } from '../../../base/text/decoding.ts';
 import {
   type Cells,
-  isComment,
   isHeader,
   parseHeader,
   type Row,
@@ -14,7 +13,7 @@ import {
   type TableOptions,
   type TableSample,
 } from './header.ts';
-import { fatal, type Item, MAX_RECORD_LENGTH, type Sample } from './items.ts';
+import { atLine, fatal, type Item, MAX_RECORD_LENGTH, type Sample } from './items.ts';
 import { isEmptyRow, MAX_CELLS, Table } from './table.ts';
 
 interface CsvSyntax {
@@ -30,6 +29,7 @@ export interface CsvOptions extends TableOptions {
 }
 
 export interface CsvSample extends TableSample, CsvSyntax {
+  readonly trims: boolean;
   /** The first line declares the separator, as in `sep=;`. */
   readonly hasDeclaration: boolean;
   /** The comment lines at the top, if their quotes are not valid CSV; otherwise empty. */
@@ -44,6 +44,7 @@ const SEPARATORS = [',', ';', '\t', '|'] as const;
 const SEPARATORS_OF_DATA: readonly string[] = [',', ';', '\t'];
 const SAMPLE_UNITS = 65_536;
 const HEADER_UNITS = 8_192;
+const COMMENT = /^(?:(?:#+|!|\/\/)\s|#\p{L}+ )/u;
 const LEADING_COMMENTS = /^(?:(?:(?:[#!;%]|\/\/|--|sep=)[^\r\n]*)?[\r\n])*/i;
 
 const OPTIONS: Options = {
@@ -185,7 +186,7 @@ function split({ text, isComplete }: Sample, syntax: CsvSyntax): CsvSample {
 /** Turns each comment that has a quote into one cell. */
 const quoteComments = (lines: string): string =>
   lines.replace(/[^\r\n]+/g, (line) =>
-    isComment(line) && line.includes('"') ? `"${line.replaceAll('"', '""')}"` : line,
+    COMMENT.test(line) && line.includes('"') ? `"${line.replaceAll('"', '""')}"` : line,
   );
 
 function parseRows(
@@ -252,7 +253,7 @@ class RowReader {
     this.#lines += row.reduce((sum, cell) => sum + countLineEnds(cell), 1);
     const parsed = this.#skipsRow || this.#failed ? null : this.#table.read(row, style);
     this.#skipsRow = false;
-    if (parsed !== null) this.#items.push({ ...parsed, line, end: 0 });
+    if (parsed !== null) this.#items.push(atLine(parsed, line));
     this.#failed ||= parsed?.type === 'problem' && parsed.isFatal === true;
   }
 
@@ -262,6 +263,6 @@ class RowReader {
     const line = this.#lines + this.#parser.info.empty_lines + 1;
     const isAfterSpaces = code === 'INVALID_OPENING_QUOTE' && String(field).trim() === '';
     const message = isAfterSpaces ? SPACE_BEFORE_QUOTE : MESSAGES[code];
-    this.#items.push({ ...fatal(message ?? `not CSV (${code})`), line, end: 0 });
+    this.#items.push({ ...fatal(message ?? `not CSV (${code})`), line });
   }
 }

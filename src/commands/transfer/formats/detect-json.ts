@@ -18,6 +18,8 @@ const SAMPLE_PARTS = 1_000;
 const CHUNK_UNITS = 4_096;
 /** Such as `true` and `8080`, which are valid base64 by chance. */
 const WORD_OR_NUMBER = /^(?:[A-Z]?[a-z/]+|\d+|[A-Z]{4})$/;
+/** `export` writes the members of a map without indentation, and a space after an array's bracket. */
+const EXPORTED = /^(?:\{\r?\n"(?:[^"\\]|\\.){0,8192}": "|\[ \r?\n\{"key":")/;
 
 /** One format, or those between which the user must choose. */
 type Detection = ImportFormat | readonly ImportFormat[];
@@ -36,12 +38,22 @@ export function detectJson(sample: Sample, isNamedNdjson: boolean): Detection {
   if (/^\s*\[/.test(sample.text)) return byRecords(elements(sample, false), 'json');
   const objects = elements(sample, true);
   const [first = ''] = objects;
-  const isRecord = parseRecord(first)?.type === 'record';
+  if (objects.length < 2 && EXPORTED.test(sample.text)) return 'json';
+
+  const parsed = parseRecord(first);
+  const isRecord = parsed?.type === 'record';
   const isLine = isRecord ? !/[\r\n]/.test(first.trim()) : beginsLikeRecord(sample);
   const plain = isNamedNdjson || objects.length > 1 || isLine ? 'ndjson' : 'json';
   const found = (isRecord ? null : byMembers(sample)) ?? byRecords(objects, plain);
-  // One object with the members of a dump's record may also be a map of keys.
-  return plain === 'json' && isRecord && found === 'consul' ? [found, plain] : found;
+  if (!isRecord || isNamedNdjson || objects.length > 1) return found;
+
+  // A single object with the members of a record may also be a map of keys. `get --json` prints
+  // a record with its revisions.
+  if (found === 'consul' && plain === 'json') return [found, plain];
+  const hasOthers = parsed.remarks?.some(({ kind }) => kind === 'dropped') === true;
+  return found === 'ndjson' && hasOthers && !('modRevision' in objectOf(first))
+    ? [found, 'json']
+    : found;
 }
 
 /**
@@ -125,11 +137,11 @@ export function findJsonWarning(sample: Sample, isNamed: boolean): ImportWarning
   const last = parts.at(-1);
   if (last?.text === JSON_COMMENT) return { line: last.line, message: JSON_COMMENT };
 
-  const message = isNamed ? null : findOtherReading(sample, parts);
+  const message = isNamed || EXPORTED.test(sample.text) ? null : findOtherReading(parts);
   return message === null ? null : { line: 1, message };
 }
 
-function findOtherReading({ text }: Sample, parts: readonly Part[]): string | null {
+function findOtherReading(parts: readonly Part[]): string | null {
   if (parts[0]?.type === 'element') {
     return mayBeEncoded(parts.map((part) => objectOf(part.text)))
       ? 'all values look like base64: add --format consul to decode them, or --format json to store them as written'
@@ -137,8 +149,7 @@ function findOtherReading({ text }: Sample, parts: readonly Part[]): string | nu
   }
 
   const names = parts.map((part) => splitMember(part.text)?.name);
-  // `export` writes the members of a map without indentation.
-  return names.includes('key') && names.includes('value') && !/^\{\r?\n"/.test(text)
+  return names.includes('key') && names.includes('value')
     ? 'the object may be one record: put it in [ ] if it is, or add --format json to store "key" and "value" as two keys'
     : null;
 }

@@ -83,6 +83,9 @@ export function detectFormat(
   });
 }
 
+/** Whether the text is read as TSV even without a name. */
+export const isDetectedAsTsv = (sample: Sample): boolean => candidates(undefined, sample) === 'tsv';
+
 function candidates(named: ImportFormat | ForeignFormat | undefined, sample: Sample): Detection {
   if (named === 'csv' || named === 'tsv') return named;
   const hasBracket = /^\s*[{[]/.test(sample.text);

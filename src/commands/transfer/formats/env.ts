@@ -26,9 +26,8 @@ export function envParser(raw: boolean): LineParser {
     parse: (text) => {
       if (NO_VALUE.test(text)) return null;
       const [, name, value] = ASSIGNMENT.exec(text) ?? [];
-      if (name === undefined || value === undefined) {
-        return problem('not NAME=value', text.split('=', 1)[0]?.trim());
-      }
+      // The line may be a part of a secret, so the message does not quote it.
+      if (name === undefined || value === undefined) return problem('not NAME=value');
       if (raw) return record(name, value, remarkIf(/^\s*["']/.test(value), 'raw-quotes', name));
       if (quote !== undefined) return parseQuoted(name, value.trim(), quote);
       return parsePlain(name, value, /^\s*export\s/.test(text));

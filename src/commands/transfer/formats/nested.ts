@@ -17,7 +17,7 @@ export const NESTED_LIMITS = {
   characters: 32_000_000,
 } as const;
 
-/** An import shows its progress and saves its checkpoint between two batches. */
+/** A dry run shows its progress between two batches. */
 const BATCH_RECORDS = 1_000;
 
 export const TOO_DEEP = `the file is nested more than ${NESTED_LIMITS.depth} levels deep`;
@@ -71,7 +71,6 @@ export function* batchLeaves(leaves: readonly Leaf[]): Generator<readonly Item[]
 
 const toItem = ({ key, value, line, remarks }: Leaf): Item => ({
   line,
-  end: 0,
   ...record(key, value, remarks),
 });
 

@@ -28,10 +28,6 @@ export const REMARKS = {
   nested:
     'an object or array is stored as one value, in JSON; with --flatten, each member of an object becomes a key',
   list: 'a list is stored as one value, in JSON',
-  'first-row':
-    'the table has no header, so its first row is a record; if it is a header, add --header-rows 1',
-  header: 'the row above is read as a header; if it is a record, add --header-rows 0',
-  'odd-row': 'a row that looks like a header, a comment or a total is read as a record',
   zeros: 'the text has a run of zero bytes; if the file is damaged, records are missing there',
   empty: 'the file holds no records',
 } as const;

@@ -3,6 +3,8 @@
  * date. A protected cell begins with an apostrophe. A third column marks these cells, so that an
  * import removes no apostrophe of the user's.
  */
+import { ZERO_RUN } from './zeros.ts';
+
 export const MARK_COLUMN = 'apostrophe';
 
 type Column = 'key' | 'value';
@@ -19,8 +21,9 @@ const PLAIN = /^\p{L}(?:\P{N}*$|\p{L}*[:_])/u;
 const BOOLEAN_OR_DATE =
   /^(?:true|false|wahr|falsch|vrai|faux|verdadei?ro|vero|falso|(?:on)?waar|prawda|fałsz|истина|ложь)$|[〇一二三四五六七八九十][年月日时時]/iu;
 
-/** Plain numbers are not formulas. */
+/** Plain numbers are not formulas. An import would take a run of zero bytes for damage. */
 export function againstFormulas(text: string): Protection {
+  if (text.includes(ZERO_RUN)) return 'json';
   return /^[=+\-@\t\r\n\uff1d\uff0b\uff0d\uff20]/.test(text) && !/^[+-]\d+(?:[.,]\d+)?$/.test(text)
     ? 'apostrophe'
     : 'none';
