@@ -1,10 +1,12 @@
-interface UsageHint {
+export interface UsageHint {
   /** Counts UTF-16 units from 0 in the input line. */
   readonly column?: number | null;
   /** Lines that are shown between the message and `next`. */
   readonly details?: readonly string[];
   /** Says what to type instead. */
   readonly next?: string | null;
+  /** The parts of the message and of `next` that repeat a value, which a log must not get. */
+  readonly values?: readonly string[];
 }
 
 export class UsageError extends Error {
@@ -12,17 +14,20 @@ export class UsageError extends Error {
   readonly column: number | null;
   readonly details: readonly string[];
   readonly next: string | null;
+  readonly values: readonly string[];
 
   constructor(message: string, hint: UsageHint = {}) {
     super(message);
     this.column = hint.column ?? null;
     this.details = hint.details ?? [];
     this.next = hint.next ?? null;
+    this.values = hint.values ?? [];
   }
 }
 
 /** Gives a UsageError that names no next step this one. Returns any other error unchanged. */
 export function withNextStep(error: unknown, next: string): unknown {
   if (!(error instanceof UsageError) || error.next !== null) return error;
-  return new UsageError(error.message, { column: error.column, details: error.details, next });
+  const { column, details, values } = error;
+  return new UsageError(error.message, { column, details, next, values });
 }

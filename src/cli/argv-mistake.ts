@@ -15,6 +15,7 @@ import {
   adviseOnArgumentAsFlag,
   commandLineWordsFromArgv,
   describeUse,
+  takesValues,
 } from '../commands/parse-arguments.ts';
 import { COMMAND_REGISTRY, findCommand, rejectCliOnlyCommand } from '../commands/registry.ts';
 import { answerArgumentGuess, answerCommandGuess } from '../shell/guesses.ts';
@@ -206,6 +207,7 @@ export function wrongCountError(message: string, typed: TypedCommand): UsageErro
   return new UsageError(message, {
     details: describeUse({ summary: spec.summary, examples }),
     next: next ?? adviseOnGuess(typed) ?? adviseOnLastArgument(typed) ?? help,
+    values: isExcess && takesValues(spec) ? [positional.join(', ')] : [],
   });
 }
 

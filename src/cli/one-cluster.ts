@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import { UsageError } from '../base/usage-error.ts';
 import { argvName, type CommandSpec } from '../commands/command.ts';
 import type { GivenFlag } from '../commands/flag.ts';
-import { bindArguments } from '../commands/parse-arguments.ts';
+import { bindArguments, takesValues } from '../commands/parse-arguments.ts';
 import { isClusterUrl } from '../commands/terminal/etcd-target.ts';
 import { repeatLine } from '../commands/terminal/repeat-line.ts';
 import { isPath } from '../hosting/local/folder/home.ts';
@@ -38,11 +38,10 @@ export function assertOneCluster(
   const [first, second] = conflict.names;
   const kept = keepFirstCluster(line);
 
-  // A value may be a secret, and this message may go into a log.
-  const hasValues = spec.name === 'txn' || spec.params.some(({ kind }) => kind === 'value');
   const repeated = repeatLine(argvName(spec), { args: positional, flagWords: toWords(kept) }, {});
   throw new UsageError(`the line names two clusters: ${first} and ${second}`, {
-    next: hasValues ? 'leave one of them out' : `leave one of them out, for example: ${repeated}`,
+    next: `leave one of them out, for example: ${repeated}`,
+    values: takesValues(spec) ? [repeated] : [],
   });
 }
 

@@ -14,6 +14,7 @@ import {
 import { UsageError } from '../base/usage-error.ts';
 import type { LastFailure } from '../explain/explanation-context.ts';
 import type { CommandResult } from './command.ts';
+import { stringifyTerminalSafeJson } from './render-result.ts';
 
 export interface CommandErrorJson {
   readonly error: {
@@ -57,6 +58,8 @@ const ADVICE_BY_REASON: Readonly<Record<string, string | null>> = {
   'other-cluster': null,
 };
 
+const HIDDEN_VALUE = '(hidden)';
+
 /** Marks a failure among other output. The command line prints the program's name in its place. */
 export const ERROR_MARK = '(error) ';
 
@@ -94,6 +97,7 @@ export function commandResultFromError(
     return {
       ...refused,
       lines: refused.lines.toSpliced(1, 0, ...error.details.map((line) => `  ${line}`)),
+      ...(error.values.length > 0 && { typedValues: error.values }),
     };
   }
   if (error instanceof Error && BUG_NAMES.includes(error.name)) {
@@ -165,6 +169,28 @@ function errorText(error: RpcError): string {
   const general = RPC_ERRORS[error.kind].message;
   if (detail === undefined || detail === general) return general;
   return /[.!?]$/.test(detail) ? detail : `${detail}.`;
+}
+
+/** For a log or a pipe: the error says where the mistake is, but repeats no value. */
+export function withoutTypedValues(result: CommandResult): CommandResult {
+  const { typedValues = [], lines, raw } = result;
+  const failure = failureOf(result);
+  if (typedValues.length === 0 || failure === null) return result;
+
+  // After `output json`, the lines hold JSON.
+  const spellings = typedValues.flatMap((value) => [
+    value,
+    stringifyTerminalSafeJson(value).slice(1, -1),
+  ]);
+  const hide = (text: string): string =>
+    spellings.reduce((rest, value) => rest.replaceAll(value, HIDDEN_VALUE), text);
+  const { message, next } = failure;
+  return {
+    ...result,
+    lines: lines.map(hide),
+    ...(raw !== undefined && { raw: hide(raw) }),
+    json: { error: { ...failure, message: hide(message), next: next && hide(next) } },
+  };
 }
 
 export function failedResult(

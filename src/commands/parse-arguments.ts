@@ -205,6 +205,10 @@ function takeFlag(
   return { key: flag.key, text: value.text, column: value.start };
 }
 
+/** Whether the command's arguments may hold values, which can be secrets. */
+export const takesValues = ({ name, params }: CommandSyntax): boolean =>
+  name === 'txn' || params.some(({ kind }) => kind === 'value');
+
 function tooMany(spec: CommandSyntax, word: CommandLineWord): UsageError {
   const quoting = spec.params.some((param) => param.kind === 'value' || param.kind === 'key');
   const next = quoting ? `quote text that has spaces; ${hintOf(spec)}` : hintOf(spec);
@@ -212,6 +216,7 @@ function tooMany(spec: CommandSyntax, word: CommandLineWord): UsageError {
     column: word.start,
     details: describeUse(spec),
     next,
+    values: takesValues(spec) ? [`"${word.text}"`] : [],
   });
 }
 

@@ -29,7 +29,7 @@ import {
   printsOnlyJson,
   withOutputFormat,
 } from '../commands/output.ts';
-import { acceptsWords, parseCommandArguments } from '../commands/parse-arguments.ts';
+import { acceptsWords, parseCommandArguments, takesValues } from '../commands/parse-arguments.ts';
 import { PROGRAM_COMMANDS } from '../commands/program-commands.ts';
 import {
   COMMAND_REGISTRY,
@@ -146,7 +146,11 @@ function parseWithPipeAdvice(
 
     // The advised line must work, so a mistake before the pipe is reported first.
     parseWords(extractOutputFormatFlag(words, context), specs, context, null);
-    throw new UsageError('this shell has no pipes', { column: pipe.column, next: advice });
+    throw new UsageError('this shell has no pipes', {
+      column: pipe.column,
+      next: advice,
+      values: spec !== null && takesValues(spec) ? [advice.replace(/^.*?: /, '')] : [],
+    });
   }
 }
 

@@ -135,6 +135,7 @@ export function parseTransactionStatements(
       } else {
         throw new UsageError(`the comparison ${statement} must come before the operations`, {
           next: 'write all comparisons first',
+          values: [statement],
         });
       }
     }
@@ -193,6 +194,7 @@ function expect<Operand extends string | number>(
   if (operator === '<') return { below: operand };
   throw new UsageError(`unknown operator ${operator} in ${statement}`, {
     next: 'compare with =, !=, < or >',
+    values: [statement],
   });
 }
 
@@ -203,6 +205,7 @@ function singleWord(text: string, statement: string): string {
     `${word === undefined ? 'something is missing' : 'there are too many words'} in ${statement}`,
     {
       next: 'write a comparison like value(KEY) = "text", with quotes around text that has spaces',
+      values: [statement],
     },
   );
 }
@@ -212,7 +215,10 @@ function parseOperation(statement: string, dialect: Dialect): TransactionStep {
   const [name, ...rest] = words;
   const syntax = OPERATIONS.find((known) => known.name === operationName(name));
   if (syntax === undefined) {
-    throw new UsageError(`"${statement}" is not allowed in a transaction`, { next: EXAMPLE });
+    throw new UsageError(`"${statement}" is not allowed in a transaction`, {
+      next: EXAMPLE,
+      values: [`"${statement}"`],
+    });
   }
   return syntax.parse(rest, dialect);
 }

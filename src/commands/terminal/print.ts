@@ -7,7 +7,12 @@ import { isNonUtf8ByteText, textToBytes } from '../../base/byte-text.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { type ChangeStyle, findChangeStyle } from '../../base/text/change-marks.ts';
 import type { CommandResult, PartialCommandResult } from '../command.ts';
-import { commandResultFromError, ERROR_MARK, isFailedCommandResult } from '../failure.ts';
+import {
+  commandResultFromError,
+  ERROR_MARK,
+  isFailedCommandResult,
+  withoutTypedValues,
+} from '../failure.ts';
 import { withFullWidthAdvice } from '../full-width.ts';
 import {
   formatAsJson,
@@ -22,8 +27,10 @@ type Style = Pick<GlobalCliOptions, 'json' | 'color'>;
 export async function printCommandResult(
   io: CliIo,
   style: Style,
-  result: CommandResult,
+  given: CommandResult,
 ): Promise<number> {
+  const isForPerson = io.err.isTTY === true && !style.json && given.raw === undefined;
+  const result = isForPerson ? given : withoutTypedValues(given);
   if (result.stack !== undefined && io.env['RAFTKV_DEBUG'] === '1') {
     io.err.write(`${result.stack.split('\n').map(escapeForTerminal).join('\n')}\n`);
   }
