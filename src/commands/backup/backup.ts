@@ -71,7 +71,7 @@ export async function runBackupCommand(
       });
     }
     const from = flags.from === null ? null : findSource(driver, flags.from);
-    await confirmReplacement(invocation, path, 'a backup', interrupt.signal);
+    await confirmReplacement(invocation, path, 'a backup', { signal: interrupt.signal });
     const target = await openExportTarget(path, io, interrupt.signal);
     const { kv, dialect, snapshots } = driver;
     const made = await writeBackup(invocation, {

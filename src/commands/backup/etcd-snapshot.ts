@@ -55,7 +55,7 @@ export async function runSnapshotCommand(
         next: `${formatLine('argv', 'backup', [path], globals.clusterFlags)} saves all keys of this store`,
       });
     }
-    await confirmReplacement(invocation, path, 'a snapshot of etcd', interrupt.signal);
+    await confirmReplacement(invocation, path, 'a snapshot of etcd', { signal: interrupt.signal });
     const target = await openExportTarget(path, io, interrupt.signal);
     const { node, bytes, mayBeStale } = await write(
       driver.snapshots.stream(interrupt.signal),

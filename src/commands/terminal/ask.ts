@@ -54,11 +54,12 @@ export async function confirm(
 }
 
 export function formatQuestion({ level, text }: ActionConsequence, cluster: string): string {
-  return `${cluster}: ${text}. ${level === 2 ? `Type ${cluster} to confirm:` : 'Continue? y/N'} `;
+  const request = level === 2 ? `Type ${cluster} to confirm:` : 'Continue? y/N';
+  return `${cluster === '' ? '' : `${cluster}: `}${text}. ${request} `;
 }
 
-interface ConsentOptions {
-  /** The cluster's name. The default is what the line selects. */
+export interface ConsentOptions {
+  /** The cluster's name. The default is what the line selects. Empty without a cluster. */
   readonly name?: string;
   readonly signal?: AbortSignal;
   /** How to give consent without a terminal. */

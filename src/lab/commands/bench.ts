@@ -11,6 +11,7 @@ import { installInterruptHandler } from '../../commands/terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../../commands/terminal/io.ts';
 import { printLinesOrJson } from '../../commands/terminal/print.ts';
 import { ProgressBar } from '../../commands/terminal/progress-bar.ts';
+import { confirmReplacement } from '../../commands/transfer/replaced-file.ts';
 import type { BenchmarkMeasurements } from '../bench/benchmark-recorder.ts';
 import {
   assertSameBenchmarkLoad,
@@ -43,7 +44,10 @@ export async function runBenchmarkCommand(
       valueBytes: valueSize,
       signal: interrupt.signal,
     };
-    if (out !== null) checkWritable(out);
+    if (out !== null) {
+      await confirmReplacement(invocation, out, 'a measurement', { signal: interrupt.signal });
+      checkWritable(out);
+    }
     checkValueSize(load);
     const baseline = baselineFile === null ? null : readBenchmarkBaseline(baselineFile);
     const first = await io.open(globals, { watch: false });

@@ -24,6 +24,7 @@ import { keysTouchedByOperation } from '../../check/transactions.ts';
 import type { CliCommandInvocation, CliIo } from '../../commands/terminal/io.ts';
 import { printLinesOrJson } from '../../commands/terminal/print.ts';
 import { ProgressBar } from '../../commands/terminal/progress-bar.ts';
+import { confirmReplacement } from '../../commands/transfer/replaced-file.ts';
 
 const PLAIN_WIDTH = 100;
 const MAX_NAMED = 5;
@@ -37,6 +38,7 @@ export async function runCheckHistoryCommand(
   const path = args[0] ?? '-';
   const budget = flags.budget ?? MAX_SEARCH_STATES;
   const page = flags.html;
+  if (page !== null) await confirmReplacement(invocation, page, 'a web page', { name: '' });
 
   // The HTML file is opened before the check, so that the check's result is not lost when the file
   // cannot be written.
