@@ -74,11 +74,11 @@ describe('export of a store that changes', () => {
     };
 
     const path = join(dir, 'a.ndjson');
-    writeFileSync(path, 'old');
+    writeFileSync(path, 'old\t1');
     const run = await cli(['export', path], { cluster: changing(10, always) });
     expect(run.exit).toBe(1);
     expect(run.err).toContain('the keys changed faster than they were read');
-    expect([readFileSync(path, 'utf8'), readdirSync(dir)]).toEqual(['old', ['a.ndjson']]);
+    expect([readFileSync(path, 'utf8'), readdirSync(dir)]).toEqual(['old\t1', ['a.ndjson']]);
     const piped = await cli(['export', '-'], { cluster: changing(10, always) });
     expect(piped).toMatchObject({
       exit: 1,

@@ -179,11 +179,11 @@ describe('values that are not UTF-8', () => {
     'are refused by %s, which leaves the old file as it was',
     async (format) => {
       const path = join(dir, `refused.${format}`);
-      writeFileSync(path, 'old');
+      writeFileSync(path, 'old\t1');
       const run = await cli(['export', path, '--yes'], { cluster: await clusterOf(content) });
       expect(run).toMatchObject({ exit: 2, out: '' });
       expect(run.err).toMatch(/the value of "photo" is not text \(.*7 B.*\n.*--format ndjson/);
-      expect(readFileSync(path, 'utf8')).toBe('old');
+      expect(readFileSync(path, 'utf8')).toBe('old\t1');
     },
   );
 
