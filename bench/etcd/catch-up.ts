@@ -140,7 +140,7 @@ async function measure(build: string, flags: readonly string[]): Promise<readonl
 async function compare(): Promise<void> {
   const [clone] = positionals;
   const ownFlags = ['--etcd-api', '--etcd-no-login'];
-  const otherFlags = clone === undefined ? ['--engine', 'etcd'] : ownFlags;
+  const otherFlags = clone === undefined ? ['--engine', 'etcd', '--etcd-no-login'] : ownFlags;
   const ours: (readonly number[])[] = [];
   const theirs: (readonly number[])[] = [];
   for (let trial = 0; trial < Number(values.trials); trial += 1) {

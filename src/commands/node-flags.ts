@@ -28,7 +28,7 @@ export const NODE_FLAGS = {
     65_526,
   ),
   etcdNoLogin: flag.switch(
-    'with --etcd-api: give every program on this machine full access without a login',
+    'with --etcd-api or --engine etcd: give every program on this machine full access without a login',
   ),
 };
 

@@ -36,7 +36,8 @@ const ETCD: Scene = {
     {
       lines: /^(defragment|disarm)|^attach --engine etcd|--endpoints host/,
       before: `
-        raftkv-tui start --cluster real --detach
+        raftkv-tui rm --cluster real --force
+        raftkv-tui start 3 --engine etcd --etcd-no-login --cluster real --detach
         raftkv-tui config cluster real
         set -- $(raftkv-tui nodes --json | grep -o '127.0.0.1:[0-9]*')
         export ETCD1=$1 ETCD2=$2 ETCDCTL_ENDPOINTS=$1

@@ -130,7 +130,7 @@ export const CLUSTER_PROGRAMS = [
     cluster: 'folder',
     group: 'clusters',
     summary:
-      'Print the environment variables that connect etcdctl to a cluster started with --etcd-api.',
+      'Print the environment variables that connect etcdctl to a cluster started with --etcd-api or --engine etcd.',
     examples: ['env', 'env --cluster ./prod', 'env --json'],
     effect: 'reads',
   }),

@@ -2,6 +2,7 @@
 
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { assert } from '../../base/assert.ts';
 import { asNodeId, type NodeId } from '../../base/brand.ts';
@@ -12,6 +13,7 @@ import type { ClusterActionResult, RepairAction } from '../../cluster/actions.ts
 import { type FaultAction, isLastingFaultAction } from '../../cluster/faults/cluster-faults.ts';
 import type { FaultController } from '../../cluster/faults/fault-controller.ts';
 import { localFaults } from '../../hosting/local/faults/local-faults.ts';
+import { etcdApiFolder, hasEtcdLogin } from '../../hosting/local/folder/etcd-api.ts';
 import { writeEtcdConfigs } from '../../hosting/local/folder/etcd-config.ts';
 import type { ClusterConfig } from '../../hosting/local/folder/file-schemas.ts';
 import { cliCommandForCluster } from '../../hosting/local/folder/home.ts';
@@ -34,16 +36,18 @@ import {
   findEndedNodes,
 } from '../../hosting/local/processes/unavailable-nodes.ts';
 import { choosePorts } from '../../hosting/local/processes/usable-ports.ts';
+import { readPrivateFile } from '../../hosting/system/private-files.ts';
 import { EtcdCaller } from './caller.ts';
 import type { EtcdMemberProcessFinder } from './cluster-observer.ts';
 import { EtcdDriver, type LocalEtcdMemberController } from './etcd-driver.ts';
 import type { EtcdMember } from './members.ts';
 import { retireMember } from './retire-member.ts';
-import { EtcdTransport, NO_CREDENTIALS } from './transport/transport.ts';
+import { type EtcdCredentials, EtcdTransport, NO_CREDENTIALS } from './transport/transport.ts';
 
 const START_MS = 30_000;
 const POLL_MS = 50;
 const STATUS_MS = 500;
+const MAX_PEM_BYTES = 65_536;
 
 export function assertEtcdInstalled(): void {
   assertUnix('The etcd engine');
@@ -57,14 +61,14 @@ export function assertEtcdInstalled(): void {
 export const LOCAL_ETCD_CLUSTER_ENGINE: LocalClusterEngine = {
   name: 'etcd',
   fixedPortsReason: 'each member of etcd stores them in its data',
-  createMembers: async (count, { basePort, peerBasePort }) => {
+  createMembers: async (count, { basePort, peerBasePort, etcdLogin = false }) => {
     // Each member needs a port for clients and one for its peers.
     const ports = await choosePorts(2 * count, basePort);
     const peerPorts =
       peerBasePort === undefined ? ports.slice(count) : await choosePorts(count, peerBasePort);
     return ports.slice(0, count).map((port, index) => ({
       id: `n${index + 1}`,
-      url: `http://127.0.0.1:${port}`,
+      url: `${etcdLogin ? 'https' : 'http'}://127.0.0.1:${port}`,
       port,
       peerPort: peerPorts[index],
     }));
@@ -75,7 +79,7 @@ export const LOCAL_ETCD_CLUSTER_ENGINE: LocalClusterEngine = {
     const connected = launched.filter((id) => blocked.every(({ node }) => node !== id));
     const problems = [...unlaunched, ...blocked, ...(await findFailedEtcdStarts(dir, connected))];
     assertMajorityAvailable(file.name, file.nodes.length, problems);
-    const transport = transportTo(file);
+    const transport = await transportTo(dir, file);
     const deadline = performance.now() + START_MS;
     try {
       for (;;) {
@@ -105,11 +109,17 @@ export const LOCAL_ETCD_CLUSTER_ENGINE: LocalClusterEngine = {
   },
 };
 
-function transportTo({ nodes }: ClusterConfig): EtcdTransport {
-  return new EtcdTransport(
-    nodes.map(({ url }) => url),
-    NO_CREDENTIALS,
-  );
+async function transportTo(dir: string, config: ClusterConfig): Promise<EtcdTransport> {
+  const urls = config.nodes.map(({ url }) => url);
+  return new EtcdTransport(urls, hasEtcdLogin(config) ? await readLogin(dir) : NO_CREDENTIALS);
+}
+
+/** Commands log in with the members' own certificate. */
+async function readLogin(dir: string): Promise<EtcdCredentials> {
+  const read = (name: string): Promise<string | null> =>
+    readPrivateFile(join(etcdApiFolder(dir), name), MAX_PEM_BYTES);
+  const [ca, cert, key] = await Promise.all([read('ca.crt'), read('node.crt'), read('node.key')]);
+  return { ...NO_CREDENTIALS, ca, cert, key };
 }
 
 export function listLocalMembers({ nodes }: ClusterConfig): readonly EtcdMember[] {
@@ -140,7 +150,7 @@ export async function openLocalEtcdCluster(
   const spawnGuard = () => spawnFaultCleanupGuard(dir, console, { stopNodes: ownsNodes });
   let kept = guard;
   if (kept === undefined) kept = console === 'cli' ? null : new LazyClusterCleanupGuard(spawnGuard);
-  const caller = new EtcdCaller(transportTo(file), listLocalMembers(file));
+  const caller = new EtcdCaller(await transportTo(dir, file), listLocalMembers(file));
   const own = new Set(file.nodes.map(({ id }) => id));
   const local = new LocalEtcdMembers({
     dir,

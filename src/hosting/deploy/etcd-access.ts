@@ -5,7 +5,7 @@ import { ClusterError } from '../../base/cluster-error.ts';
 import { formatLine } from '../../base/text/advised-line.ts';
 import { NodeConfig } from '../../store/node/config/config.ts';
 import { belongTogether } from '../../store/node/config/load-config.ts';
-import { etcdApiFolder } from '../local/folder/etcd-api.ts';
+import { etcdApiFolder, hasEtcdLogin } from '../local/folder/etcd-api.ts';
 import { parseJsonFileTextOrNull } from '../local/folder/file-schemas.ts';
 import { cliCommandForCluster, isPath } from '../local/folder/home.ts';
 import { type ClusterSelector, findCluster } from '../local/processes/find-cluster.ts';
@@ -37,7 +37,10 @@ export async function findEtcdAccess(which: ClusterSelector): Promise<EtcdAccess
   if (which.name !== undefined && isPath(which.name)) return folderAccess(resolve(which.name));
   const { dir, file } = await findCluster(which);
   if (file.engine === 'etcd') {
-    return { endpoints: file.nodes.map(({ port }) => `127.0.0.1:${port}`), authorityDir: null };
+    return {
+      endpoints: file.nodes.map(({ port }) => `127.0.0.1:${port}`),
+      authorityDir: hasEtcdLogin(file) ? etcdApiFolder(dir) : null,
+    };
   }
 
   const { ports, noLogin = false } = file.options.etcdApi ?? {};

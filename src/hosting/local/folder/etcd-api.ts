@@ -1,6 +1,7 @@
 /**
  * Ports and certificates with which the nodes of a local cluster serve etcd's API. That port has
- * its own authority, since kube-apiserver can log in only by a certificate.
+ * its own authority, since kube-apiserver can log in only by a certificate. Members of etcd have the
+ * same files for their login, because a password cannot be checked without a quorum.
  *
  *     default/etcd-api/{ca,node}.{crt,key}
  */
@@ -25,6 +26,17 @@ export interface EtcdApiSettings {
 const FOLDER = 'etcd-api';
 export const etcdApiFolder = (dir: string): string => join(dir, FOLDER);
 
+/** Relative to the folder of a node. */
+export const ETCD_TLS_FILES = {
+  certFile: `../${FOLDER}/node.crt`,
+  keyFile: `../${FOLDER}/node.key`,
+  caFile: `../${FOLDER}/ca.crt`,
+} as const;
+
+/** Whether this is a cluster of etcd whose members demand a client certificate. */
+export const hasEtcdLogin = ({ nodes }: ClusterConfig): boolean =>
+  nodes.some(({ url }) => url.startsWith('https:'));
+
 /** The field `etcdApi` of a node's configuration. */
 export function etcdApiConfigOf(
   { options: { etcdApi } }: ClusterConfig,
@@ -32,12 +44,9 @@ export function etcdApiConfigOf(
 ): Pick<NodeConfig, 'etcdApi'> {
   const port = etcdApi?.ports?.[id];
   if (port === undefined) return {};
-  const tls = {
-    certFile: `../${FOLDER}/node.crt`,
-    keyFile: `../${FOLDER}/node.key`,
-    caFile: `../${FOLDER}/ca.crt`,
+  return {
+    etcdApi: etcdApi?.noLogin === true ? { port, noLogin: true } : { port, tls: ETCD_TLS_FILES },
   };
-  return { etcdApi: etcdApi?.noLogin === true ? { port, noLogin: true } : { port, tls } };
 }
 
 /**
@@ -49,6 +58,7 @@ export async function completeEtcdApi(
   config: ClusterConfig,
   allDown: boolean,
 ): Promise<ClusterConfig> {
+  if (hasEtcdLogin(config)) await createCertificates(dir, config.name);
   const { etcdApi } = config.options;
   if (etcdApi === undefined) return config;
 

@@ -4,9 +4,16 @@ import { defined } from '../../../base/defined.ts';
 import { findFreePorts } from '../../system/ports.ts';
 import { replacePrivateFile } from '../../system/private-files.ts';
 import { clusterFilePaths } from './directory.ts';
+import { ETCD_TLS_FILES, hasEtcdLogin } from './etcd-api.ts';
 import type { ClusterConfig } from './file-schemas.ts';
 
 const HOST = 'http://127.0.0.1';
+const CLIENT_SECURITY = {
+  'cert-file': ETCD_TLS_FILES.certFile,
+  'key-file': ETCD_TLS_FILES.keyFile,
+  'trusted-ca-file': ETCD_TLS_FILES.caFile,
+  'client-cert-auth': true,
+};
 
 export interface EtcdPeerPorts {
   /** The port that the other members dial. The member's proxy listens on it. */
@@ -50,11 +57,8 @@ export const etcdWalPath = (dir: string, id: string): string =>
   `${clusterFilePaths.data(dir, id)}/etcd/member/wal`;
 
 /** Paths in it are relative to the node's folder, which is etcd's working directory. */
-function formatEtcdConfig(
-  { clusterId, nodes, options }: ClusterConfig,
-  id: string,
-  listenPort: number,
-): string {
+function formatEtcdConfig(file: ClusterConfig, id: string, listenPort: number): string {
+  const { clusterId, nodes, options } = file;
   const own = nodes.find((node) => node.id === id);
   const peerUrl = (port: number | undefined): string => `${HOST}:${port}`;
   const config = {
@@ -62,6 +66,7 @@ function formatEtcdConfig(
     'data-dir': 'data/etcd',
     'listen-client-urls': own?.url,
     'advertise-client-urls': own?.url,
+    ...(hasEtcdLogin(file) && { 'client-transport-security': CLIENT_SECURITY }),
     'listen-peer-urls': peerUrl(listenPort),
     'initial-advertise-peer-urls': peerUrl(own?.peerPort),
     'initial-cluster': nodes.map((node) => `${node.id}=${peerUrl(node.peerPort)}`).join(','),

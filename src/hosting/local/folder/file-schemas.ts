@@ -55,7 +55,7 @@ export const ClusterConfig = z.strictObject({
     .array(
       z.strictObject({
         id: nodeName,
-        url: createUrlSchema('ws', 'http'),
+        url: createUrlSchema('ws', 'http', 'https'),
         port: z.int().min(1).max(65_535),
         peerPort: z.int().min(1).max(65_535).optional(),
         /**

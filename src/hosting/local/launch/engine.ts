@@ -34,6 +34,8 @@ export interface PortOptions {
    * client ports.
    */
   readonly peerBasePort?: number;
+  /** For a new cluster of etcd: whether its client ports demand a certificate. Default false. */
+  readonly etcdLogin?: boolean;
 }
 
 export const STORE_ENGINE: LocalClusterEngine = {
