@@ -92,18 +92,38 @@ function compareChangedLines(before: string[], after: string[]): readonly Run[] 
   if (before.length === 0) return [['+', after]];
   if (after.length === 0) return [['-', before]];
 
-  // The library could stop at a timeout, but then the screen would depend on the machine's load.
-  let comparisons = 0;
-  const changes = diffArrays(before, after, {
-    comparator: (one, other) => ++comparisons <= MAX_COMPARISONS && one === other,
-    maxEditLength: MAX_CHANGED_LINES,
-  });
-  if (changes === undefined || comparisons > MAX_COMPARISONS) return null;
+  if (!areSimilar(before, after)) return null;
 
-  return changes.map(({ added, removed, value }): Run => {
+  return diffArrays(before, after).map(({ added, removed, value }): Run => {
     if (added) return ['+', value];
     return [removed ? '-' : ' ', value];
   });
+}
+
+/**
+ * Whether a diff stays within both bounds. It only counts the edits of Myers's algorithm, which is
+ * far cheaper than the library's search that records them. So the library's time, which grows with
+ * the changed lines, is spent only on lines that are shown.
+ */
+function areSimilar(before: readonly string[], after: readonly string[]): boolean {
+  /** For each diagonal, the number of lines of `before` that its best path has passed. */
+  const passed = new Int32Array(2 * MAX_CHANGED_LINES + 3).fill(-1);
+  const middle = MAX_CHANGED_LINES + 1;
+  let comparisons = 0;
+  for (let edits = 0; edits <= MAX_CHANGED_LINES; edits += 1) {
+    for (let diagonal = -edits; diagonal <= edits; diagonal += 2) {
+      const afterRemoval = (passed[middle + diagonal - 1] ?? -1) + 1;
+      const start = Math.max(afterRemoval, passed[middle + diagonal + 1] ?? -1);
+      let at = start;
+      while (at < before.length && before[at] === after[at - diagonal]) at += 1;
+      comparisons += at - start + 1;
+      if (comparisons > MAX_COMPARISONS) return false;
+      if (at >= before.length && at - diagonal >= after.length) return true;
+      passed[middle + diagonal] = at;
+    }
+  }
+
+  return false;
 }
 
 /** The numbers of equal items at the start and at the end. They do not overlap. */

@@ -29,6 +29,8 @@ import { INCOMPLETE_LIST, readRecentChanges } from './recent-changes.ts';
 import { keyValueToJson } from './value-json.ts';
 
 const DEFAULT_CHANGES = 1_000;
+/** A signal or a key press is handled only between two turns of the event loop. */
+const TURN_MS = 50;
 
 const FLAGS = {
   prefix: flag.switch('compare all keys that begin with OLD and NEW, by the rest of their names'),
@@ -214,21 +216,29 @@ async function nothingSelectedError(context: CommandContext, args: Args): Promis
   });
 }
 
-async function describeChanges({
-  sides: [old, next],
-  changes,
-}: Comparison): Promise<Pick<CommandResult, 'lines'>> {
+async function describeChanges(
+  { sides: [old, next], changes }: Comparison,
+  signal: AbortSignal,
+): Promise<Pick<CommandResult, 'lines'>> {
   if (changes.length === 0) return { lines: ['Nothing differs.'] };
 
   const { describeChange } = await import('../../base/text/change-rows.ts');
-  const lines = changes.flatMap(({ name, before, after }) =>
-    describeChange({
-      // The keys of two folders are named by the part that they share.
-      key: old.name === next.name || name === '' ? ((after ?? before)?.key ?? '') : name,
-      before: before?.value ?? null,
-      after: after?.value ?? null,
-    }),
-  );
+  const lines: string[] = [];
+  let pausedAt = performance.now();
+  for (const { name, before, after } of changes) {
+    // The keys of two folders are named by the part that they share.
+    const key = old.name === next.name || name === '' ? ((after ?? before)?.key ?? '') : name;
+    lines.push(
+      ...describeChange({ key, before: before?.value ?? null, after: after?.value ?? null }),
+    );
+
+    if (performance.now() - pausedAt >= TURN_MS) {
+      await new Promise((resolve) => setImmediate(resolve));
+      signal.throwIfAborted();
+      pausedAt = performance.now();
+    }
+  }
+
   return { lines };
 }
 
@@ -244,7 +254,7 @@ async function resultOf(context: CommandContext, comparison: Comparison): Promis
       : `from rev ${old.revision} to rev ${next.revision}`;
 
   const forms = await buildForms(context, {
-    lines: () => describeChanges(comparison),
+    lines: () => describeChanges(comparison, context.signal),
     ...(differing === 0 && { raw: () => '' }),
     json: () => ({
       oldRevision: old.revision,

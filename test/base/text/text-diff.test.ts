@@ -1,7 +1,8 @@
+import { diffArrays } from 'diff';
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { PagedText } from '../../../src/base/text/paged-text.ts';
-import { diffTexts, foldUnchanged } from '../../../src/base/text/text-diff.ts';
+import { diffTexts, foldUnchanged, MAX_CHANGED_LINES } from '../../../src/base/text/text-diff.ts';
 
 const diffOf = (before: readonly string[], after: readonly string[]): PagedText =>
   diffTexts({ lines: before, wrapping: 'value' }, { lines: after, wrapping: 'value' });
@@ -34,6 +35,28 @@ it('shows the plain new text if the two are unrelated, and says so', () => {
     lines: numbered('b', 600),
     notes: [expect.stringContaining('too many to mark')],
   });
+});
+
+it('marks the changes exactly if they are few enough, also among lines that repeat', () => {
+  const lines = fc.array(fc.constantFrom('on', 'off', 'auto'), { minLength: 830, maxLength: 930 });
+  const property = fc.property(fc.noBias(lines), fc.noBias(lines), (before, after) => {
+    const isFew = diffArrays(before, after, { maxEditLength: MAX_CHANGED_LINES }) !== undefined;
+    const { marks } = diffTexts(
+      { wrapping: 'value', lines: before },
+      { wrapping: 'value', lines: after },
+    );
+    expect(marks !== undefined).toBe(isFew);
+  });
+  fc.assert(property, { numRuns: 25 });
+
+  for (const added of [MAX_CHANGED_LINES - 1, MAX_CHANGED_LINES]) {
+    const after = ['kept', ...Array.from({ length: added }, () => 'new')];
+    const { marks } = diffTexts(
+      { wrapping: 'value', lines: ['old', 'kept'] },
+      { wrapping: 'value', lines: after },
+    );
+    expect(marks !== undefined).toBe(added < MAX_CHANGED_LINES);
+  }
 });
 
 it('finds the first change within a long line, without splitting a character', () => {

@@ -121,3 +121,27 @@ it('gives the second folder if the changes of its JSON are applied to the first'
     { numRuns: 50 },
   );
 });
+
+it('stops describing the changes when it is interrupted', async () => {
+  const keys = Array.from({ length: 200 }, (_, at) => [`a/${at}`, 'x']);
+  const { kv, type } = await openShell(Object.fromEntries(keys));
+  await type('diff a/ b/ --prefix');
+
+  const interrupt = new AbortController();
+  const abortAfter = (turns: number): void => {
+    if (turns === 0) interrupt.abort();
+    else setImmediate(abortAfter, turns - 1);
+  };
+  const interrupting = kv.wrap((call) => async (method, params, options) => {
+    const result = await call(method, params, options);
+    if (!('countOnly' in params)) abortAfter(10);
+    return result;
+  });
+  // Each change seems to take 20 ms.
+  let now = performance.now();
+  using _clock = vi.spyOn(performance, 'now').mockImplementation(() => (now += 20));
+
+  const driver = { ...new FakeDriver(), kv: interrupting } as CommandContext['driver'];
+  const result = await type('diff a/ b/ --prefix', { driver, signal: interrupt.signal });
+  expect(result.exit).toBe(1);
+});
