@@ -4,7 +4,7 @@
  *
  * For a pipe and for JSON, each page is written when the next one has arrived, and the result has
  * only the last page. So a listing of one page is an ordinary result. Tables and numbered lines
- * need all rows to align them.
+ * need all rows to align them, but a table keeps only its cells.
  */
 import { asRevision } from '../base/brand.ts';
 import { isCompacted } from '../base/errors.ts';
@@ -37,9 +37,11 @@ export class Listing<Row> {
   readonly #context: CommandContext;
   readonly #layout: ListingLayout<Row>;
   readonly #isJson: boolean;
+  readonly #isTable: boolean;
   /** Null if all rows are kept. */
   readonly #writer: ListWriter | null;
   #kept: Row[] = [];
+  #tableRows: CommandResultTable['rows'][number][] = [];
   #written = 0;
 
   constructor(context: CommandContext, layout: ListingLayout<Row>) {
@@ -47,20 +49,24 @@ export class Listing<Row> {
     this.#context = context;
     this.#layout = layout;
     this.#isJson = form === 'json';
+    this.#isTable = form === 'table';
     this.#writer = form === 'json' || form === 'raw' ? (context.listWriter ?? null) : null;
   }
 
   get length(): number {
-    return this.#written + this.#kept.length;
+    return this.#written + this.#kept.length + this.#tableRows.length;
   }
 
   /** Replaces the rows of an earlier call, unless they have been written. */
   async read(pages: AsyncIterable<readonly Row[]>): Promise<void> {
     this.#kept = [];
+    this.#tableRows = [];
     try {
       for await (const rows of pages) {
         if (rows.length > 0) await this.#writeKept();
-        this.#kept.push(...rows);
+        // A cell that is a slice would keep its whole value in memory, so the cells are copied.
+        if (this.#isTable) this.#tableRows.push(...structuredClone(this.#layout.table(rows).rows));
+        else this.#kept.push(...rows);
       }
     } catch (error) {
       // A reader that leaves, such as `head`, cancels the next request. The owner of the output
@@ -111,7 +117,7 @@ export class Listing<Row> {
       lines: () => lines(this.#kept),
       raw: () => this.#formatKept(),
       json: () => ({ [field]: this.#kept.map(json), ...summary }),
-      table: () => table(this.#kept),
+      table: () => (this.#isTable ? { ...table([]), rows: this.#tableRows } : table(this.#kept)),
     });
   }
 
