@@ -27,8 +27,9 @@ import {
 } from '../common-args.ts';
 import { flag } from '../flag.ts';
 import { Listing, type ListingLayout } from '../listing.ts';
+import { findPrintedForm } from '../result-forms.ts';
 import { describeKeys } from './key-preview.ts';
-import { type ListedLease, readLeasePages } from './read-leases.ts';
+import { type ListedLease, readLeasePages, SHOWN_LEASES_WITH_KEYS } from './read-leases.ts';
 import { parseLeaseId, parseTimeToLive, requireTransactionalStore } from './transactional-store.ts';
 
 const LEASE_ACTIONS = ['grant', 'revoke', 'keep-alive', 'ttl', 'ls'] as const;
@@ -210,7 +211,13 @@ async function showLease(
 
 async function listLeases(context: CommandContext, args: Args): Promise<CommandResult> {
   const max = rowLimit(context, args.flags.limit, DEFAULT_ROWS);
-  const pages = readLeasePages(requireTransactionalStore(context), max, callOptions(context, args));
+  // A screen shows that it has left out keys, and a row for a pipe has none.
+  const withKeys = findPrintedForm(context, LEASE_LAYOUT) === 'json' ? max : SHOWN_LEASES_WITH_KEYS;
+  const pages = readLeasePages(
+    requireTransactionalStore(context),
+    { limit: max, withKeys },
+    callOptions(context, args),
+  );
   let count = 0;
   async function* readRows(): AsyncGenerator<readonly ListedLease[]> {
     for await (const page of pages) {

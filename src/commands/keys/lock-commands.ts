@@ -37,7 +37,7 @@ import { getRequiredArgument } from '../common-args.ts';
 import { commandResultFromError, failedResult, NO_QUORUM_ADVICE } from '../failure.ts';
 import { flag } from '../flag.ts';
 import { buildForms } from '../result-forms.ts';
-import { fetchClusterLeases, readHeldLocksAndElections } from './read-leases.ts';
+import { readHeldLocksAndElections } from './read-locks.ts';
 import { noteReadablePart } from './readable-part.ts';
 import { reportOutages } from './report-outages.ts';
 import { requireTransactionalStore, ttlFlag } from './transactional-store.ts';
@@ -399,8 +399,7 @@ export const LOCKS_COMMAND = defineCommand({
       return listClaimsOn(context, name, (await listClaims(store, name, { signal })).claims);
     }
 
-    const leases = await fetchClusterLeases(store, Number.POSITIVE_INFINITY, { signal });
-    const names = await readHeldLocksAndElections(store, leases, { signal });
+    const names = await readHeldLocksAndElections(store, { signal });
     const listRows = (): CommandResultTable['rows'] =>
       names.map(({ claims, name: owned }) => {
         const [owner, ...waiting] = claims;

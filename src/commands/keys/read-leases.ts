@@ -1,17 +1,18 @@
-/**
- * Reads the leases of a cluster with their keys, and the locks and elections based on them. Works
- * with every engine that has leases.
- */
+/** Reads the leases of a cluster with their keys. Works with every engine that has leases. */
+import { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import type { CallOptions, KvClient, LeaseTimeToLive } from '../../client/kv-client.ts';
-import { claimedName, listClaims } from '../../client/lock/claim.ts';
-import type { KeyValue } from '../../protocol/keys/key-value.ts';
 
-/**
- * Maximum number of leases in a cluster for which their keys are also read, since each lease needs
- * a call.
- */
-const LEASES_WITH_KEYS = 50;
+/** A screen gets the keys of only the first leases, since each lease needs a call. */
+export const SHOWN_LEASES_WITH_KEYS = 50;
+/** The number of such calls that are in flight at once. */
+const PARALLEL_CALLS = 32;
+
+export interface LeaseQuery {
+  readonly limit: number;
+  /** The number of leases whose keys are read too. */
+  readonly withKeys: number;
+}
 
 export interface ListedLease {
   /** Id of a listed lease: a number, or hexadecimal text with etcd. */
@@ -19,10 +20,7 @@ export interface ListedLease {
   readonly ttlMs: number;
   readonly remainingMs: number;
   readonly keyCount: number;
-  /**
-   * The keys attached to the lease; absent if not read. With very many leases, only the keys of the
-   * first ones are read.
-   */
+  /** The keys attached to the lease; absent if they were not read. */
   readonly keys?: readonly string[] | undefined;
 }
 
@@ -32,20 +30,19 @@ export interface LeaseList {
   readonly count: number;
 }
 
-/** Reads at most `limit` leases. */
 export async function fetchClusterLeases(
   store: KvClient,
-  limit: number,
+  query: LeaseQuery,
   options: CallOptions,
 ): Promise<LeaseList> {
-  const pages = await Array.fromAsync(readLeasePages(store, limit, options));
+  const pages = await Array.fromAsync(readLeasePages(store, query, options));
   return { leases: pages.flatMap(({ leases }) => leases), count: pages.at(-1)?.count ?? 0 };
 }
 
 /** Like `fetchClusterLeases`, page by page. */
 export async function* readLeasePages(
   store: KvClient,
-  limit: number,
+  { limit, withKeys }: LeaseQuery,
   options: CallOptions,
 ): AsyncGenerator<LeaseList> {
   for (let read = 0, after = 0; read < limit;) {
@@ -55,8 +52,8 @@ export async function* readLeasePages(
       after,
     });
 
-    const withKeys = leases.slice(0, Math.max(0, LEASES_WITH_KEYS - read));
-    const keys = await Promise.all(withKeys.map((lease) => keysOfLease(store, lease, options)));
+    const detailed = leases.slice(0, Math.max(0, withKeys - read));
+    const keys = await callForEach(detailed, (lease) => keysOfLease(store, lease, options));
     const listed = leases.map((lease, at): ListedLease => {
       const own = keys[at];
       return {
@@ -80,47 +77,22 @@ async function keysOfLease(
   options: CallOptions,
 ): Promise<readonly string[]> {
   if (keyCount === 0) return [];
-  // A lease may have ended since it was listed; it then has no keys.
-  const lease = await store.leaseTimeToLive(id, { ...options, keys: true }).catch(() => null);
-  return lease?.keys ?? [];
+  try {
+    return (await store.leaseTimeToLive(id, { ...options, keys: true })).keys ?? [];
+  } catch (error) {
+    // The lease has expired since it was listed.
+    if (error instanceof RpcError && error.kind === 'LEASE_NOT_FOUND') return [];
+    throw error;
+  }
 }
 
-export interface LockOrElectionClaims {
-  readonly name: string;
-  /**
-   * Claims on the name of a lock or election in queue order: first the owner's, then those of
-   * waiting clients.
-   */
-  readonly claims: readonly KeyValue[];
-}
-
-/**
- * The locks and elections that have an owner. A claim is a key
- * `NAME/<id of its lease in hexadecimal>`.
- */
-export async function readHeldLocksAndElections(
-  store: KvClient,
-  { leases }: LeaseList,
-  options: CallOptions = {},
-): Promise<readonly LockOrElectionClaims[]> {
-  const keys = leases.flatMap(({ id, keys = [] }) =>
-    keys.map((key) => ({ key, hasOwnId: key.endsWith(`/${id.toString(16)}`) })),
-  );
-
-  const namesOf = (hasOwnId: boolean): string[] => [
-    ...new Set(
-      keys.flatMap((each) => (each.hasOwnId === hasOwnId ? (claimedName(each.key) ?? []) : [])),
-    ),
-  ];
-
-  // Another id may be one that a client of etcd has chosen. Most such keys are plain data, and each
-  // name costs a call.
-  const names = new Set([...namesOf(true), ...namesOf(false).slice(0, LEASES_WITH_KEYS)]);
-  const found = await Promise.all(
-    [...names]
-      .sort()
-      .map(async (name) => ({ name, claims: (await listClaims(store, name, options)).claims })),
-  );
-
-  return found.filter(({ claims }) => claims.length > 0);
+export async function callForEach<Item, Result>(
+  items: readonly Item[],
+  call: (item: Item) => Promise<Result>,
+): Promise<Result[]> {
+  const results: Result[] = [];
+  for (let at = 0; at < items.length; at += PARALLEL_CALLS) {
+    results.push(...(await Promise.all(items.slice(at, at + PARALLEL_CALLS).map(call))));
+  }
+  return results;
 }

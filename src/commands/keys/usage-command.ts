@@ -57,7 +57,8 @@ async function formatUsage(
 
   const total = rows.reduce((sum, { bytes }) => sum + (bytes ?? 0), 0);
   const cells = rows.map(({ bytes, keys: count, prefix: name, writers, writes }) => [
-    quoteConsoleShellWord(name),
+    // A report has a limited number of rows, and counts the remaining keys under its own prefix.
+    name === prefix && count > 1 ? '(all others)' : quoteConsoleShellWord(name),
     formatWithCommas(count),
     bytes === null ? '-' : formatByteSize(bytes),
     bytes === null ? '-' : `${Math.round((100 * bytes) / Math.max(1, total))} %`,

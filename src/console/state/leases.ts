@@ -2,13 +2,17 @@
  * The leases, and the locks and elections that use them, loaded while a pane shows their remaining
  * times.
  */
+
 import type { ClusterDriver } from '../../cluster/driver.ts';
 import {
   fetchClusterLeases,
   type LeaseList,
+  SHOWN_LEASES_WITH_KEYS,
+} from '../../commands/keys/read-leases.ts';
+import {
   type LockOrElectionClaims,
   readHeldLocksAndElections,
-} from '../../commands/keys/read-leases.ts';
+} from '../../commands/keys/read-locks.ts';
 import {
   describeReadError,
   type Loading,
@@ -57,8 +61,8 @@ export const MOST_LEASES = 1_000;
 export const MOST_POLLED_LEASES = 50;
 
 /**
- * Loads the leases. `isDetailed`: also loads the keys of the first leases, and the locks and
- * elections that they hold.
+ * Loads the leases. `isDetailed`: also loads the keys of the first leases, and all locks and
+ * elections.
  */
 async function readLeases(
   driver: Pick<ClusterDriver, 'kv' | 'status'>,
@@ -77,8 +81,8 @@ async function readLeases(
         problem: null,
       };
     }
-    const list = await fetchClusterLeases(kv, limit, options);
-    const names = await readHeldLocksAndElections(kv, list, options);
+    const list = await fetchClusterLeases(kv, { limit, withKeys: SHOWN_LEASES_WITH_KEYS }, options);
+    const names = await readHeldLocksAndElections(kv, options);
     return { overview: { ...list, names }, problem: null };
   } catch (error) {
     return { overview: null, problem: describeReadError(error) };

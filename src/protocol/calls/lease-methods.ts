@@ -1,4 +1,5 @@
 /** Schemas of the RPC methods for leases. A lease id is a positive integer. */
+
 import { z } from 'zod';
 import type { ErrorKind } from '../../base/errors.ts';
 import {
@@ -10,6 +11,7 @@ import {
 import { LIMITS } from '../../base/limits.ts';
 import { lazyValue } from '../../base/once.ts';
 import { commonRpcParamSchemas, WRITE_CALL_ERROR_KINDS, writeParamsSchema } from './call-fields.ts';
+import { keyValueSchema } from './history-schema.ts';
 import { method } from './lazy-method.ts';
 
 const leaseId = positiveIntSchema.describe('The id of a lease.');
@@ -21,6 +23,8 @@ const leaseRow = {
   ),
   keyCount: nonNegativeIntSchema.describe('Keys that expire with the lease.'),
 };
+const claimPosition = () =>
+  z.strictObject({ lease: leaseId, createRevision: nonNegativeIntSchema });
 const keptAliveLease = lazyValue(() =>
   z.object({
     lease: leaseId,
@@ -128,5 +132,17 @@ export const LEASE_METHOD_SPECS = {
     role: 'client',
     summary: 'Lists the leases by their ids.',
     errors: LEASE_READ_ERRORS,
+  }),
+  'lease.claims': method({
+    params: () =>
+      z.strictObject({
+        from: claimPosition().optional().describe('`next` of the page before.'),
+        ...commonRpcParamSchemas,
+      }),
+    result: () => z.object({ claims: z.array(keyValueSchema()), next: claimPosition().nullable() }),
+    role: 'client',
+    summary:
+      'Lists the keys that claim a lock or an election. A page may be empty; `next` is null after the last one.',
+    errors: ['NOT_LEADER', 'NO_QUORUM'],
   }),
 };

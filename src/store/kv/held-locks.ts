@@ -1,5 +1,5 @@
 /**
- * Finds the locks that a lease holds. A claim on a lock is a key `NAME/<lease id in hex>` of that
+ * Finds the claims of a lease, and the locks that it holds. A claim on a lock is a key `NAME/<lease id in hex>` of that
  * lease, and the oldest claim holds the lock (client/lock/claim.ts). An election is a lock too.
  */
 import { prefixRangeEnd } from '../../protocol/keys/key-order.ts';
@@ -23,12 +23,30 @@ export function listHeldLocks(keys: Keys, leases: ReadonlyLeaseTable, lease: num
   });
 }
 
-/** Null if the key is not a claim. A client of etcd's API knows a lease by its alias. */
+/** The claims of a lease on any name, the oldest first. */
+export function listLeaseClaims(
+  keys: Keys,
+  leases: ReadonlyLeaseTable,
+  lease: number,
+): StoredKeyValue[] {
+  const endings = claimEndingsOf(leases, lease);
+  const claims: StoredKeyValue[] = [];
+  for (const key of leases.all.get(lease)?.keys ?? []) {
+    const claim = endings.some((ending) => key.endsWith(ending)) ? keys.find(key) : null;
+    if (claim !== null) claims.push(claim);
+  }
+  return claims.sort((one, other) => one.createRevision - other.createRevision);
+}
+
+/** A client of etcd's API knows a lease by its alias. */
+function claimEndingsOf(leases: ReadonlyLeaseTable, lease: number): readonly string[] {
+  return [lease, BigInt(leases.publicIdOf(lease))].map((id) => `/${id.toString(16)}`);
+}
+
+/** Null if the key is not a claim. */
 function lockNameOf(leases: ReadonlyLeaseTable, key: string, lease: number): string | null {
-  const slash = key.lastIndexOf('/');
-  const id = key.slice(slash + 1);
-  const isClaim = id === lease.toString(16) || id === BigInt(leases.publicIdOf(lease)).toString(16);
-  return slash >= 0 && isClaim ? key.slice(0, slash) : null;
+  const ending = claimEndingsOf(leases, lease).find((each) => key.endsWith(each));
+  return ending === undefined ? null : key.slice(0, -ending.length);
 }
 
 function isOldestClaim(

@@ -36,6 +36,19 @@ describe('lease', () => {
     expect((await run('put k v --lease 1'))[0]).toBe(3);
   });
 
+  it('lists the keys of every lease as JSON', async () => {
+    const cluster = fakeCluster();
+    for (let at = 0; at < 60; at += 1) {
+      await cluster.kv.put(`k${at}`, '', { lease: await cluster.kv.grantLease(90_000) });
+    }
+    const { json } = await runShellLine('lease ls', {
+      ...contextOf(cluster),
+      isInteractive: false,
+      printedForms: ['json'],
+    });
+    expect(json).toHaveProperty('leases.59.keys', ['k59']);
+  });
+
   it('says so when the node lists only some keys of a lease, also in a pipe', async () => {
     const cluster = fakeCluster();
     cluster.kv.leaseTimeToLive = async (id) => ({

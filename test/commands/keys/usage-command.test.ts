@@ -31,3 +31,12 @@ it('aligns prefixes with wide characters', async () => {
   const { lines } = await runShellLine('usage', { driver: { usage, status: () => ({}) } } as never);
   expect(lines[1]?.replace('用户', 'user')).toBe(lines[2]);
 });
+
+it('labels the row that counts all further prefixes', async () => {
+  const rows = [{ prefix: 'user:', keys: 900, bytes: 10, writes: 0, writers: [] }];
+  const usage = async () => ({ keys: 900, rows, recentWrites: 0, since: null });
+  const { lines } = await runShellLine('usage user:', {
+    driver: { usage, status: () => ({}) },
+  } as never);
+  expect(lines[1]).toMatch(/^\(all others\) +900 /);
+});

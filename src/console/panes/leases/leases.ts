@@ -7,11 +7,8 @@ import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
 import { formatDuration } from '../../../base/text/duration.ts';
 import { summarizeValue } from '../../../base/text/value-text.ts';
 import { formatWithCommas } from '../../../base/text/wording.ts';
-import type {
-  LeaseList,
-  ListedLease,
-  LockOrElectionClaims,
-} from '../../../commands/keys/read-leases.ts';
+import type { LeaseList, ListedLease } from '../../../commands/keys/read-leases.ts';
+import type { LockOrElectionClaims } from '../../../commands/keys/read-locks.ts';
 import { runLine } from '../../actions/commands.ts';
 import { canChange } from '../../actions/keys.ts';
 import { moveHint } from '../../actions/list.ts';
@@ -118,14 +115,7 @@ function renderLeasesView(state: State, { width, height }: Area, glyphs: Glyphs)
     ),
   );
 
-  const locks = names.length === 0 ? [] : nameRows(state, names, width, glyphs);
-  const max = Math.floor(height / 2);
-  const more = textRow(
-    `  ${glyphs.ellipsis} and ${locks.length - max + 1} more: the command locks lists all`,
-    'dim',
-  );
-
-  const upper = locks.length <= max ? locks : [...locks.slice(0, max - 1), more];
+  const upper = nameRows(state, names, { width, height: Math.floor(height / 2) }, glyphs);
   return [
     ...upper,
     ...leaseRows(state, overview, { width, height: height - upper.length }, glyphs),
@@ -135,9 +125,11 @@ function renderLeasesView(state: State, { width, height }: Area, glyphs: Glyphs)
 function nameRows(
   state: State,
   names: readonly LockOrElectionClaims[],
-  width: number,
+  { width, height }: Area,
   glyphs: Glyphs,
 ): readonly Row[] {
+  if (names.length === 0) return [];
+
   const waiting = ({ claims }: LockOrElectionClaims): Row => {
     const [, ...others] = claims;
     const text = others.map(({ value }) => summarizeValue(value, width)).join(', ');
@@ -159,9 +151,15 @@ function nameRows(
     column('WAITING', 90, waiting, { shrinkTo: 8 }),
   ];
 
+  // The title and the names of the columns take two rows.
+  const room = height - 2;
+  const shown = names.length <= room ? names : names.slice(0, Math.max(0, room - 1));
+  const hidden = names.length - shown.length;
+  const more = `  ${glyphs.ellipsis} and ${formatWithCommas(hidden)} more: the command locks lists all`;
   return [
-    panelTitle(`LOCKS AND ELECTIONS ${names.length}`, width, glyphs),
-    ...table(names, columns, width, glyphs),
+    panelTitle(`LOCKS AND ELECTIONS ${formatWithCommas(names.length)}`, width, glyphs),
+    ...table(shown, columns, width, glyphs),
+    ...(hidden > 0 ? [textRow(more, 'dim')] : []),
   ];
 }
 
@@ -201,7 +199,10 @@ function leaseRows(
     column(
       '',
       60,
-      ({ keys = [] }) => sanitizeUntrustedText(keys.slice(0, width).join('  '), width),
+      ({ keyCount, keys }) =>
+        keys === undefined && keyCount > 0
+          ? glyphs.ellipsis
+          : sanitizeUntrustedText((keys ?? []).slice(0, width).join('  '), width),
       { shrinkTo: 10 },
     ),
   ];

@@ -28,6 +28,7 @@ const READS: Readonly<Record<string, string>> = {
   'lease.keepAlive': 'lease-renew',
   'lease.timeToLive': 'lease-ttl',
   'lease.list': 'lease-list',
+  'lease.claims': 'lease-list',
 };
 
 /**

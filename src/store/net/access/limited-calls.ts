@@ -108,6 +108,10 @@ export class LimitedCalls {
       const lease = await run(params);
       return { ...lease, keys: lease.keys?.filter(this.#canRead) };
     },
+    'lease.claims': async (params, run) => {
+      const { claims, next } = await run(params);
+      return { claims: claims.filter(({ key }) => this.#canRead(key)), next };
+    },
     'view.read': async (params, run) => {
       if (!isByteText(params.start)) {
         throw new RpcError('INVALID_PARAMS', { detail: 'start: is not a key' });

@@ -44,9 +44,10 @@ export const RPC_NEEDS: { readonly [M in RpcMethodName]?: (params: RpcMethodPara
     'lease.revoke': ({ lease }) => [['revoke-lease', lease]],
     'lease.keepAlive': ({ leases }) => leases.map((lease) => ['use-lease', lease]),
     // limited-calls.ts checks each write of a batch by itself, and removes other keys from the
-    // results and events of the next four.
+    // results and events of the next five.
     'kv.batch': nothing,
     'lease.timeToLive': nothing,
+    'lease.claims': nothing,
     'node.log': nothing,
     'view.read': nothing,
     'node.subscribe': nothing,

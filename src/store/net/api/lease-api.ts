@@ -14,14 +14,18 @@ import type {
 import type { RpcSocket } from '../../../protocol/connection/rpc/rpc-socket.ts';
 import { sortKeys } from '../../../protocol/keys/key-order.ts';
 import type { ReadonlyLeaseTable } from '../../kv/lease-table.ts';
-import { maxJsonKeyBytes } from '../../kv/range.ts';
+import { maxJsonKeyBytes, responseBytes } from '../../kv/range.ts';
+import { encodeResponseKeyValue } from './byte-values.ts';
 import type { PaceRead } from './read-pacer.ts';
 import {
   expectStoreReplyType,
   extractSessionRequestId,
   type ReplicatedCalls,
 } from './replicated-calls.ts';
-import type { GrantedLeaseStatus, NodeKvService } from './service.ts';
+import type { GrantedLeaseStatus, NodeKvService, ReadableStore } from './service.ts';
+
+/** A page of claims begins no further lease after this many keys, so that the turn stays short. */
+const EXAMINED_KEYS = 5_000;
 
 type LeaseMethods = {
   readonly [M in Extract<RpcMethodName, `lease.${string}`>]: (
@@ -31,7 +35,7 @@ type LeaseMethods = {
 };
 
 export function createLeaseRpcHandlers(
-  service: Pick<NodeKvService, 'keepAlive' | 'lease' | 'leases' | 'peek' | 'store'>,
+  service: Pick<NodeKvService, 'keepAlive' | 'lease' | 'leases' | 'peek' | 'read' | 'store'>,
   calls: ReplicatedCalls,
   pace: PaceRead,
 ): LeaseMethods {
@@ -93,7 +97,45 @@ export function createLeaseRpcHandlers(
         const page = { leases: leases.map(rowOf), more, count };
         return pace(connection, () => page);
       }),
+    'lease.claims': async (
+      { deadlineMs = LIMITS.requestDeadlineMs, forward, from },
+      connection,
+    ) => {
+      await service.read(deadlineMs, forward ? 'here' : 'leader');
+      return pace(connection, () => readClaimPage(service.store(), from));
+    },
   };
+}
+
+/** A page goes through the leases by their ids, and through the claims of each by their age. */
+function readClaimPage(
+  store: ReadableStore,
+  from: RpcMethodParams<'lease.claims'>['from'] = { lease: 0, createRevision: 0 },
+): RpcMethodResult<'lease.claims'> {
+  const claims: RpcMethodResult<'lease.claims'>['claims'] = [];
+  let examined = 0;
+  let bytes = 0;
+  for (const { id, keys } of store.leases.values()) {
+    if (id < from.lease || keys.size === 0) continue;
+    if (examined >= EXAMINED_KEYS) return { claims, next: { lease: id, createRevision: 0 } };
+    examined += keys.size;
+
+    for (const claim of store.claimsOf(id)) {
+      const { createRevision } = claim;
+      if (id === from.lease && createRevision < from.createRevision) continue;
+
+      bytes += responseBytes(claim);
+      const isFull = bytes > LIMITS.rangeBytes || claims.length >= LIMITS.rangeRows;
+      const last = claims.at(-1);
+      // `next` cannot point between two claims of one transaction.
+      if (isFull && last !== undefined && last.createRevision !== createRevision) {
+        return { claims, next: { lease: id, createRevision } };
+      }
+      claims.push(encodeResponseKeyValue(claim));
+    }
+  }
+
+  return { claims, next: null };
 }
 
 function rowOf({ lease, ttlMs, remainingMs, keys }: GrantedLeaseStatus) {

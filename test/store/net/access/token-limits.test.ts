@@ -476,6 +476,7 @@ function createCalls(seed: number) {
     'lease.revoke': { lease: lease() },
     'lease.keepAlive': { leases: [lease()] },
     'lease.timeToLive': { lease: lease(), keys: true },
+    'lease.claims': {},
     'node.log': { from: random.integer(1, 20), limit: 5, commands: true },
     'node.subscribe': { topics: ['status', 'fault'] },
   });

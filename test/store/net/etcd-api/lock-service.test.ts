@@ -1,9 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ClusterClient } from '../../../../src/client/cluster-client.ts';
-import {
-  fetchClusterLeases,
-  readHeldLocksAndElections,
-} from '../../../../src/commands/keys/read-leases.ts';
+import { readHeldLocksAndElections } from '../../../../src/commands/keys/read-locks.ts';
 import type { Int64 } from '../../../../src/protocol/etcd/generated/messages.ts';
 import { toInt64 } from '../../../../src/protocol/etcd/schema.ts';
 import type { EtcdGrpc } from '../../../support/etcd-grpc.ts';
@@ -123,7 +120,7 @@ it('lists and observes a holder whose lease has a chosen id', async () => {
     value: bytes('me'),
   });
 
-  const held = await readHeldLocksAndElections(kv, await fetchClusterLeases(kv, 50, {}));
+  const held = await readHeldLocksAndElections(kv);
   expect(held.find(({ name }) => name === 'listed')).toMatchObject({
     claims: [{ key: 'listed/abcdef' }],
   });
