@@ -1,7 +1,10 @@
 /** Limits of the system that would end all nodes at once, since all hold the same. */
-import { execFile } from 'node:child_process';
+
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
@@ -111,6 +114,56 @@ it.skipIf(process.platform !== 'linux')(
     // The memory can really be used again, and the node still refuses writes before it runs out.
     expect(refilled).toBeGreaterThan(count / 4);
   },
+);
+
+it.skipIf(process.platform !== 'linux')(
+  'closes the views of waiting listings instead of refusing writes, and reports that of an export',
+  async () => {
+    const env = { ...process.env, RAFTKV_HOME: home.path };
+    const start = `ulimit -d 950000; exec '${process.execPath}' '${PROGRAM}' start 1 --detach`;
+    await promisify(execFile)('bash', ['-c', start], { env });
+    const client = await home.client();
+    const readShortage = async () => (await client.status(asNodeId('n1'))).shortage;
+    const keyOf = (at: number): string => `big/${String(at).padStart(5, '0')}`;
+    const put = (at: number) => client.put(keyOf(at), 'x'.repeat(2 ** 19), { deadlineMs: 30_000 });
+    const fillUntilShort = async (first: number) => {
+      for (let at = first; ; at += 1) {
+        await put(at);
+        const shortage = await readShortage();
+        if (shortage !== undefined) return shortage;
+      }
+    };
+
+    // The keys take a quarter of the memory, so it cannot hold three old copies of them too.
+    const limitMiB = Number(/of (\d+) MiB/.exec((await fillUntilShort(0)).detail)?.[1]);
+    const keys = Math.floor(limitMiB / 2);
+    await client.deleteRange({ start: keyOf(keys) });
+    const overwrite = async (): Promise<void> => {
+      for (let at = 0; at < keys; at += 1) await put(at);
+    };
+    await overwrite();
+
+    using readers = new DisposableStack();
+    const overwriteUnder = async (...args: string[]) => {
+      const reader = readers.use(spawn(process.execPath, [PROGRAM, ...args], { env }));
+      await once(reader.stdout, 'readable');
+      await overwrite();
+      return reader;
+    };
+
+    const listing = await overwriteUnder('range');
+    for (let more = 0; more < 2; more += 1) await overwriteUnder('range');
+    listing.stdout.resume();
+    expect(await text(listing.stderr)).toContain(
+      "n1 has closed the listing's view for lack of memory",
+    );
+
+    await overwriteUnder('export', '-');
+    const { views } = await fillUntilShort(keys);
+    expect(views).toHaveLength(1);
+    expect(views?.[0]?.heldBytes).toBeGreaterThan(keys * 2 ** 19);
+  },
+  180_000,
 );
 
 it.skipIf(process.platform !== 'linux')(

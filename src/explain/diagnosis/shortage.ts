@@ -52,7 +52,11 @@ export function findShortage(
         ...short.map(({ detail }) => `${detail}.`),
         ...(isQuota
           ? []
-          : [...affected.flatMap(describeHolders), ...affected.flatMap(describeGroup)]),
+          : [
+              ...affected.flatMap(describeHolders),
+              ...affected.flatMap(describeViews),
+              ...affected.flatMap(describeGroup),
+            ]),
       ],
       remedy: isQuota
         ? deleteKeysOr(changeSetting(cluster, 'raise quotaBytes in'))
@@ -79,6 +83,13 @@ function freeMemory(
   // Only the data count toward the size of a file.
   if (nodes.some(isNearFileSizeLimit)) {
     return deleteKeysOr(onMachines(cluster, ids, 'raise ulimit -f'));
+  }
+
+  if (nodes.some((node) => describeViews(node).length > 0)) {
+    return [
+      byHand('let that backup or export finish, or end it'),
+      { ...raise, when: 'if it must run for so long' },
+    ];
   }
 
   const isHeldBy = (
@@ -122,6 +133,18 @@ function describeHolders({
     (bytes) => formatByteSize(bytes),
   );
   return [`${id} holds ${data} of keys and values, about ${history} of history and ${log} of log.`];
+}
+
+function describeViews({
+  id,
+  status: { memoryBytes, shortage },
+}: ReportingNode): readonly string[] {
+  return (shortage?.views ?? [])
+    .filter(({ heldBytes }) => heldBytes >= NOTABLE_SHARE * memoryBytes)
+    .map(({ client, heldBytes, revision }) => {
+      const owner = client === null ? '' : `client "${client}", `;
+      return `A backup or an export (${owner}revision ${revision}) holds about ${formatByteSize(heldBytes)} of old values on ${id}.`;
+    });
 }
 
 function describeGroup({ id, status: { groupMemory } }: ReportingNode): readonly string[] {

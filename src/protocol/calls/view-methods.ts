@@ -27,14 +27,14 @@ export const VIEW_METHOD_SPECS = {
           .boolean()
           .optional()
           .describe(
-            'A node without room does not keep this view, and ends it for one that does not yield.',
+            'A node without room does not keep this view, and ends it for one that does not yield or when memory is short.',
           ),
         ...commonRpcParamSchemas,
       }),
     result: openedView,
     role: 'client',
     summary:
-      'Keeps the keys of one revision for this connection, whatever is written or compacted; replaces its earlier view. With `yields`, a node without room succeeds but keeps nothing, and may end the view for one without `yields`.',
+      'Keeps the keys of one revision for this connection, whatever is written or compacted; replaces its earlier view. With `yields`, a node without room succeeds but keeps nothing, and may end the view for one without `yields` or when memory is short.',
     errors: ['NOT_LEADER', 'NO_QUORUM', 'COMPACTED'],
   }),
   'view.openStale': method({

@@ -12,7 +12,12 @@ import type { StoredKeyValue } from './commands.ts';
 import type { ReadonlyRevisionHistory } from './history.ts';
 import { DEFAULT_RANGE_LIMITS, type RangeLimits, responseBytes } from './range.ts';
 import { SkipList } from './skip-list.ts';
-import { PausedKeyScan, type RevisionPin, type VersionedKeyStore } from './versions.ts';
+import {
+  estimateVersionBytes,
+  PausedKeyScan,
+  type RevisionPin,
+  type VersionedKeyStore,
+} from './versions.ts';
 
 /** Changes that one step of loading examines. */
 const STEP_CHANGES = 512;
@@ -31,6 +36,7 @@ export class RevisionView implements Disposable {
   readonly #pin: RevisionPin;
   /** The versions that were replaced between `revision` and the pin, in key order. */
   readonly #replaced = new SkipList<StoredKeyValue>(createSeededRandom(1));
+  #replacedBytes = 0;
   readonly #history: ReadonlyRevisionHistory;
   /** The next change to examine. */
   #next: { revision: number; which: number };
@@ -48,6 +54,11 @@ export class RevisionView implements Disposable {
     this.#next = { revision: at + 1, which: 0 };
     this.#pin = versions.pin(history.newest, true);
     this.load();
+  }
+
+  /** Approximate memory of the old versions that it keeps. */
+  get heldBytes(): number {
+    return this.#replacedBytes + this.#pin.heldBytes;
   }
 
   /** A view of an old revision can be read once it has taken its versions from the history. */
@@ -74,7 +85,10 @@ export class RevisionView implements Disposable {
         count === 0
           ? null
           : this.#history.versions.replacedBy(revision, which, this.revision, this.#range);
-      if (kv !== null) this.#replaced.set(kv.key, kv);
+      if (kv !== null) {
+        this.#replaced.set(kv.key, kv);
+        this.#replacedBytes += estimateVersionBytes(kv);
+      }
       this.#next =
         which + 1 < count ? { revision, which: which + 1 } : { revision: revision + 1, which: 0 };
     }

@@ -2,6 +2,7 @@ import { asNodeId, type NodeId } from '../../base/brand.ts';
 import { OverloadCounter } from '../../base/overload-counter.ts';
 import type { NetworkLogger } from '../../protocol/connection/rpc/rpc-handler.ts';
 import type { MemberStatus, NodeCheck } from '../../protocol/status/status.ts';
+import { ViewTable } from '../net/api/view-table.ts';
 import { NodeCredentials } from './config/credentials.ts';
 import type { LoadedNodeConfig } from './config/load-config.ts';
 import type { NodeStorageHandles } from './data/open-disk.ts';
@@ -66,6 +67,7 @@ export interface NodeContext {
   readonly health: HealthMonitor | undefined;
   readonly limits: ClientLimits;
   readonly overloads: OverloadCounter;
+  readonly views: ViewTable;
   readonly trace: TracePublisher;
   readonly metrics: LazyMetrics;
 }
@@ -98,6 +100,7 @@ export function createNodeContext(
     }),
     limits: createClientLimits(loaded.config, monitor.resources, wireLog, host.clock, overloads),
     overloads,
+    views: new ViewTable(id),
     trace: new TracePublisher(id, host.traceClock),
     metrics: new LazyMetrics(readStatus),
   };

@@ -3,23 +3,21 @@
  * forwarded.
  */
 import type { NodeId } from '../../../base/brand.ts';
-import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { OverloadCounter } from '../../../base/overload-counter.ts';
 import type { RpcMethodParams, RpcMethodResult } from '../../../protocol/calls/methods.ts';
 import type { VIEW_METHOD_SPECS } from '../../../protocol/calls/view-methods.ts';
-import type { RpcSocket } from '../../../protocol/connection/rpc/rpc-socket.ts';
 import { resolveKeyRange } from '../../../protocol/keys/key-range.ts';
 import type { RevisionView } from '../../kv/revision-view.ts';
 import { encodeResponseKeyValue } from './byte-values.ts';
 import type { PaceRead } from './read-pacer.ts';
 import type { NodeKvService } from './service.ts';
+import { type ViewConnection, ViewTable } from './view-table.ts';
 
-type Connection = Pick<RpcSocket, 'whenClosed' | 'bufferedBytes' | 'isOpen'>;
 type ViewHandlers = {
   readonly [M in keyof typeof VIEW_METHOD_SPECS]: (
     params: RpcMethodParams<M>,
-    connection: Connection,
+    connection: ViewConnection,
   ) => Promise<RpcMethodResult<M>>;
 };
 
@@ -28,56 +26,46 @@ export function createViewHandlers(
   service: Pick<NodeKvService, 'read' | 'store'>,
   pace: PaceRead,
   overloads: OverloadCounter,
+  views: ViewTable = new ViewTable(node),
 ): ViewHandlers {
-  const views = new Map<Connection, RevisionView>();
-  /** The connections whose views give way to a backup or an export, oldest first. */
-  const yielding = new Set<Connection>();
-  const close = (connection: Connection): void => {
-    yielding.delete(connection);
-    views.get(connection)?.[Symbol.dispose]();
-    views.delete(connection);
-  };
-
   const load = async (
-    connection: Connection,
+    connection: ViewConnection,
     view: RevisionView,
     yields: boolean,
   ): Promise<void> => {
-    views.set(connection, view);
-    if (yields) yielding.add(connection);
+    views.add(connection, view, yields);
     try {
-      while (!view.isLoaded && views.get(connection) === view) {
+      while (!view.isLoaded && views.has(connection, view)) {
         await pace(connection, () => view.load());
       }
     } catch (error) {
-      if (views.get(connection) === view) close(connection);
+      if (views.has(connection, view)) views.close(connection);
       throw error;
     }
   };
 
-  const known = new WeakSet<Connection>();
-  const closed = new WeakSet<Connection>();
+  const known = new WeakSet<ViewConnection>();
+  const closed = new WeakSet<ViewConnection>();
   const open = async (
     {
       prefix,
       revision,
       yields = false,
     }: Pick<RpcMethodParams<'view.open'>, 'prefix' | 'revision' | 'yields'>,
-    connection: Connection,
+    connection: ViewConnection,
     confirm: () => Promise<void>,
   ): Promise<RpcMethodResult<'view.open'>> => {
     if (!known.has(connection)) {
       known.add(connection);
       connection.whenClosed(() => {
         closed.add(connection);
-        close(connection);
+        views.close(connection);
       });
     }
 
     await confirm();
-    close(connection);
-    const [oldest] = yielding;
-    if (views.size >= LIMITS.views && !yields && oldest !== undefined) close(oldest);
+    views.close(connection);
+    if (views.size >= LIMITS.views && !yields) views.closeOldestYielding();
     const hasRoom = views.size < LIMITS.views;
     // A client would wait after a refusal, although it can do without a view that yields.
     if (!hasRoom && !yields) {
@@ -114,17 +102,11 @@ export function createViewHandlers(
       pace(connection, () => listLeases(service.store(), after)),
     'view.read': async ({ revision, start }, connection) =>
       pace(connection, () => {
-        const view = views.get(connection);
-        if (view?.revision !== revision || !view.isLoaded) {
-          throw new RpcError('COMPACTED', {
-            detail: `this connection has no view of revision ${revision}`,
-          });
-        }
-        const { kvs, next } = view.page(start);
+        const { kvs, next } = views.get(connection, revision).page(start);
         return { kvs: kvs.map(encodeResponseKeyValue), next };
       }),
     'view.close': async (_, connection) => {
-      close(connection);
+      views.close(connection);
       return {};
     },
   };
