@@ -46,3 +46,43 @@ it.each<[string, (run: () => void) => unknown]>([
   };
   await expect(runAsProgram(main)).rejects.toThrow(/SyntaxError.*Thrown by app/s);
 });
+
+const UTC = { timeZone: 'UTC', dateStyle: 'short', timeStyle: 'medium' } as const;
+const fromUtc = (text: string): number => Date.parse(`${text.replace(' ', 'T')}Z`);
+const inUtc = (time: Temporal.PlainDateTime): number =>
+  time.toZonedDateTime('UTC').epochMilliseconds;
+
+it.each<[string, () => number]>([
+  ['Temporal.Now.instant', () => Temporal.Now.instant().epochMilliseconds],
+  ['Temporal.Now.zonedDateTimeISO', () => Temporal.Now.zonedDateTimeISO().epochMilliseconds],
+  ['Temporal.Now.plainDateTimeISO', () => inUtc(Temporal.Now.plainDateTimeISO('UTC'))],
+  [
+    'Temporal.Now.plainDateISO and plainTimeISO',
+    () => inUtc(Temporal.Now.plainDateISO('UTC').toPlainDateTime(Temporal.Now.plainTimeISO('UTC'))),
+  ],
+  ['Intl.DateTimeFormat.format', () => fromUtc(new Intl.DateTimeFormat('sv', UTC).format())],
+  [
+    'Intl.DateTimeFormat.formatToParts',
+    () =>
+      fromUtc(
+        new Intl.DateTimeFormat('sv', UTC)
+          .formatToParts()
+          .map(({ value }) => value)
+          .join(''),
+      ),
+  ],
+  ['performance.timeOrigin', () => performance.timeOrigin + performance.now()],
+  ['performance.mark', () => performance.timeOrigin + performance.mark('now').startTime],
+  ['performance.measure', () => performance.timeOrigin + performance.measure('all').duration],
+])('gives %s the virtual time, and only in a program', SLOW, async (_, read) => {
+  const offsets: number[] = [];
+  await runAsProgram(async () => {
+    await sleep(20_000);
+    offsets.push(Date.now() - read());
+  });
+  offsets.push(Date.now() - read());
+
+  expect(offsets.length).toBeGreaterThan(1);
+  // Some of these clocks have whole seconds.
+  for (const offsetMs of offsets) expect(Math.abs(offsetMs)).toBeLessThan(2_000);
+});
