@@ -12,6 +12,7 @@ import {
   formatCoverage,
   formatRepeatCommand,
   formatRequests,
+  saveOutputs,
 } from './report.ts';
 import { ANY_WRITE } from './request-injector.ts';
 import type { ProcessOutcome } from './step-process.ts';
@@ -20,6 +21,8 @@ import type { TrialResult, TrialSetting } from './trial.ts';
 /** Without `--max-runs`, the search makes at most this many runs after its first round. */
 const LATER_RUNS = 100;
 const COMBINATIONS = 10;
+/** The run of a failure is made this many more times, to see whether it always fails. */
+const REPETITIONS = 2;
 const NEVER_CRASHED =
   'The command was never crashed. If it may be killed and started again, add --restart.';
 
@@ -28,6 +31,12 @@ export interface Finding {
   readonly lines: readonly string[];
   /** The member `failure` of `--json`. */
   readonly failure?: object;
+}
+
+/** How many runs had the faults of a failure, and how many of those failed. */
+interface Frequency {
+  readonly runs: number;
+  readonly failures: number;
 }
 
 export interface CommandSearchOptions {
@@ -39,13 +48,17 @@ export interface CommandSearchOptions {
 }
 
 /** Checks that a command can be searched, gives its runs to the search, and states the verdict. */
-export class CommandSearch {
+export class CommandSearch implements Disposable {
   readonly #setting: TrialSetting;
   readonly #options: CommandSearchOptions;
   readonly #search: Search<TrialResult>;
   #first: TrialResult | null = null;
   #runs = 0;
   #laterRuns = 0;
+  /** Whether each run has failed, by the faults that have struck in it. */
+  readonly #verdicts = new Map<string, boolean[]>();
+  /** The outputs of the runs that may be reported. */
+  readonly #outputs = new DisposableStack();
   /** The runs without a hold, from which the time of the others is estimated. */
   readonly #timed = { runs: 0, totalMs: 0 };
   /**
@@ -68,6 +81,10 @@ export class CommandSearch {
         other.failed?.step === failed?.step && other.schedule.hits.length > 0,
       findLimit: (isFirstRound) => this.#findLimit(isFirstRound),
     });
+  }
+
+  [Symbol.dispose](): void {
+    this.#outputs.dispose();
   }
 
   /** What the search has done so far, for `--json`. */
@@ -104,7 +121,12 @@ export class CommandSearch {
         describePlaces(run),
       );
     }
-    if (run.failed !== null) return this.#describeFailure({ faults, run }, run.failed, this.#runs);
+    if (run.failed !== null) {
+      return this.#describeFailure({ faults, run }, run.failed, this.#runs, {
+        runs: 1,
+        failures: 1,
+      });
+    }
 
     const ending = run.hasGivenUp ? ' The program ended with an allowed error.' : '';
     const requests = faults.length === 0 ? [] : ['', ...formatRequests(run)];
@@ -158,10 +180,13 @@ export class CommandSearch {
     }
 
     const { run } = await this.#search.reduce(found);
+    const faults = listHits(run);
+    const frequency = await this.#repeat(faults);
     return this.#describeFailure(
-      { run, faults: run.schedule.hits.map(({ fault }) => fault) },
+      { run, faults },
       run.failed ?? found.run.failed,
       foundIn,
+      frequency,
     );
   }
 
@@ -199,9 +224,29 @@ export class CommandSearch {
 
     this.#runs += 1;
     this.#first ??= run;
+    this.#verdicts.getOrInsert(formatFaults(listHits(run)), []).push(run.failed !== null);
+    const mayBeReported = run.failed !== null || run === this.#first;
+    for (const output of run.outputs.values()) {
+      if (mayBeReported) this.#outputs.use(output);
+      else output[Symbol.dispose]();
+    }
+
     const write = findLostWrite(faults, this.#first);
     if (write !== null) this.#aimedWrites.set(write, run.schedule.hits.length > 0);
     return run;
+  }
+
+  /** An interruption ends the repetitions, but the failure is still reported. */
+  async #repeat(faults: readonly Fault[]): Promise<Frequency> {
+    const verdicts = [...(this.#verdicts.get(formatFaults(faults)) ?? [])];
+    try {
+      for (let count = 0; count < REPETITIONS; count += 1) {
+        verdicts.push((await this.#run(faults)).failed !== null);
+      }
+    } catch (error) {
+      if (!this.#setting.signal.aborted) throw error;
+    }
+    return { runs: verdicts.length, failures: verdicts.filter(Boolean).length };
   }
 
   /**
@@ -294,6 +339,7 @@ export class CommandSearch {
     { faults, run }: Found<TrialResult>,
     failed: ProcessOutcome,
     foundIn: number,
+    frequency: Frequency,
   ): Finding {
     const setting = this.#setting;
     const replay = formatFaults(faults);
@@ -301,12 +347,15 @@ export class CommandSearch {
     const table = formatCoverage(this.#search.coverage.places);
     const mayBeHonest =
       failed.step === 'command' && failed.exitCode !== null && setting.allowExit === null;
+    const isIntermittent = frequency.failures < frequency.runs;
+    const outputFiles = saveOutputs(run);
     const lines = [
       `With ${replay}, ${describeOutcome(failed, setting)}. Found in run ${foundIn}.`,
+      ...(isIntermittent ? [describeIntermittent(frequency)] : []),
       ...(table.length === 0 ? [] : ['', ...table]),
       '',
       ...formatRequests(run),
-      ...describeOutputs(run),
+      ...describeOutputs(run, outputFiles),
       '',
       `Repeat only this run:  ${repeat}`,
       ...(mayBeHonest
@@ -319,10 +368,24 @@ export class CommandSearch {
     return {
       verdict: 'failed',
       lines,
-      failure: { ...toJson(run), write: findLostWrite(faults, run), replay, repeat },
+      failure: {
+        ...toJson(run),
+        write: findLostWrite(faults, run),
+        replay,
+        repeat,
+        outputFiles,
+        isIntermittent,
+        frequency,
+      },
     };
   }
 }
+
+const listHits = ({ schedule }: TrialResult): readonly Fault[] =>
+  schedule.hits.map(({ fault }) => fault);
+
+const describeIntermittent = ({ failures, runs }: Frequency): string =>
+  `The failure is intermittent: it occurred in ${failures} of ${runs} such runs, so a replay may pass.`;
 
 function judge({ failed, hasGivenUp, schedule }: TrialResult): Mark {
   if (failed !== null) return 'failed';
@@ -348,6 +411,11 @@ function toJson({ failed, requests, steps, writes }: TrialResult): object {
 }
 
 function unusable(reason: string, run: TrialResult, details: readonly string[] = []): Finding {
-  const failure = { ...toJson(run), write: null, replay: null, repeat: null };
-  return { verdict: 'unusable', lines: [reason, ...details, ...describeOutputs(run)], failure };
+  const outputFiles = saveOutputs(run);
+  const failure = { ...toJson(run), write: null, replay: null, repeat: null, outputFiles };
+  return {
+    verdict: 'unusable',
+    lines: [reason, ...details, ...describeOutputs(run, outputFiles)],
+    failure,
+  };
 }

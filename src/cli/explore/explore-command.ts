@@ -38,7 +38,7 @@ export async function runExploreCommand({ args, flags, globals, io }: Invocation
     signal: interrupt.signal,
   };
 
-  const search = new CommandSearch(setting, {
+  using search = new CommandSearch(setting, {
     kinds,
     maxRuns: flags.maxRuns,
     combinations: flags.combinations,

@@ -13,7 +13,6 @@ import type { ProcessOutcome } from './step-process.ts';
 import type { TrialResult, TrialSetting } from './trial.ts';
 
 export const DEFAULT_TIMEOUT_MS = 60_000;
-const SHOWN_OUTPUT_LINES = 12;
 /** The report shows this many requests before and after a fault. */
 const SHOWN_REQUESTS = 10;
 const MARKS: Readonly<Record<Mark, readonly [glyph: string, meaning: string]>> = {
@@ -93,14 +92,31 @@ export function describeOutcome(
     : `the ${step} failed with exit code ${exitCode}`;
 }
 
-export function describeOutputs({ steps }: TrialResult): readonly string[] {
-  return [...Map.groupBy(steps, ({ step }) => step)].flatMap(([step, starts]) => {
-    const printed = starts
-      .map(({ output }) => output)
-      .join('')
-      .trimEnd();
-    const lines = printed.split(/\r?\n/).slice(-SHOWN_OUTPUT_LINES);
-    return printed === '' ? [] : ['', `The ${step} printed:`, ...lines.map((line) => `  ${line}`)];
+/** The files with the whole output of the steps, if a report shows only its end. */
+export type OutputFiles = Readonly<Partial<Record<ProcessOutcome['step'], string>>>;
+
+export function saveOutputs({ outputs }: TrialResult): OutputFiles {
+  const cut = [...outputs].filter(([, output]) => output.isCut);
+  return Object.fromEntries(cut.map(([step, output]) => [step, output.save(`${step}.log`)]));
+}
+
+export function describeOutputs({ outputs }: TrialResult, files: OutputFiles): readonly string[] {
+  return [...outputs].flatMap(([step, { errorLine, lastLines }]) => {
+    if (lastLines.length === 0) return [];
+
+    const file = files[step];
+    const indented = lastLines.map((line) => `  ${line}`);
+    if (file === undefined) return ['', `The ${step} printed:`, ...indented];
+
+    const isErrorHidden = errorLine !== null && !lastLines.includes(errorLine);
+    return [
+      '',
+      `The ${step} printed:`,
+      ...(isErrorHidden ? [`  ${errorLine}`] : []),
+      '  …',
+      ...indented,
+      `Its whole output is in ${file}`,
+    ];
   });
 }
 

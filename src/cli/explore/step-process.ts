@@ -4,11 +4,11 @@ import { UsageError } from '../../base/usage-error.ts';
 import { pause, poll } from '../../base/wait.ts';
 import { trySignal } from '../../hosting/system/process-table.ts';
 import { ProcessTree } from '../../hosting/system/process-tree.ts';
+import { KEPT_OUTPUT_LENGTH, type StepOutput } from './step-output.ts';
 
 /** A process that has left the command's group may keep the pipes open. */
 const DRAIN_MS = 500;
 const STOP_MS = 2_000;
-const KEPT_OUTPUT_LENGTH = 4_000;
 
 export interface ProcessOutcome {
   readonly step: 'setup' | 'command' | 'driver' | 'check';
@@ -31,12 +31,13 @@ export class StepProcess {
     step: ProcessOutcome['step'],
     [file = '', ...args]: readonly string[],
     env: NodeJS.ProcessEnv,
+    wholeOutput: StepOutput,
   ) {
     this.#tree = new ProcessTree(file, args, env, {
       detached: true,
       stdio: ['ignore', 'pipe', 'pipe'],
     });
-    this.outcome = this.#watch(step, file);
+    this.outcome = this.#watch(step, file, wholeOutput);
   }
 
   get isRunning(): boolean {
@@ -64,7 +65,11 @@ export class StepProcess {
     await poll(killRest, { timeoutMs: STOP_MS });
   }
 
-  async #watch(step: ProcessOutcome['step'], file: string): Promise<ProcessOutcome> {
+  async #watch(
+    step: ProcessOutcome['step'],
+    file: string,
+    wholeOutput: StepOutput,
+  ): Promise<ProcessOutcome> {
     const child = this.#tree.root;
     await once(child, 'spawn').catch((error: unknown) => {
       const shell = file.includes(' ') ? "; for a line of shell code, write -- sh -c 'LINE'" : '';
@@ -79,6 +84,7 @@ export class StepProcess {
     for (const stream of [child.stdout, child.stderr]) {
       stream?.setEncoding('utf8').on('data', (text: string) => {
         output = (output + text).slice(-KEPT_OUTPUT_LENGTH);
+        wholeOutput.add(text);
       });
     }
 

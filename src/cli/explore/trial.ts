@@ -12,6 +12,7 @@ import {
   RequestInjector,
   type RequestInjectorOptions,
 } from './request-injector.ts';
+import { StepOutput } from './step-output.ts';
 import { type ProcessOutcome, StepProcess } from './step-process.ts';
 
 const RESTART_MS = 200;
@@ -42,6 +43,8 @@ export interface TrialResult {
   readonly skipped: RequestInjector['skipped'];
   /** The processes that have run, in the order of their starts. */
   readonly steps: readonly ProcessOutcome[];
+  /** The receiver of the result must dispose of these. */
+  readonly outputs: ReadonlyMap<ProcessOutcome['step'], StepOutput>;
   readonly failed: ProcessOutcome | null;
   /** Whether the program has ended with an error that is allowed. */
   readonly hasGivenUp: boolean;
@@ -88,6 +91,7 @@ export class Trial {
   readonly #env: NodeJS.ProcessEnv;
   readonly #injector: RequestInjector;
   readonly #processes: StepProcess[] = [];
+  readonly #outputs = new Map<ProcessOutcome['step'], StepOutput>();
   #command: StepProcess | null = null;
   #driverEndpoint: DriverEndpoint | null = null;
   #hasGivenUp = false;
@@ -112,7 +116,16 @@ export class Trial {
     this.#setting.signal.throwIfAborted();
     const { requests, schedule, skipped, writes } = this.#injector;
     const steps = await Promise.all(this.#processes.map(({ outcome }) => outcome));
-    return { requests, schedule, skipped, writes, steps, failed, hasGivenUp: this.#hasGivenUp };
+    return {
+      requests,
+      schedule,
+      skipped,
+      writes,
+      steps,
+      outputs: this.#outputs,
+      failed,
+      hasGivenUp: this.#hasGivenUp,
+    };
   }
 
   /** Resolves with the step that has failed. */
@@ -210,7 +223,8 @@ export class Trial {
     env: NodeJS.ProcessEnv = {},
   ): StepProcess {
     this.#setting.signal.throwIfAborted();
-    const started = new StepProcess(step, words, { ...this.#env, ...env });
+    const output = this.#outputs.getOrInsertComputed(step, () => new StepOutput());
+    const started = new StepProcess(step, words, { ...this.#env, ...env }, output);
     this.#processes.push(started);
     return started;
   }

@@ -156,7 +156,7 @@ export class Search<Run extends SearchedRun> {
     return sentences;
   }
 
-  /** Removes the faults that the failure does not need. */
+  /** Removes the faults that the failure does not need, and marks the others as failed. */
   async reduce(found: Found<Run>): Promise<Found<Run>> {
     let best = found;
     const stillFails = async (faults: readonly Fault[]): Promise<boolean> => {
@@ -167,6 +167,9 @@ export class Search<Run extends SearchedRun> {
       return true;
     };
     await shrinkList(found.faults, stillFails, MAX_SHRINK_RUNS);
+    for (const opening of listStruckOpenings(best.run.schedule)) {
+      this.coverage.note(opening, 'failed');
+    }
     return best;
   }
 
@@ -249,11 +252,8 @@ export class Search<Run extends SearchedRun> {
       seen.add(formatFaults(faults));
       const { mark, ...found } = await this.#try(faults, faults.length < MAX_COMBINED_FAULTS);
       this.#combinationsLeft -= 1;
-      const { hits, openings } = found.run.schedule;
-      for (const opening of openings) {
-        if (hits.some(({ fault }) => isSameFault(fault, opening.fault))) {
-          this.#recoveryCoverage.note(opening, 'passed');
-        }
+      for (const opening of listStruckOpenings(found.run.schedule)) {
+        this.#recoveryCoverage.note(opening, 'passed');
       }
       if (mark !== 'untried') this.combinations += 1;
       if (mark === 'failed') return found;
@@ -314,6 +314,9 @@ interface RankedOpening {
   /** The opening whose fault this one repeats with another length. */
   readonly original?: Opening;
 }
+
+const listStruckOpenings = ({ hits, openings }: FaultSchedule): readonly Opening[] =>
+  openings.filter((opening) => hits.some(({ fault }) => isSameFault(fault, opening.fault)));
 
 const pairOf = ({ fault, place }: Opening): string => `${fault.kind} ${place}`;
 

@@ -2,9 +2,9 @@
  * Searches over shell programs. Their runs share one node in this process, and each gets a new
  * folder `$RUN`.
  */
-import { mkdtempSync } from 'node:fs';
-import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import {
   CommandSearch,
   type CommandSearchOptions,
@@ -28,6 +28,9 @@ const NO_FLAGS = {
   allowExit: null,
   maxRuns: null,
 };
+
+/** The run of a failure is repeated twice. */
+const RUNS: Record<string, number> = { passed: 2, failed: 4 };
 
 type Given = Partial<TrialSetting & CommandSearchOptions>;
 
@@ -59,7 +62,7 @@ async function prepare(script: string, given: Given): Promise<CommandSearch> {
 }
 
 async function explore(script: string, given: Given = {}) {
-  const search = await prepare(script, given);
+  using search = await prepare(script, given);
   const { lines, ...finding } = await search.find();
   return { ...finding, ...search.tally, text: lines.join('\n') };
 }
@@ -73,7 +76,11 @@ describe('the search of a command', { ...needs('curl'), timeout: 120_000 }, () =
     [{ check: 'test $RAFTKV_EXIT_CODE != 75' }, 'failed', 'failed'],
   ])('judges a reader that gives up: %o', async (given, verdict, mark) => {
     const places = [{ place: 'range:k', faults: { 'lose-request': mark } }];
-    expect(await explore(`${GET} || exit 75`, given)).toMatchObject({ verdict, places, runs: 2 });
+    expect(await explore(`${GET} || exit 75`, given)).toMatchObject({
+      verdict,
+      places,
+      runs: RUNS[verdict],
+    });
   });
 
   it('names what --max-runs has left untried', async () => {
@@ -121,7 +128,42 @@ describe('the search of a command', { ...needs('curl'), timeout: 120_000 }, () =
       await explore(`${GET} || exit 75; touch $RUN/ready; sleep 100`, { driver, ...given }),
     ).toMatchObject({
       verdict,
-      runs: 2,
+      runs: RUNS[verdict],
+    });
+  });
+
+  it.each([20, 5_000])(
+    'shows the error above a stack of %i lines, and saves all output',
+    async (lines) => {
+      const crash = `echo Error: handled; echo TypeError: the reason; seq ${lines}; exit 1`;
+      const { failure, text } = await explore(`${GET} || { ${crash}; }`);
+      const file = Object(failure).outputFiles.command;
+      onTestFinished(() => rmSync(dirname(file), { recursive: true }));
+
+      expect(text).toContain(`printed:\n  TypeError: the reason\n  …\n  ${lines - 11}\n`);
+      expect(text).toContain(`Its whole output is in ${file}`);
+      expect(text).not.toContain('intermittent');
+      const stack = Array.from({ length: lines }, (_, at) => `${at + 1}\n`).join('');
+      expect(readFileSync(file, 'utf8')).toBe(`Error: handled\nTypeError: the reason\n${stack}`);
+      expect(statSync(file).mode & 0o077).toBe(0);
+    },
+  );
+
+  it('calls a failure intermittent if its run passes when it is repeated', async () => {
+    const { failure, text } = await explore(`${GET} || ! mkdir $RUN/../failed-once`);
+    expect(text).toContain('The failure is intermittent: it occurred in 1 of 3 such runs');
+    expect(failure).toMatchObject({ isIntermittent: true, frequency: { runs: 3, failures: 1 } });
+  });
+
+  it('does not mark the fault that it blames as passed, although it has passed before', async () => {
+    const count = 'echo >>$RUN/../count';
+    const script = `${count}; ${GET}; first=$?; ${PUT}; test $first = 0 || test $(wc -l <$RUN/../count) -le 3`;
+    expect(await explore(script, { combinations: 5 })).toMatchObject({
+      failure: { replay: 'lose-request at range:k#1', frequency: { runs: 4, failures: 3 } },
+      places: [
+        { place: 'range:k', faults: { 'lose-request': 'failed' } },
+        { place: 'put:k', faults: { 'lose-request': 'passed' } },
+      ],
     });
   });
 

@@ -100,7 +100,16 @@ async function play(
 
   await injector.stop();
   const { requests, schedule, skipped, writes } = injector;
-  return { requests, schedule, skipped, writes, steps: [], failed: null, hasGivenUp: false };
+  return {
+    requests,
+    schedule,
+    skipped,
+    writes,
+    steps: [],
+    outputs: new Map(),
+    failed: null,
+    hasGivenUp: false,
+  };
 }
 
 async function explore(
