@@ -7,6 +7,7 @@ import { isTransient, RpcError } from '../../base/errors.ts';
 import { checkCalls } from '../arguments/check-calls.ts';
 import { ELECTION_SIGNATURES } from '../arguments/signatures.ts';
 import { closedError } from '../call-errors.ts';
+import { closingAtOnce } from '../close-at-once.ts';
 import { LeaseLostError } from '../kept-leases.ts';
 import type { KvClient } from '../kv-client.ts';
 import type { CallOptions, WatchOptions } from '../kv-types.ts';
@@ -116,9 +117,11 @@ export class NameElection {
    * Yields the current leader and each later one; null while there is none. Leaders that led only
    * briefly may be skipped.
    */
-  async *observe(
-    options: WatchOptions = {},
-  ): AsyncGenerator<ElectionWinner | null, void, undefined> {
+  observe(options: WatchOptions = {}): AsyncGenerator<ElectionWinner | null, void, undefined> {
+    return closingAtOnce(options.signal, (signal) => this.#follow({ ...options, signal }));
+  }
+
+  async *#follow(options: WatchOptions): AsyncGenerator<ElectionWinner | null, void, undefined> {
     let last = await this.#read(options);
     yield last.leader;
     for (

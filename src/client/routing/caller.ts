@@ -142,6 +142,7 @@ export class Caller {
     const after = gate?.begin();
     if (after === null) return { type: 'held' };
 
+    call.onSent?.();
     const isPipelined = after !== undefined && after.length > 0;
     const isRelayed = call.forward === undefined && this.#finder.isRelay(endpoint);
     const forward = call.forward ?? isRelayed;

@@ -35,6 +35,8 @@ export interface ClientCall {
   readonly isUnrepeatable?: boolean;
   /** Called when an attempt is refused for lack of room. The call continues until its deadline. */
   readonly onFull?: (() => void) | undefined;
+  /** Called when an attempt leaves the client. */
+  readonly onSent?: (() => void) | undefined;
   /** Called with the error of each failed attempt. */
   readonly onFailure?: (error: RpcError) => void;
   /** Keeps a write after the earlier writes to its keys. */

@@ -53,7 +53,7 @@ const LEADERLESS_MS = 5_000;
 const LONGEST_ACCEPT_MS = 8_000;
 const DONE = { done: true, value: undefined } as const;
 
-export class Watch implements AsyncIterableIterator<PutOrDeleteEvent> {
+export class Watch implements AsyncIterableIterator<PutOrDeleteEvent>, AsyncDisposable {
   /** Resolves when no further event will be received. */
   readonly ended: Promise<void>;
   readonly #host: WatchHost;
@@ -136,6 +136,10 @@ export class Watch implements AsyncIterableIterator<PutOrDeleteEvent> {
 
   [Symbol.asyncIterator](): this {
     return this;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.return();
   }
 
   fail(error: unknown): void {

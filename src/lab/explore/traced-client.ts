@@ -311,7 +311,7 @@ function traceStream(
   origin: CallOrigin,
   tracer: CallTracer,
   stream: AsyncIterable<unknown>,
-): AsyncIterableIterator<unknown> {
+): AsyncIterableIterator<unknown> & AsyncDisposable {
   const iterator = stream[Symbol.asyncIterator]();
   const describe = ({ done, value }: IteratorResult<unknown>): string =>
     done === true ? 'ended' : describeResult(value);
@@ -325,6 +325,7 @@ function traceStream(
       ),
     return: async (value) => (await iterator.return?.(value)) ?? { done: true, value },
     throw: (error) => iterator.throw?.(error) ?? Promise.reject(error),
+    [Symbol.asyncDispose]: async () => void (await iterator.return?.()),
     [Symbol.asyncIterator]() {
       return this;
     },

@@ -30,6 +30,7 @@ it('reports the differences after a compaction', async () => {
   const compacted = Promise.withResolvers<never>();
   spyOnInnerCalls('watch').mockReturnValueOnce({
     [Symbol.asyncIterator]: () => ({ next: () => compacted.promise }),
+    [Symbol.asyncDispose]: async () => {},
   });
 
   const changed = Promise.withResolvers<unknown>();
@@ -50,7 +51,10 @@ it('reports the differences after a compaction', async () => {
 it.each(['reload', 'next watch'])('reports trouble when its %s is compacted too', async (step) => {
   const kv = (await startStore()).connect();
   const compacted = Promise.withResolvers<never>();
-  const failingWatch = { [Symbol.asyncIterator]: () => ({ next: () => compacted.promise }) };
+  const failingWatch = {
+    [Symbol.asyncIterator]: () => ({ next: () => compacted.promise }),
+    [Symbol.asyncDispose]: async () => {},
+  };
   const watch = spyOnInnerCalls('watch').mockReturnValueOnce(failingWatch);
   const troubles: Error[] = [];
   const changed = Promise.withResolvers<unknown>();

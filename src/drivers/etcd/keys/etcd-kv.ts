@@ -4,6 +4,7 @@ import { bytesToText, textToBytes } from '../../../base/byte-text.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { type CallTable, dispatch, type RouteOptions } from '../../../client/call.ts';
+import { closingAtOnce } from '../../../client/close-at-once.ts';
 import { type CallOptions, KvClient } from '../../../client/kv-client.ts';
 import type {
   RpcMethodName,
@@ -50,7 +51,10 @@ export function etcdClient(caller: EtcdCaller): KvClient {
           new RpcError('METHOD_NOT_FOUND', { detail: `${method} is not available for etcd.` }),
         ),
     ),
-    watch: (query, options) => watchEtcdKeys(caller, query, options),
+    watch: (query, options) =>
+      closingAtOnce(options.signal, (signal) =>
+        watchEtcdKeys(caller, query, { ...options, signal }),
+      ),
     hasTransactions: true,
   });
 
