@@ -4,8 +4,8 @@ import type { Batches, Item } from './formats/items.ts';
 import { RECORD_OVERHEAD_BYTES } from './prune-records.ts';
 import type { Tally } from './tally.ts';
 
-/** The records of a small file stay in memory. A larger file is read a second time. */
-export const MAX_HELD_BYTES = 32 * 2 ** 20;
+/** Even a small file has more records than this if they are short, or aliases of YAML. */
+const MAX_HELD_BYTES = 32 * 2 ** 20;
 
 export interface ImportInput {
   readonly batches: Batches;
@@ -13,19 +13,22 @@ export interface ImportInput {
   readonly total: number | null;
 }
 
-/** Gives the tally the problem at which the import would stop. There is then nothing to write. */
+/**
+ * Gives the tally the problem at which the import would stop; there is then nothing to write. The
+ * records of a small file stay in memory, and any other file is read a second time.
+ */
 export async function checkFile(
-  read: () => Batches,
+  { read, isSmall }: { readonly read: () => Batches; readonly isSmall: boolean },
   tally: Tally,
   progress: ProgressDisplay,
   signal: AbortSignal,
 ): Promise<ImportInput> {
-  const held: (readonly Item[])[] = [];
+  let held: (readonly Item[])[] | null = isSmall ? [] : null;
   let bytes = 0;
   let total = 0;
   for await (const batch of read()) {
     // An interruption cuts the last record short.
-    if (signal.aborted) break;
+    if (signal.aborted) return { batches: [], total };
     for (const item of batch) {
       if (item.type === 'problem' && tally.stopsAt(item)) {
         tally.read = total;
@@ -37,10 +40,10 @@ export async function checkFile(
       bytes += item.type === 'record' ? item.key.length + item.value.length : 0;
     }
 
-    if (bytes > MAX_HELD_BYTES) held.length = 0;
-    else held.push(batch);
+    if (bytes > MAX_HELD_BYTES) held = null;
+    held?.push(batch);
     progress.update({ done: 0, total: null, count: total, noun: 'records checked' });
   }
 
-  return { batches: bytes > MAX_HELD_BYTES && !signal.aborted ? read() : held, total };
+  return { batches: held ?? read(), total };
 }

@@ -52,12 +52,12 @@ export async function runImportCommand(invocation: Invocation): Promise<number> 
     if (flags.dryRun) return await dryRun(invocation, driver, { reader, tally }, signal);
 
     const startedAt = performance.now();
-    const read = reader.items.bind(reader, driver.dialect);
+    const file = { read: reader.items.bind(reader, driver.dialect), isSmall: source.isComplete };
     const progress = new ProgressBar(io.err, globals.quiet);
     const input =
       source.file === null
-        ? { batches: read(), total: null }
-        : await checkFile(read, tally, progress, signal).finally(() => progress.end());
+        ? { batches: file.read(), total: null }
+        : await checkFile(file, tally, progress, signal).finally(() => progress.end());
 
     const importer = new Importer(driver.kv, { inFlight, transactions, deadlineMs, signal });
     await copy(invocation, input, tally, importer);

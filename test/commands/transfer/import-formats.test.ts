@@ -242,6 +242,11 @@ it('remembers keys while its table grows', () => {
   expect([swapAll(2), swapAll(3)]).toEqual([new Set([0]), new Set([2])]);
 });
 
+it('tells keys apart that differ only in bytes that are not UTF-8', () => {
+  const tags = new KeyTags();
+  expect(['\udc80', '\udc81', '\udc80'].map((key) => tags.swap(key, 1))).toEqual([0, 0, 1]);
+});
+
 it('counts each key of a dry run by its last value, and writes nothing', async () => {
   await run('.env', 'A=1\nB=1\n', '--prefix', 'app/');
   const { out } = await run('.env', 'A=2\nB=2\nC=3\nA=1\n', '--prefix', 'app/', '--dry-run');

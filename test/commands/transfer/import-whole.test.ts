@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { RpcError } from '../../../src/base/errors.ts';
-import { MAX_HELD_BYTES } from '../../../src/commands/transfer/import-check.ts';
+import { MAX_RECORD_LENGTH } from '../../../src/commands/transfer/formats/items.ts';
 import { openImportSource, statImportFile } from '../../../src/commands/transfer/import-source.ts';
 import { cli, type FakeIoOptions, type Run } from '../../cli/fake-io.ts';
 import { type FakeCluster, fakeCluster } from '../fake-cluster.ts';
@@ -52,7 +52,7 @@ describe('a bad last record', () => {
 
 describe('a file that is too large to stay in memory', () => {
   const value = 'x'.repeat(1_000_000);
-  const count = Math.ceil(MAX_HELD_BYTES / value.length) + 10;
+  const count = Math.ceil(MAX_RECORD_LENGTH / value.length) + 10;
   const rows = Array.from({ length: count }, (_, at) => `k/${at}\t${value}\n`);
   const text = rows.join('');
 
