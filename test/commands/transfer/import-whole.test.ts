@@ -181,6 +181,15 @@ it.each([
   },
 );
 
+it.each([
+  ['a,\0\0,\n', 0],
+  ['a,1\0\0', 1],
+  ['a,1,\0\0', 1],
+  [`a,${'\0'.repeat(512)},\n`, 1],
+])('tells the zeros of an older export for spreadsheets from damage: %#', async (row, exit) => {
+  expect(await load('a.csv', `key,value,apostrophe\n${row}`)).toMatchObject({ exit });
+});
+
 describe.each(['', '--prune', '--dry-run'])('a prefix with the flag %j', (mode) => {
   it.each([
     ['app/', 'x\t1\napp/a\t1\n', /already begins with the prefix.*--force-prefix.*--full-keys/s],

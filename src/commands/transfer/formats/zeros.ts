@@ -7,6 +7,7 @@ import { type ImportFormat, UnreadableError } from './items.ts';
 
 /** A single zero cannot hide a record. */
 export const ZERO_RUN = '\0\0';
+export const ZERO_SECTOR = '\0'.repeat(512);
 
 /** Where a run of zeros proves that the file is damaged. */
 export type ZeroCheck = 'anywhere' | 'at-end';
