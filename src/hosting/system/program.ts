@@ -9,7 +9,7 @@ import type { Writable } from 'node:stream';
 import { ClusterError } from '../../base/cluster-error.ts';
 import { rename } from '../../base/file-system.ts';
 import { isExecutable, isLibrary, isSource, locatePackageFile } from '../../base/package-files.ts';
-import { RUNNING_FILE_LINK } from '../../base/platform.ts';
+import { listInheritedDescriptors, RUNNING_FILE_LINK } from '../../base/platform.ts';
 import { NODE_READY_FD_ENV_VARIABLE } from '../../protocol/process/environment.ts';
 import { withoutProjectLoaders } from './node-options.ts';
 
@@ -109,7 +109,7 @@ function spawnDetached(
       detached: true,
       windowsHide: true,
       cwd: folder ?? (isLibrary() ? sep : undefined),
-      stdio: [piped ? 'pipe' : (inherited ?? 'ignore'), logFd, logFd],
+      stdio: [piped ? 'pipe' : (inherited ?? 'ignore'), logFd, logFd, ...coverInherited(logFd)],
       env: { ...childEnvironment(), ...variables },
     });
 
@@ -131,6 +131,16 @@ function spawnDetached(
       }
     });
   });
+}
+
+/**
+ * The entries of `stdio` from 3 on. A program that outlives its caller must not keep the caller's
+ * locks and pipes open. `spawn` cannot close them, so the log file takes their places.
+ */
+function coverInherited(logFd: number): readonly (number | 'ignore')[] {
+  const inherited = listInheritedDescriptors();
+  const length = Math.max(2, ...inherited) - 2;
+  return Array.from({ length }, (_, at) => (inherited.includes(at + 3) ? logFd : 'ignore'));
 }
 
 /**
