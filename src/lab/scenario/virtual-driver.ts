@@ -45,7 +45,7 @@ import type { RaftEvent, RaftStatus } from '../../protocol/raft/status.ts';
 import type { LeaseExpiry } from '../../protocol/status/lease-expiry.ts';
 import type { LogRow, MemberStatus } from '../../protocol/status/status.ts';
 import { ExpiryBatcher } from '../../store/replica/expiry-batcher.ts';
-import { formatRaftLogRow } from '../../store/replica/log-row.ts';
+import { formatServedLogRow } from '../../store/replica/log-row.ts';
 import type { Replica } from '../../store/replica/replica.ts';
 import type { SimCluster } from '../sim/machine/cluster.ts';
 import type { SimNode } from '../sim/machine/node.ts';
@@ -250,7 +250,7 @@ export class VirtualDriver implements ClusterDriver {
       running === null ? this.#storedIndex(id, replica.coreStatus()) : Number.POSITIVE_INFINITY;
     return replica
       .entries(from, limit)
-      .flatMap((entry) => (entry.index <= last ? formatRaftLogRow(entry) : []));
+      .flatMap((entry) => (entry.index <= last ? formatServedLogRow(entry, replica) : []));
   }
 
   readonly usage = (prefix: string): Promise<KeyStorageUsageByPrefix> =>

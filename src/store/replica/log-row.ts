@@ -12,6 +12,8 @@ import { decodeKvCommand } from '../kv/command-text.ts';
 import type { EtcdStep, EtcdTransaction, KvCommand } from '../kv/commands.ts';
 import { bytesOf, isBinary, type StoredValue } from '../kv/memory/value-bytes.ts';
 import { decodeConfiguration } from '../raft/log/membership-history.ts';
+import { isEntryCompacted, withoutValues } from './compacted-values.ts';
+import type { Replica } from './replica.ts';
 
 const ROW_TEXT = 120;
 /**
@@ -20,7 +22,17 @@ const ROW_TEXT = 120;
  */
 const MAX_LISTED = 6;
 
-export function formatRaftLogRow({ index, term, kind, time, data }: LogEntry): LogRow {
+/** The row of an entry as a running node shows it. */
+export function formatServedLogRow(
+  entry: LogEntry,
+  { machine, appliedIndex }: Pick<Replica, 'appliedIndex' | 'machine'>,
+): LogRow {
+  return formatRow(entry, isEntryCompacted(entry, machine.history, appliedIndex));
+}
+
+export const formatRaftLogRow = (entry: LogEntry): LogRow => formatRow(entry, false);
+
+function formatRow({ index, term, kind, time, data }: LogEntry, hidesValues: boolean): LogRow {
   if (kind !== 'command') {
     // The text stays `config`: consoles compare it between nodes of different releases.
     const row = { index, term, kind, time, text: kind, request: null };
@@ -37,11 +49,13 @@ export function formatRaftLogRow({ index, term, kind, time, data }: LogEntry): L
         };
   }
 
-  const commands = splitBatch(data).map(decodeKvCommand);
+  const commands = splitBatch(data)
+    .map(decodeKvCommand)
+    .map((command) => (hidesValues && command !== null ? withoutValues(command) : command));
   const [first = null] = commands;
   const row = { index, term, kind, time, request: requestOf(first) };
   if (commands.length === 1) {
-    const only = summarize(first, ROW_TEXT, data);
+    const only = summarize(first, ROW_TEXT, hidesValues ? '' : data);
     return {
       ...row,
       text: only.text,
