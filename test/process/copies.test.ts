@@ -71,7 +71,10 @@ describe.each(searchCases(['running', 'stopped'], ['running']))(
       }
 
       await copyHome(original.home);
-      if (state === 'stopped') for (const id of original.ids) await original.startNode(id);
+      if (state === 'stopped') {
+        for (const id of original.ids) await original.startNode(id);
+        await moveToProcess(original, 'n1');
+      }
       await original.settle();
       await expect(put(copy.path, 'Rome')).rejects.toThrow();
       expect(await stopCluster({ home: copy.path })).toEqual([]);

@@ -37,7 +37,7 @@ it('names a node that keeps crashing, and fails a restart that does not succeed'
   );
   expect(await run('fault restart n1 --yes')).toMatchObject({
     exit: 1,
-    err: expect.stringMatching(/n1 cannot start: .*EADDRINUSE/),
+    err: expect.stringMatching(/n1 cannot start: port \d+ is in use by another program/),
   });
 
   other.close();

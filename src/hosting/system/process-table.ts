@@ -72,6 +72,12 @@ export function recordWorkingDirectory(folder: string): { readonly folder?: stri
   return number === null ? {} : { folder: number };
 }
 
+/** Null if the system does not say. */
+export async function readWorkingDirectory(pid: number): Promise<string | null> {
+  const link = procPath(`${pid}/cwd`);
+  return link === null ? null : readlink(link).catch(() => null);
+}
+
 /**
  * Also true if the folder was moved. Null if the system does not say, as while the process is
  * ending.

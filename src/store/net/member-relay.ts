@@ -54,6 +54,7 @@ export interface RelayRequest {
 export class MemberRelay {
   readonly #self: NodeId;
   readonly #connections: ConnectionTable;
+  readonly #checkMember: (member: NodeId) => Promise<void>;
   /**
    * The sockets of the callers, each with the Authorization header of its handshake and the role
    * that it gave.
@@ -63,7 +64,12 @@ export class MemberRelay {
     readonly [authorization: string | undefined, role: ClientIdentity['role']]
   >();
 
-  constructor(self: NodeId, connections: ConnectionTable) {
+  constructor(
+    self: NodeId,
+    connections: ConnectionTable,
+    checkMember: (member: NodeId) => Promise<void> = async () => {},
+  ) {
+    this.#checkMember = checkMember;
     this.#self = self;
     this.#connections = connections;
   }
@@ -155,7 +161,11 @@ export class MemberRelay {
     });
 
     upstream.once('socket', (far) => far.setNoDelay(true));
-    upstream.end();
+    // The headers with the caller's token leave only now.
+    this.#checkMember(member).then(
+      () => upstream.end(),
+      (error: Error) => upstream.destroy(error),
+    );
   }
 
   /** Ends the connections whose login matches. Default: all. */

@@ -58,6 +58,8 @@ export interface NodeWebSocketServerOptions
    * it, nothing is relayed.
    */
   readonly memberUrl?: (member: NodeId) => string | null;
+  /** Rejects if no client may be relayed to this member now. */
+  readonly checkMember?: (member: NodeId) => Promise<void>;
   /**
    * Must add its listeners to the socket before it returns, because frames may arrive immediately.
    */
@@ -142,7 +144,7 @@ export class NodeWebSocketServer {
     );
 
     this.#handshake = this.#gate.authenticator;
-    this.#relay = new MemberRelay(options.self, this.#connections);
+    this.#relay = new MemberRelay(options.self, this.#connections, options.checkMember);
     this.#authority = tls?.ca ?? null;
     this.#http = this.#createHttp(tls);
     this.#clients.on('headers', (headers) =>

@@ -3,10 +3,8 @@
  */
 import type { NodeId } from '../../../base/brand.ts';
 import { ClusterError } from '../../../base/cluster-error.ts';
-import { poll } from '../../../base/wait.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
 import type { FaultHost } from '../../../cluster/faults/fault-controller.ts';
-import { isPortFree } from '../../system/ports.ts';
 import { writeEtcdConfigs } from '../folder/etcd-config.ts';
 import type { ClusterConfig } from '../folder/file-schemas.ts';
 import {
@@ -18,7 +16,6 @@ import {
 } from './lost-files.ts';
 import { spawnNodeProcess } from './processes.ts';
 import { connectMembers, syncProxy } from './proxy-control.ts';
-import { portProblem } from './usable-ports.ts';
 
 export interface NodeAccess extends Pick<FaultHost, 'push' | 'hasClientFaults'> {
   /** Resolves with the id of the new process. */
@@ -31,8 +28,6 @@ export interface NodeAccess extends Pick<FaultHost, 'push' | 'hasClientFaults'> 
  * starts.
  */
 const PUSH_MS = 1_500;
-/** A process that was just killed may still hold its port. */
-const PORT_RELEASE_MS = 2_000;
 
 /** The nodes of this store apply the rules themselves. */
 export function storeNodeAccess(dir: string, admin: ClusterClient): NodeAccess {
@@ -59,7 +54,6 @@ export function proxiedMemberAccess(dir: string, file: ClusterConfig): NodeAcces
 
   return {
     start: async (node) => {
-      await assertClientPortFree(file, node);
       await writeEtcdConfigs(dir, file, [node]);
       const { pid } = await spawnNodeProcess(dir, node);
       const [problem] = [
@@ -72,19 +66,4 @@ export function proxiedMemberAccess(dir: string, file: ClusterConfig): NodeAcces
     repairCommand: removeCommand,
     push: async () => void (await inTurn(syncProxy)),
   };
-}
-
-/**
- * A member of etcd answers only once it reaches a quorum, so its start cannot be awaited like that
- * of a node of this store.
- */
-async function assertClientPortFree({ nodes }: ClusterConfig, node: NodeId): Promise<void> {
-  const member = nodes.find(({ id }) => id === node);
-  if (
-    member === undefined ||
-    (await poll(() => isPortFree(member.port), { timeoutMs: PORT_RELEASE_MS }))
-  ) {
-    return;
-  }
-  throw new ClusterError(`${node} ${portProblem(member, null).reason}`);
 }

@@ -27,6 +27,7 @@ import { hasMemoryList } from '../folder/memory-list.ts';
 import { FILE_CONTROL } from './file-control.ts';
 import type { ProcessControl, ProcessRequest } from './process-control.ts';
 import { SIGNAL_CONTROL } from './signal-control.ts';
+import { assertPortFree } from './taken-port.ts';
 
 export interface ClusterNodeProcess {
   readonly state: NodeProcessState;
@@ -119,6 +120,7 @@ export async function spawnNodeProcess(
     throw new ClusterError(`${id} is already running (pid ${running.pid}).`);
   }
 
+  await assertPortFree(dir, id);
   await forgetOldOperations(dir, id);
   if (hasMemoryList(dir)) {
     const { noteLaunch } = await import('../folder/saved-memory.ts');

@@ -6,6 +6,7 @@ import { ClusterError } from '../../../base/cluster-error.ts';
 import { findFreePorts, isPortFree } from '../../system/ports.ts';
 import { writeClusterConfig } from '../folder/directory.ts';
 import type { ClusterConfig } from '../folder/file-schemas.ts';
+import { describeTakenPort } from './taken-port.ts';
 import type { UnavailableNode } from './unavailable-nodes.ts';
 
 const HOST = '127.0.0.1';
@@ -100,7 +101,7 @@ export function portProblem({ id, port }: Member, alternative: string | null): U
     alternative === null ? 'and start it again' : `or stop the whole cluster and ${alternative}`;
   return {
     node: id,
-    reason: `cannot start: port ${port} is in use by another program. End that program, ${next}.`,
+    reason: describeTakenPort(port, next),
   };
 }
 
