@@ -1,6 +1,7 @@
 /** Refuses a `--prefix` that would garble the keys of an import. */
 import { formatWithCommas } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
+import { endsInsideName } from '../keys/prefix-check.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { repeatLine } from '../terminal/repeat-line.ts';
 import {
@@ -28,7 +29,7 @@ async function* checkKeys(
   batches: AsyncIterable<Batch>,
 ): AsyncGenerator<Batch> {
   const { fullKeys, flatten } = invocation.flags;
-  const needsSeparator = /[\p{L}\p{N}]$/u.test(prefix);
+  const needsSeparator = endsInsideName(prefix);
   const repeatsPrefix = ({ key }: ImportRecord): boolean => key.startsWith(prefix, prefix.length);
 
   // With --flatten, one section among others may have the name of the prefix. Such a file is in

@@ -174,7 +174,7 @@ it('keeps the pod template through changes of the members and tokens, while the 
   await init('--for kubernetes --namespace shop --nodes 2');
   const template = podTemplate();
   const budgets = [budget()];
-  await cli('token add billing --read a --cluster', at(''));
+  await cli('token add billing --read a/ --cluster', at(''));
   for (const members of [pods(0, 1, 2), pods(0, 1, 2, 3, 4)]) {
     expect(await changeMembers(...members)).toEqual([]);
     budgets.push(budget());
@@ -242,7 +242,7 @@ it('warns of those restarts when the first limited token changes the template to
   const sync = async () => (await cli('sync --offline --cluster', at(''))).out;
   await sync();
   expect(await sync()).not.toContain('restarts');
-  const printed = (await cli('token add billing --read a --cluster', at(''))).out + (await sync());
+  const printed = (await cli('token add billing --read a/ --cluster', at(''))).out + (await sync());
   expect(printed).toMatch(
     /restarts every pod.*patch statefulset kv .*OnDelete.*can-stop POD .* && kubectl -n shop delete pod POD/s,
   );
