@@ -1,3 +1,6 @@
+/** A part of the message or of `next` that repeats a value, and what a log gets in its place. */
+export type Redaction = readonly [text: string, substitute: string];
+
 export interface UsageHint {
   /** Counts UTF-16 units from 0 in the input line. */
   readonly column?: number | null;
@@ -5,8 +8,7 @@ export interface UsageHint {
   readonly details?: readonly string[];
   /** Says what to type instead. */
   readonly next?: string | null;
-  /** The parts of the message and of `next` that repeat a value, which a log must not get. */
-  readonly values?: readonly string[];
+  readonly redactions?: readonly Redaction[];
 }
 
 export class UsageError extends Error {
@@ -14,20 +16,20 @@ export class UsageError extends Error {
   readonly column: number | null;
   readonly details: readonly string[];
   readonly next: string | null;
-  readonly values: readonly string[];
+  readonly redactions: readonly Redaction[];
 
   constructor(message: string, hint: UsageHint = {}) {
     super(message);
     this.column = hint.column ?? null;
     this.details = hint.details ?? [];
     this.next = hint.next ?? null;
-    this.values = hint.values ?? [];
+    this.redactions = hint.redactions ?? [];
   }
 }
 
 /** Gives a UsageError that names no next step this one. Returns any other error unchanged. */
 export function withNextStep(error: unknown, next: string): unknown {
   if (!(error instanceof UsageError) || error.next !== null) return error;
-  const { column, details, values } = error;
-  return new UsageError(error.message, { column, details, next, values });
+  const { column, details, redactions } = error;
+  return new UsageError(error.message, { column, details, next, redactions });
 }

@@ -207,7 +207,7 @@ export function wrongCountError(message: string, typed: TypedCommand): UsageErro
   return new UsageError(message, {
     details: describeUse({ summary: spec.summary, examples }),
     next: next ?? adviseOnGuess(typed) ?? adviseOnLastArgument(typed) ?? help,
-    values: isExcess && takesValues(spec) ? [positional.join(', ')] : [],
+    redactions: isExcess && takesValues(spec) ? [[`: ${positional.join(', ')}`, '']] : [],
   });
 }
 

@@ -39,9 +39,10 @@ export function assertOneCluster(
   const kept = keepFirstCluster(line);
 
   const repeated = repeatLine(argvName(spec), { args: positional, flagWords: toWords(kept) }, {});
+  const example = `, for example: ${repeated}`;
   throw new UsageError(`the line names two clusters: ${first} and ${second}`, {
-    next: `leave one of them out, for example: ${repeated}`,
-    values: takesValues(spec) ? [repeated] : [],
+    next: `leave one of them out${example}`,
+    redactions: takesValues(spec) ? [[example, '']] : [],
   });
 }
 

@@ -58,8 +58,6 @@ const ADVICE_BY_REASON: Readonly<Record<string, string | null>> = {
   'other-cluster': null,
 };
 
-const HIDDEN_VALUE = '(hidden)';
-
 /** Marks a failure among other output. The command line prints the program's name in its place. */
 export const ERROR_MARK = '(error) ';
 
@@ -97,7 +95,7 @@ export function commandResultFromError(
     return {
       ...refused,
       lines: refused.lines.toSpliced(1, 0, ...error.details.map((line) => `  ${line}`)),
-      ...(error.values.length > 0 && { typedValues: error.values }),
+      ...(error.redactions.length > 0 && { redactions: error.redactions }),
     };
   }
   if (error instanceof Error && BUG_NAMES.includes(error.name)) {
@@ -173,17 +171,18 @@ function errorText(error: RpcError): string {
 
 /** For a log or a pipe: the error says where the mistake is, but repeats no value. */
 export function withoutTypedValues(result: CommandResult): CommandResult {
-  const { typedValues = [], lines, raw } = result;
+  const { redactions = [], lines, raw } = result;
   const failure = failureOf(result);
-  if (typedValues.length === 0 || failure === null) return result;
+  if (redactions.length === 0 || failure === null) return result;
 
   // After `output json`, the lines hold JSON.
-  const spellings = typedValues.flatMap((value) => [
-    value,
-    stringifyTerminalSafeJson(value).slice(1, -1),
-  ]);
-  const hide = (text: string): string =>
-    spellings.reduce((rest, value) => rest.replaceAll(value, HIDDEN_VALUE), text);
+  const asJson = (text: string): string => stringifyTerminalSafeJson(text).slice(1, -1);
+  const hide = (whole: string): string =>
+    redactions.reduce(
+      (rest, [text, substitute]) =>
+        rest.replaceAll(text, substitute).replaceAll(asJson(text), substitute),
+      whole,
+    );
   const { message, next } = failure;
   return {
     ...result,

@@ -216,7 +216,7 @@ function tooMany(spec: CommandSyntax, word: CommandLineWord): UsageError {
     column: word.start,
     details: describeUse(spec),
     next,
-    values: takesValues(spec) ? [`"${word.text}"`] : [],
+    redactions: takesValues(spec) ? [[` "${word.text}"`, '']] : [],
   });
 }
 

@@ -149,7 +149,8 @@ function parseWithPipeAdvice(
     throw new UsageError('this shell has no pipes', {
       column: pipe.column,
       next: advice,
-      values: spec !== null && takesValues(spec) ? [advice.replace(/^.*?: /, '')] : [],
+      redactions:
+        spec !== null && takesValues(spec) ? [[advice, "use the pipe in your system's shell"]] : [],
     });
   }
 }

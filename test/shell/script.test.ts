@@ -96,7 +96,7 @@ describe('a mistake', () => {
     const run = await pipe(script, '--keep-going');
     expect(run).toMatchObject({ exit: 2, out: 'OK\nOK\n', store: { a: '1\n2', b: '1' } });
     expect(run.err).toContain('raftkv-tui: line 5: this quote is never closed (column 11)\n');
-    expect(run.err).toContain(`write "O'Brien" in double quotes`);
+    expect(run.err).toContain('write the whole word in double quotes');
   });
 
   it.each([[], ['-e'], ['--stop-on-error']])(
@@ -112,8 +112,9 @@ describe('a mistake', () => {
   it.each(["O'Brien,D'Arcy", '5"x7"', '他说"你好"'])(
     'such as %s is refused with a word that works',
     async (value) => {
-      const refused = await pipe(`put k ${value}\n`);
-      expect([refused.exit, refused.store]).toEqual([2, {}]);
+      const cluster = fakeCluster();
+      const refused = await cli(['sh', '-c', `put k ${value}`], { cluster, tty: true });
+      expect([refused.exit, storeOf(cluster)]).toEqual([2, {}]);
 
       const advised = /to keep the quotes, write (.*)/.exec(refused.err)?.[1];
       expect((await pipe(`put k ${advised}\n`)).store).toEqual({ k: value });

@@ -135,7 +135,7 @@ export function parseTransactionStatements(
       } else {
         throw new UsageError(`the comparison ${statement} must come before the operations`, {
           next: 'write all comparisons first',
-          values: [statement],
+          redactions: [[`the comparison ${statement}`, 'a comparison']],
         });
       }
     }
@@ -194,7 +194,7 @@ function expect<Operand extends string | number>(
   if (operator === '<') return { below: operand };
   throw new UsageError(`unknown operator ${operator} in ${statement}`, {
     next: 'compare with =, !=, < or >',
-    values: [statement],
+    redactions: [[statement, 'a comparison']],
   });
 }
 
@@ -205,7 +205,7 @@ function singleWord(text: string, statement: string): string {
     `${word === undefined ? 'something is missing' : 'there are too many words'} in ${statement}`,
     {
       next: 'write a comparison like value(KEY) = "text", with quotes around text that has spaces',
-      values: [statement],
+      redactions: [[statement, 'a comparison']],
     },
   );
 }
@@ -217,7 +217,7 @@ function parseOperation(statement: string, dialect: Dialect): TransactionStep {
   if (syntax === undefined) {
     throw new UsageError(`"${statement}" is not allowed in a transaction`, {
       next: EXAMPLE,
-      values: [`"${statement}"`],
+      redactions: [[`"${statement}"`, 'a statement']],
     });
   }
   return syntax.parse(rest, dialect);
