@@ -267,7 +267,7 @@ describe('a cluster on the command line', () => {
     expect((await readFile(out, 'utf8')).trimEnd().split('\n').sort()).toEqual([...lines].sort());
     expect(
       (await run(['export', '-', '--format', 'tsv', '--quiet', '--prefix', 'k29'])).out.split('\n'),
-    ).toHaveLength(12);
+    ).toHaveLength(13);
 
     const bench = await json(
       'bench',
