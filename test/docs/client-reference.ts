@@ -23,6 +23,7 @@ const NOTIFICATIONS = 'protocol.md#notifications-from-a-node';
 const DESCRIBED: Readonly<Record<string, string>> = {
   AdminRpcMethodResults:
     'The result of each [method for admins](protocol.md#methods-for-admins), by its name.',
+  AsyncDisposable: 'An object that `await using` closes.',
   ErrorKind:
     "The name of one of [the protocol's errors](protocol.md#errors), such as `'NO_QUORUM'`.",
   ListedMember: 'One member in the result of [`cluster.members`](protocol.md#methods-for-clients).',
