@@ -41,7 +41,7 @@ async function openConnection(
   );
 
   const tls = ca === null ? null : { ca };
-  const { socket, clusterId, isReplaced, relayedBy, batchWrites } = await dial(
+  const { socket, clusterId, isReplaced, relayedBy } = await dial(
     { url, token, tls, timeoutMs, headers },
     (open) => ({
       ...connectionFeatures(open),
@@ -56,7 +56,7 @@ async function openConnection(
     }),
   );
 
-  const batcher = new WriteBatcher((...call) => socket.request(...call), batchWrites, clock);
+  const batcher = new WriteBatcher((...call) => socket.request(...call), clock);
   return new OpenConnection(socket, batcher, clusterId ?? undefined, {
     isReplaced,
     relayedBy,

@@ -20,7 +20,6 @@ export interface WatchListener {
   readonly onEnd: (error: RpcError | null) => void;
 }
 
-/** The form that nodes of every release accept. */
 export const WATCHES_PER_CONNECTION = 64;
 export const ACCEPT_MS = 2_000;
 

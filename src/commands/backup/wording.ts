@@ -111,7 +111,7 @@ const LOCK_WARNING = [
 /** Says what running programs will meet. */
 export function describeEffect(plan: RecoveryPlan): readonly string[] {
   const { best } = plan;
-  // Older nodes do not count their leases, and a lost disk may have had some.
+  // A lost disk may have had leases.
   const isKnown =
     best !== null && losesNothing(plan) && (best.leader !== null || !best.hasUnappliedWrites);
   return [

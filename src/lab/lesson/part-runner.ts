@@ -121,7 +121,7 @@ export class LessonPartRunner {
       return played;
     } catch (error) {
       if (error instanceof Error && error.name === 'AbortError') throw error;
-      return { lines: [], legacyLines: [], problem: errorMessageOf(error) };
+      return { lines: [], problem: errorMessageOf(error) };
     }
   }
 

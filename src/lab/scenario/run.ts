@@ -113,7 +113,6 @@ class ScenarioRun {
   readonly #audience: ScenarioCallbacks;
   #interpreter: ScenarioInterpreter | null = null;
   #context: ScenarioContext | null = null;
-  #legacyOutput: string[] = [];
 
   constructor(script: ScenarioScript, env: ScenarioEnvironment, audience: ScenarioCallbacks) {
     this.#script = script;
@@ -123,7 +122,6 @@ class ScenarioRun {
 
   async block({ sentences }: ScenarioBlock): Promise<readonly string[]> {
     const output: string[] = [];
-    this.#legacyOutput = [];
     for (const sentence of sentences) {
       await this.#audience.onSentence?.(sentence);
       const lines = await this.#execute(sentence);
@@ -135,10 +133,9 @@ class ScenarioRun {
 
   compare({ expected, line }: ScenarioBlock, output: readonly string[]): void {
     const wanted = expected ?? [];
-    const isWanted = (lines: readonly string[]): boolean =>
-      lines.length === wanted.length &&
-      wanted.every((each, at) => matchesExpectedLine(each, lines[at] ?? ''));
-    if (isWanted(output) || isWanted(this.#legacyOutput)) return;
+    const isSame = (each: string, at: number): boolean =>
+      matchesExpectedLine(each, output[at] ?? '');
+    if (wanted.length === output.length && wanted.every(isSame)) return;
 
     const seen = [
       ...wanted.map((each) => `expected  ${each}`),
@@ -161,11 +158,10 @@ class ScenarioRun {
       if (this.#interpreter === null) {
         throw new ScenarioScriptError(file, line, 'a scenario begins with its cluster');
       }
-      const { lines, legacyLines, problem } = await this.#interpreter.play(statement);
+      const { lines, problem } = await this.#interpreter.play(statement);
       if (problem !== null) {
         throw this.#failure(line, `${text}: ${problem}`, await this.#withRoles(lines));
       }
-      this.#legacyOutput.push(...legacyLines);
       return lines;
     } catch (error) {
       if (error instanceof ScenarioFailure || error instanceof ScenarioScriptError) throw error;

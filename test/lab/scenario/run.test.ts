@@ -67,9 +67,7 @@ describe('a scenario', () => {
     'stall n2 2s; resume n2; expect n2 is up',
     'rot n2; wait until all agree; rot n3; wait until all agree',
     'repeat 150: cut n1 n2',
-    'put x 1; watch x --rev 1 --limit 1; ----; OK',
-    'kill all; locks; get x; ----; refused: it did not happen; no answer',
-  ])('passes as in release 0.2.0: %s', async (lines) => {
+  ])('accepts a fault that changes nothing: %s', async (lines) => {
     expect((await tell(['cluster 3 led by n1', ...lines.split('; ')])).failure).toBeNull();
   });
 

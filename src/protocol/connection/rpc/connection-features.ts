@@ -21,7 +21,7 @@ export const REPLACED_HEADER = 'x-raftkv-replaced';
 export const PROTOCOL_HEADER = 'x-raftkv-protocol';
 const FRAME_BYTES = 'x-raftkv-frame-bytes';
 const BATCH_CALLS = 'x-raftkv-batch-calls';
-export const BATCH_WRITES_HEADER = 'x-raftkv-batch-writes';
+const BATCH_WRITES_HEADER = 'x-raftkv-batch-writes';
 const SHARED_NOTICES = 'x-raftkv-shared-notices';
 const BINARY_KEYS = 'x-raftkv-binary-keys';
 const PENDING_PONGS_HEADER = 'x-raftkv-pending-pongs';
@@ -58,8 +58,6 @@ export interface ConnectionFeatures {
    * gets batches only as responses to its own JSON-RPC 2.0 batches.
    */
   readonly batchCalls: number;
-  /** Maximum number of writes in one `kv.batch`; 1 if the other end does not have that method. */
-  readonly batchWrites: number;
   /** Whether one notification may serve several watches. */
   readonly sharesNotices: boolean;
   /** Whether the client can continue a range after a key that is not UTF-8. */
@@ -85,7 +83,6 @@ const NO_FEATURES: ConnectionFeatures = {
   relayedBy: null,
   frameBytes: null,
   batchCalls: 1,
-  batchWrites: 1,
   sharesNotices: false,
   sendsBinaryKeys: false,
   pendingPongs: null,
@@ -108,7 +105,6 @@ export function rememberConnectionFeatures(
     relayedBy: headers[RELAY_HEADER]?.toString() ?? null,
     frameBytes: frameBytes === null ? null : Math.min(frameBytes, LIMITS.frameBytes),
     batchCalls: Math.min(countIn(headers[BATCH_CALLS]) ?? 1, LIMITS.batchCalls),
-    batchWrites: Math.min(countIn(headers[BATCH_WRITES_HEADER]) ?? 1, LIMITS.batchWrites),
     sharesNotices: headers[SHARED_NOTICES] === '1',
     sendsBinaryKeys: headers[BINARY_KEYS] === '1',
     pendingPongs: countIn(headers[PENDING_PONGS_HEADER]),
