@@ -82,7 +82,7 @@ describe.skipIf(process.platform === 'win32')('pipes, devices and links', () => 
     await client.put('a', '1');
     const inFolder = (name: string): string => join(folder, name);
     execFileSync('mkfifo', [inFolder('pipe')]);
-    writeFileSync(inFolder('real.ndjson'), 'old', { mode: 0o640 });
+    writeFileSync(inFolder('real.ndjson'), RECORDS, { mode: 0o640 });
     symlinkSync('real.ndjson', inFolder('latest.ndjson'));
     symlinkSync('new.ndjson', inFolder('next.ndjson'));
 

@@ -161,6 +161,8 @@ describe('values that are not UTF-8', () => {
   it.each(['ndjson', 'json'])('come back from %s', async (format) => {
     const source = await clusterOf(content);
     const path = join(dir, `bytes.${format}`);
+    await cli(['export', path], { cluster: source });
+    // It replaces an export without a question.
     expect(await cli(['export', path], { cluster: source })).toMatchObject({ exit: 0 });
     const copy = fakeCluster();
     expect(await cli(['import', path], { cluster: copy })).toMatchObject({ exit: 0, err: '' });
