@@ -148,6 +148,14 @@ function programOptionError(
     argv.findIndex((word) => word.startsWith(option)),
   );
   if (start < 0) return null;
+
+  // After `--`, a flag such as --cluster would go to the program.
+  if (argv.slice(start).some((word) => findFlag(spec, word.replace(/=.*/s, '')) !== null)) {
+    return new UsageError(`unknown option '${option}'`, {
+      next: `if it is for ${program}, put the flags of ${spec?.name} first, and -- before that program`,
+    });
+  }
+
   const line = argv.toSpliced(start, 0, '--').map(quoteForUserShell).join(' ');
   return new UsageError(`unknown option '${option}'`, {
     next: `if it is for ${program}, put -- before that program: raftkv-tui ${line}`,

@@ -224,6 +224,7 @@ describe('invalid arguments', () => {
     [['get', 'k', '--consistency', 'soon'], /choose linearizable, lease, stale/],
     [['put', 'k', '-x'], /put -- before a value/],
     [['lock', 'jobs', 'sh', '-c', 'true'], /: raftkv-tui lock jobs -- sh -c true$/m],
+    [['lock', 'jobs', 'ls', '-d', '--cluster', 'prod'], /put the flags of lock first, and --/],
     [['range', '--limit', 'many'], /cannot be "many"/],
     [['fault', 'kill', 'n9'], /there is no node "n9"/],
     [['kill', 'n1'], /unknown command 'kill'\n {2}raftkv-tui fault kill n1/],
