@@ -268,6 +268,17 @@ describe('a limited token', { timeout: 60_000 }, () => {
     await expect(put()).resolves.toMatchObject({ revision: 3 });
   });
 
+  it('lists only the claims on names that it may read', async () => {
+    const full = await connect('client');
+    const { lease } = await full.call('lease.grant', { ttlMs: 60_000 });
+    const [own, other] = ['app/job', 'other/job'].map((name) => `${name}/${lease.toString(16)}`);
+    for (const key of [own, other]) await full.call('kv.put', { key: key ?? '', value: '', lease });
+
+    const { claims } = await (await connect('app')).call('lease.claims');
+    await full.call('lease.revoke', { lease });
+    expect(claims.map(({ key }) => key)).toEqual([own]);
+  });
+
   it('is told why a reader gets no lease', async () => {
     await expect((await connect('reader')).call('lease.grant', { ttlMs: 60_000 })).rejects.toThrow(
       'The token "reader" may not use leases, which need the right to write. It may read all keys.',
