@@ -10,7 +10,8 @@ tracingChannel('raftkv-tui:call').subscribe({
     call.span = tracer.startSpan(call.method, { kind: SpanKind.CLIENT });
   },
   error({ error, span }) {
-    span.setStatus({ code: SpanStatusCode.ERROR, message: error.kind });
+    const message = error.name === 'AbortError' ? error.name : error.kind;
+    span.setStatus({ code: SpanStatusCode.ERROR, message });
   },
   asyncEnd({ attempts, outcome, span }) {
     span.setAttributes({ 'raftkv.attempts': attempts, 'raftkv.outcome': outcome });

@@ -54,7 +54,10 @@ async function* checkKeys(
 function outsideError({ key, line }: ImportRecord & Place, prefix: string): UsageError {
   return new UsageError(
     `line ${formatWithCommas(line)}: the key ${excerpt(key)} does not begin with ${excerpt(prefix)}`,
-    { next: 'with --full-keys, write the prefix before every key of the file' },
+    {
+      details: ['--full-keys selects nothing: every key of the file must begin with the prefix.'],
+      next: 'remove the other keys from a copy of the file, or import all of it without --prefix',
+    },
   );
 }
 
@@ -63,11 +66,13 @@ function repeatedError(
   { key, line }: ImportRecord & Place,
   prefix: string,
 ): UsageError {
+  const isFolder = endsInsideName(prefix) && key.startsWith(`${prefix}/`, prefix.length);
+  const flags = { 'full-keys': true, ...(isFolder && { prefix: `${prefix}/` }) };
   return new UsageError(
     `line ${formatWithCommas(line)}: the key ${excerpt(key.slice(prefix.length))} already begins with the prefix, and would become ${excerpt(key)}`,
     {
       details: ['If you want such keys, add --force-prefix.'],
-      next: `if the file has whole keys, as an export does, write: ${repeatLine('import', invocation, { 'full-keys': true })}`,
+      next: `if the file has whole keys, as an export does, write: ${repeatLine('import', invocation, flags)}`,
     },
   );
 }

@@ -22,7 +22,9 @@ export function refuseMisleadingName(
   const ending = OTHER_FORMATS.exec(name)?.[0];
   if (ending === undefined) return;
 
-  const renamed = repeatLine('export', { ...invocation, args: [`${path}.ndjson`] }, {});
+  const plain = withoutGzipEnding(path);
+  const better = `${plain}.ndjson${path.slice(plain.length)}`;
+  const renamed = repeatLine('export', { ...invocation, args: [better] }, {});
   throw new UsageError(`export cannot write ${ending} files`, {
     details: [`To write NDJSON to ${path} anyway, add --format ndjson.`],
     next: `choose another name, for example: ${renamed}`,

@@ -18,6 +18,7 @@ const REAL_IO: readonly (readonly [type: RegExp, what: string, isTimer?: true])[
 
 const TIMER_ADVICE = [
   'A timer is real if its function was stored before the run began. Look it up at each call: (ms) => promisify(setTimeout)(ms)',
+  'The timers of util.debounce and util.throttle are real too, so replace them with setTimeout.',
   'For bluebird, first call Bluebird.config({ asyncHooks: true }) and Bluebird.setScheduler((run) => Promise.resolve().then(run)).',
 ];
 

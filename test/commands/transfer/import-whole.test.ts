@@ -193,9 +193,9 @@ it.each([
 describe.each(['', '--prune', '--dry-run'])('a prefix with the flag %j', (mode) => {
   it.each([
     ['app/', 'x\t1\napp/a\t1\n', /already begins with the prefix.*--force-prefix.*--full-keys/s],
-    ['app', 'app/a\t1\n', /already begins with the prefix/],
+    ['app', 'app/a\t1\n', /already begins with the prefix.*--prefix app\/(?: |$)/ms],
     ['shop', '/a\t1\nhost\t1\n', /"shophost".*--prefix shop\//s],
-    ['app/ --full-keys', 'app/a\t1\nb\t1\n', /"b" does not begin with "app\/"/],
+    ['app/ --full-keys', 'app/a\t1\nb\t1\n', /"b" does not begin with "app\/".*without --prefix/s],
     ['app/ --full-keys --force-prefix', 'app/a\t1\n', /contradict/],
   ])('is refused as %s for %j', async (flags, text, cause) => {
     const { exit, err } = await load('a.tsv', text, `--yes --prefix ${flags} ${mode}`.trim());

@@ -19,6 +19,17 @@ function file(...lines: readonly string[]): string {
 }
 
 describe('scenario', () => {
+  it('says that it has not compared the hash of another release', async () => {
+    const file = join(folder, 'saved.txt');
+    writeFileSync(file, 'cluster 1\nhash\n----\n00000000000001\n');
+    expect(await cli(['scenario', file])).toMatchObject({
+      exit: 0,
+      out: expect.stringContaining('The hash was not compared'),
+    });
+    await cli(['scenario', file, '--update']);
+    expect((await cli(['scenario', file])).out).not.toContain('not compared');
+  });
+
   it('lists the shipped ones', async () => {
     const { exit, out } = await cli(['scenario', 'ls']);
     expect(exit).toBe(0);

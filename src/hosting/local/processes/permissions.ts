@@ -18,16 +18,23 @@ function refuseWithout(flags: readonly string[]): void {
   );
 }
 
-export const assertMayRead = (path: string): void => refuseWithout(flagsToRead(path));
+/** The preferences may choose the cluster, so the flag for its folder can only be named later. */
+export function assertMayReadPreferences(path: string): void {
+  const flags = flagsToRead(path);
+  if (flags.length > 0) refuseWithout([...flags, ...flagsForAnyCluster()]);
+}
+
+export function assertMayUseCluster(dir: string): void {
+  refuseWithout([...flagsToRead(resolve(dir)), ...flagsForAnyCluster()]);
+}
 
 /** A check for a running node that is denied would take the node for stopped. */
-export function assertMayUseCluster(dir: string): void {
+function flagsForAnyCluster(): readonly string[] {
   const proc = procPath('');
   // Without /proc, `ps` tells whether a node runs.
   const forPs = isDenied('child') ? ['--allow-child-process'] : [];
-  refuseWithout([
+  return [
     ...(isDenied('net') ? ['--allow-net'] : []),
-    ...flagsToRead(resolve(dir)),
     ...(proc === null ? forPs : flagsToRead(resolve(proc))),
-  ]);
+  ];
 }
