@@ -22,7 +22,7 @@ const CASES: readonly (readonly [statements: string, verdicts: readonly string[]
     ['append log-mismatch', 'append-reply backs-up'],
   ],
   [
-    'begin a: put x 1; step; hold append from n1 to n3; timeout n1; wait for a leader; wait 9ms; deliver append from n1 to n3',
+    'begin a: put x 1; step 2; hold append from n1 to n3; timeout n1; wait for a leader; wait 9ms; deliver append from n1 to n3',
     ['append older-term'],
   ],
 ];
