@@ -24,6 +24,8 @@ interface Case extends WatchOptions {
   run(simulation: WatchedSimulation, seed: number): Promise<void>;
   /** Some seed must produce this sentence, or the case tests nothing. */
   readonly shows: RegExp;
+  /** A seed that produces it, since CI plays only two. Default: 1. */
+  readonly firstSeed?: number;
 }
 
 type LinkRule = (from: NodeId, to: NodeId) => string | null;
@@ -139,7 +141,7 @@ const CASES: Readonly<Record<string, Case>> = {
     run: withTwoRivals(1),
     shows: /a working leader is not replaced/,
   },
-  'clocks that differ': { run: withUnevenVotes, skewMs: -300, shows: /loses/ },
+  'clocks that differ': { run: withUnevenVotes, skewMs: -300, shows: /loses/, firstSeed: 7 },
   'a restarted node': { nodes: 3, hasLinks: true, run: withReturn('kill', 0), shows: /is back/ },
   'a restart that is noticed late': {
     nodes: 3,
@@ -234,26 +236,31 @@ const QUICK_CASES = [
 const selectedNames = searchCases(Object.keys(CASES), QUICK_CASES);
 const selectedCases = Object.entries(CASES).filter(([name]) => selectedNames.includes(name));
 
-it.each(selectedCases)('tells an election with %s truly', async (_, { run, shows, ...options }) => {
-  const wrong: string[] = [];
-  const sentences: string[] = [];
-  for (let seed = 1; seed <= searchSize(30, 2); seed += 1) {
-    const simulation = await WatchedSimulation.open(seed, options);
-    await run(simulation, seed);
-    const moments = listMoments(new RecordingNavigator(simulation.recording), 'play');
-    if (seed <= DRAWN_SEEDS) wrong.push(...checkLanes(simulation, moments, TALL_SCREEN));
-    for (const moment of moments) {
-      const text = moment.election?.steps.at(-1)?.text ?? '';
-      sentences.push(text);
-      for (const problem of checkStep(simulation, moment)) {
-        wrong.push(`seed ${seed}, "${text}": ${problem}`);
+it.each(selectedCases)(
+  'tells an election with %s truly',
+  async (_, { run, shows, firstSeed = 1, ...options }) => {
+    const wrong: string[] = [];
+    const sentences: string[] = [];
+    for (let seed = firstSeed; seed < firstSeed + searchSize(30, 2); seed += 1) {
+      const simulation = await WatchedSimulation.open(seed, options);
+      await run(simulation, seed);
+      const moments = listMoments(new RecordingNavigator(simulation.recording), 'play');
+      if (seed < firstSeed + DRAWN_SEEDS) {
+        wrong.push(...checkLanes(simulation, moments, TALL_SCREEN));
+      }
+      for (const moment of moments) {
+        const text = moment.election?.steps.at(-1)?.text ?? '';
+        sentences.push(text);
+        for (const problem of checkStep(simulation, moment)) {
+          wrong.push(`seed ${seed}, "${text}": ${problem}`);
+        }
       }
     }
-  }
 
-  expect(wrong).toEqual([]);
-  expect(sentences.join('\n')).toMatch(shows);
-});
+    expect(wrong).toEqual([]);
+    expect(sentences.join('\n')).toMatch(shows);
+  },
+);
 
 it.each([
   ['alone', false],
