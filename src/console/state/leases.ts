@@ -7,6 +7,7 @@ import type { ClusterDriver } from '../../cluster/driver.ts';
 import {
   fetchClusterLeases,
   type LeaseList,
+  type ListedLease,
   SHOWN_LEASES_WITH_KEYS,
 } from '../../commands/keys/read-leases.ts';
 import {
@@ -83,8 +84,22 @@ async function readLeases(
     }
     const list = await fetchClusterLeases(kv, { limit, withKeys: SHOWN_LEASES_WITH_KEYS }, options);
     const names = await readHeldLocksAndElections(kv, options);
-    return { overview: { ...list, names }, problem: null };
+    const leases = withClaimedKeys(list.leases, names);
+    return { overview: { ...list, leases, names }, problem: null };
   } catch (error) {
     return { overview: null, problem: describeReadError(error) };
   }
+}
+
+/** The keys of a lease that has only claims are known without a call of its own. */
+function withClaimedKeys(
+  leases: readonly ListedLease[],
+  names: readonly LockOrElectionClaims[],
+): readonly ListedLease[] {
+  const claims = names.flatMap((name) => name.claims);
+  const byLease = Map.groupBy(claims, ({ lease }) => String(lease));
+  return leases.map((lease) => {
+    const keys = byLease.get(String(lease.id))?.map(({ key }) => key);
+    return keys?.length === lease.keyCount ? { ...lease, keys } : lease;
+  });
 }

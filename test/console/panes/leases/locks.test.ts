@@ -42,6 +42,21 @@ describe('leases in the console', () => {
     await bench.detach();
   });
 
+  it('shows the key on the lease of a lock that was taken after many other leases', async () => {
+    const { bench, kv } = await consoleWithLeases();
+    for (let count = 0; count < 60; count += 1) await kv.grantLease(90_000);
+    const lease = await kv.grantLease(90_000);
+    await kv.put(`deploy/${lease.id.toString(16)}`, 'host-a', { lease });
+
+    await bench.type('4', has('KEYS 1 of 1'));
+    await bench.type('L', has('LOCKS AND ELECTIONS 1'));
+    expect(await bench.type('G', has('LEASES 61 of 61'), 2_000)).toContain(
+      `deploy/${lease.id.toString(16)}`,
+    );
+    await bench.type('\x1b', has('KEYS 1 of 1'), 2_000);
+    await bench.detach();
+  });
+
   it('says so where a cluster has none', async () => {
     const driver = new FakeDriver(fakeClusterStatus(3));
     const bench = new ConsoleBench(driver, 100, 30);
