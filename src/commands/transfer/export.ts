@@ -69,7 +69,10 @@ export async function runExportCommand(
   const startedAt = performance.now();
   try {
     await confirmPrefix(invocation, driver, interrupt.signal);
-    await confirmReplacement(invocation, path, 'an export', { signal: interrupt.signal });
+    await confirmReplacement(invocation, path, 'an export', {
+      signal: interrupt.signal,
+      ...(format === 'tsv' && { alsoWrites: 'a table with tabs' }),
+    });
     const target = await openExportTarget(path, io, interrupt.signal);
     const { keys, leased, firstLeased, skipped, oversized, revision } = await copy(invocation, {
       kv: driver.kv,
