@@ -78,6 +78,7 @@ it('shows no compacted value in the log of a node', async () => {
 
   expect(await cli('compact --yes')).toMatchObject({ exit: 0 });
   expect(await readLog()).not.toContain('secret');
+  expect(await readLog()).toContain('"isCompacted":true');
   expect(await readLog()).toMatch(/put a \\"…\\".*put kept \\"public\\"/);
 });
 

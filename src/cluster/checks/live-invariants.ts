@@ -220,7 +220,13 @@ export class LiveInvariants {
 
   #read(status: MemberStatus, previous: Term | null, rows: readonly LogRow[]): void {
     this.#readFrom ??= rows[0]?.index ?? null;
-    const entries = rows.map(({ index, term, kind, text }) => ({ index, term, kind, data: text }));
+    // Each node compacts its history at its own time, so a text without values cannot be compared.
+    const entries = rows.map(({ index, term, kind, text, isCompacted }) => ({
+      index,
+      term,
+      kind,
+      data: isCompacted === true ? null : text,
+    }));
     this.#checker.readCommitted(status, previous, entries);
     this.#writes.rows(rows);
     this.#count();

@@ -27,7 +27,9 @@ export function formatServedLogRow(
   entry: LogEntry,
   { machine, appliedIndex }: Pick<Replica, 'appliedIndex' | 'machine'>,
 ): LogRow {
-  return formatRow(entry, isEntryCompacted(entry, machine.history, appliedIndex));
+  return isEntryCompacted(entry, machine.history, appliedIndex)
+    ? { ...formatRow(entry, true), isCompacted: true }
+    : formatRow(entry, false);
 }
 
 export const formatRaftLogRow = (entry: LogEntry): LogRow => formatRow(entry, false);

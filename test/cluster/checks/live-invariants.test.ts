@@ -156,6 +156,17 @@ describe('live invariants', () => {
     expect(brokenIds()).toEqual(['log-matching']);
   });
 
+  it('do not compare the text of an entry whose values one node has compacted', async () => {
+    const { tell, brokenIds } = watching({
+      n1: [row(1, 1, 'put k "a"')],
+      n2: [{ ...row(1, 1, 'put k "…"'), isCompacted: true }],
+    });
+    tell(n1);
+    tell(n2);
+    await vi.advanceTimersByTimeAsync(300);
+    expect(brokenIds()).toEqual([]);
+  });
+
   it('detect two leaders or two votes in one term from the statuses', () => {
     const { live, brokenIds } = watching({});
     const leads = {
