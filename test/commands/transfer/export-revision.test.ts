@@ -7,6 +7,8 @@ import { cli } from '../../cli/fake-io.ts';
 import { changingStore, type WriteKey } from '../../support/changing-store.ts';
 import type { FakeCluster } from '../fake-cluster.ts';
 
+const OLD_EXPORT = '{"key":"old","value":"1"}\n';
+
 let dir = '';
 beforeEach(() => {
   dir = mkdtempSync(join(tmpdir(), 'raftkv-export-'));
@@ -74,11 +76,11 @@ describe('export of a store that changes', () => {
     };
 
     const path = join(dir, 'a.ndjson');
-    writeFileSync(path, 'old\t1');
+    writeFileSync(path, OLD_EXPORT);
     const run = await cli(['export', path], { cluster: changing(10, always) });
     expect(run.exit).toBe(1);
     expect(run.err).toContain('the keys changed faster than they were read');
-    expect([readFileSync(path, 'utf8'), readdirSync(dir)]).toEqual(['old\t1', ['a.ndjson']]);
+    expect([readFileSync(path, 'utf8'), readdirSync(dir)]).toEqual([OLD_EXPORT, ['a.ndjson']]);
     const piped = await cli(['export', '-'], { cluster: changing(10, always) });
     expect(piped).toMatchObject({
       exit: 1,
