@@ -110,11 +110,13 @@ describe.each(
     return writing;
   }
 
-  it('writes with --dry-run in no order of the words of an example', async () => {
+  it('writes with its examples', async () => {
     expect(await listWriting(examples)).not.toEqual([]);
-    const orders = examples.flatMap((words) =>
-      searchSample(permutations([...words, '--dry-run']), words.length > 4 ? 7 : 1),
-    );
+  });
+
+  it.each(spec.examples)('writes with --dry-run in no order of the words of %s', async (line) => {
+    const words = argumentsOf(line);
+    const orders = searchSample(permutations([...words, '--dry-run']), words.length > 4 ? 7 : 1);
     expect(await listWriting(orders)).toEqual([]);
   });
 
