@@ -6,10 +6,35 @@
 import { writeFileSync } from 'node:fs';
 import { z } from 'zod';
 import * as fields from '../src/base/field-schemas.ts';
+import { nodeEventSchema, raftEventSchema } from '../src/protocol/status/event-schema.ts';
 import {
+  damagedFile,
+  diskSpace,
+  endedRunSchema,
+  fatalErrorSchema,
+  fileCheckReport,
+  groupMemory,
+  loggedError,
+  nodeCheckSchema,
+  resolvedName,
+  restartReport,
+  startProblem,
+  tcpCounters,
+} from '../src/protocol/status/health-schema.ts';
+import {
+  addressAnswerSchema,
+  linkStatus,
+  processAddress,
+  refusedCopy,
+} from '../src/protocol/status/link-schema.ts';
+import { loggedCommand, raftLogRowSchema } from '../src/protocol/status/log-row-schema.ts';
+import {
+  clusterSettingsSchema,
   configurationSchema,
-  raftEventSchema,
-  STATUS_TYPES,
+  etcdApiStatus,
+  limitUsage,
+  memberStatusSchema,
+  storageLimitWarning,
 } from '../src/protocol/status/status-schema.ts';
 
 export const GENERATED_FILE = new URL(
@@ -22,6 +47,34 @@ import type { LogIndex, Millis, NodeId, Revision, Term, WallClockTime } from '..
 import type { MembershipConfiguration } from '../../raft/log-entry.ts';
 import type { RaftEvent } from '../../raft/status.ts';
 `;
+
+/** The types to write, by name. */
+const STATUS_TYPES = {
+  MemberStatus: memberStatusSchema,
+  NodeEvent: nodeEventSchema,
+  LogRow: raftLogRowSchema,
+  LoggedCommand: loggedCommand,
+  PeerConnectionStatus: linkStatus,
+  RefusedCopy: refusedCopy,
+  ProcessAddress: processAddress,
+  AddressAnswer: addressAnswerSchema,
+  StorageLimitWarning: storageLimitWarning,
+  LimitUsage: limitUsage,
+  EtcdApiStatus: etcdApiStatus,
+  ClusterSettings: clusterSettingsSchema,
+  RestartReport: restartReport,
+  EndedRun: endedRunSchema,
+  FatalError: fatalErrorSchema,
+  DiskSpace: diskSpace,
+  FileCheckReport: fileCheckReport,
+  DamagedFile: damagedFile,
+  GroupMemory: groupMemory,
+  TcpCounters: tcpCounters,
+  NodeCheck: nodeCheckSchema,
+  StartProblem: startProblem,
+  ResolvedName: resolvedName,
+  LoggedError: loggedError,
+} as const;
 
 type Schema = z.core.$ZodType;
 

@@ -19,8 +19,8 @@ import {
 import { connectError } from '../../src/protocol/connection/connect.ts';
 import { describeConnectError } from '../../src/protocol/connection/connect-problem.ts';
 import { REFUSAL_KIND_HEADER } from '../../src/protocol/connection/handshake.ts';
+import { raftLogRowSchema } from '../../src/protocol/status/log-row-schema.ts';
 import type { LogRow, PeerConnectionStatus } from '../../src/protocol/status/status.ts';
-import { raftLogRowSchema } from '../../src/protocol/status/status-schema.ts';
 import { encodeBatch } from '../../src/store/kv/batch-text.ts';
 import { encodeKvCommand } from '../../src/store/kv/command-text.ts';
 import type { KvCommand } from '../../src/store/kv/commands.ts';

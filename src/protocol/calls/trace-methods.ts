@@ -11,7 +11,7 @@ import {
 } from '../../base/field-schemas.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { lazyValue } from '../../base/once.ts';
-import { electionCauseSchema } from '../status/status-schema.ts';
+import { electionCauseSchema } from '../status/event-schema.ts';
 import { MESSAGE_KINDS, type TraceRecord } from '../status/trace.ts';
 import { method } from './lazy-method.ts';
 

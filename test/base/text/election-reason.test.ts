@@ -6,7 +6,7 @@ import {
   stringifyElectionReason,
 } from '../../../src/base/text/election-reason.ts';
 import { addReasonFacts } from '../../../src/cluster/status/add-reason-facts.ts';
-import { electionCauseSchema } from '../../../src/protocol/status/status-schema.ts';
+import { electionCauseSchema } from '../../../src/protocol/status/event-schema.ts';
 
 const node = asNodeId('n1');
 const peer = asNodeId('db-3_east');

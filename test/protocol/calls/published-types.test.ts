@@ -10,12 +10,10 @@ import type { Inferred } from '../../../src/base/field-schemas.ts';
 import type { traceRecordSchema } from '../../../src/protocol/calls/trace-methods.ts';
 import type { RaftEvent, RaftStatus } from '../../../src/protocol/raft/status.ts';
 import type { StateDivergence } from '../../../src/protocol/status/divergence.ts';
+import type { raftEventSchema } from '../../../src/protocol/status/event-schema.ts';
 import type { Halt } from '../../../src/protocol/status/halt.ts';
 import type { MemberStatus } from '../../../src/protocol/status/status.ts';
-import type {
-  memberStatusSchema,
-  raftEventSchema,
-} from '../../../src/protocol/status/status-schema.ts';
+import type { memberStatusSchema } from '../../../src/protocol/status/status-schema.ts';
 import type { TraceRecord } from '../../../src/protocol/status/trace.ts';
 import type { StateHashCheckpoint } from '../../../src/store/replica/checkpoints.ts';
 
