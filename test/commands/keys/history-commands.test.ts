@@ -1,7 +1,9 @@
 import { describe, expect, it, vi } from 'vitest';
 import { asLogIndex, asRevision, asWallClockTime } from '../../../src/base/brand.ts';
 import type { KvClient, PutOrDeleteEvent } from '../../../src/client/kv-client.ts';
+import type { Replay } from '../../../src/cluster/driver.ts';
 import type { PartialCommandResult } from '../../../src/commands/command.ts';
+import { chooseTableCells } from '../../../src/commands/keys/table-cells.ts';
 import {
   formatForTerminal,
   stringifyTerminalSafeJson,
@@ -100,6 +102,68 @@ describe('history', () => {
       exit: 3,
     });
   });
+});
+
+describe('history --prefix on a store that keeps its whole history', () => {
+  const listWith = async (line: string, isInteractive: boolean) => {
+    const { driver } = clusterWith({
+      range: async () => ({ kvs: [], count: 0, more: false, revision: asRevision(50_000) }),
+    });
+    const replay: Replay = async ({ from, last }, _options, onChange) => {
+      for (const at of [7, 49_000].filter((each) => each >= from && each <= last)) {
+        onChange({ type: 'delete', key: 'k', revision: asRevision(at), kv: null });
+      }
+      return true;
+    };
+    const etcd = { ...driver, replay, dialect: { keepsWholeHistory: true } };
+    return (await runShellLine(line, contextOf(etcd, { isInteractive }))).json;
+  };
+
+  it.each([
+    ['history --prefix k', false],
+    ['history --prefix k --limit 5', false],
+    ['history --prefix k --limit 0', true],
+  ])('is whole for %s (on a screen: %s)', async (line, isInteractive) => {
+    expect(await listWith(line, isInteractive)).toMatchObject({
+      changes: [{ revision: 49_000 }, { revision: 7 }],
+      more: false,
+    });
+  });
+
+  it('says on a screen that older changes may exist', async () => {
+    expect(await listWith('history --prefix k', true)).toMatchObject({
+      changes: [{ revision: 49_000 }],
+      more: true,
+    });
+  });
+});
+
+describe('history -w table', () => {
+  const version = put('x'.repeat(100_000), 1);
+
+  it('keeps only the start of a value', () => {
+    expect(
+      JSON.stringify(chooseTableCells({ printedForms: ['table'] }).keep(version)).length,
+    ).toBeLessThan(1_000);
+    expect(chooseTableCells({ printedForms: ['json', 'raw'] }).keep(version)).toBe(version);
+  });
+
+  it.each(['history k -w table', 'history --prefix k -w table'])(
+    'prints the same for %s as from whole values',
+    async (line) => {
+      const revision = asRevision(1);
+      const context = clusterWith({
+        history: async () => ({ versions: [version], more: false, compactedBelow: 0, revision }),
+        range: async () => ({ kvs: [], count: 1, more: false, revision }),
+        watch: () => told({ type: 'put', key: 'k', revision, kv: kvOf('x'.repeat(100_000), 1) }),
+      } as never);
+
+      const { lines } = await runShellLine(line, { ...context, printedForms: ['raw'] });
+
+      expect(lines.join('\n')).toContain(' "xxxx');
+      expect(lines).toEqual((await runShellLine(line, context)).lines);
+    },
+  );
 });
 
 describe('get and range --rev', () => {
