@@ -88,18 +88,31 @@ const asProse = (screen: string): string =>
 
 type Group = readonly [name: string, kind: 'machines' | 'local', troubles: readonly Trouble[]];
 
-/** The troubles of a group share a cluster. */
-const GROUPS: readonly Group[] = [
-  ['firewalls', 'machines', [...FIREWALLS, LOST_DISKS]],
-  ['silent machines', 'machines', [...SILENCES, ...BLACKOUTS]],
-  ['credentials and settings', 'machines', CREDENTIALS],
-  ['killed nodes', 'machines', KILLS],
-  ['nodes that drift apart', 'machines', [...DRIFT, ...DISKS]],
-  ['a local cluster', 'local', ON_THIS_MACHINE],
+/**
+ * The troubles of a group share a cluster, and the groups of a lane follow each other. Each cluster
+ * with its console and `doctor` needs most of a processor, so further lanes would starve each other.
+ */
+const LANES: readonly (readonly Group[])[] = [
+  [
+    ['firewalls', 'machines', [...FIREWALLS, LOST_DISKS]],
+    ['silent machines', 'machines', [...SILENCES, ...BLACKOUTS]],
+    ['killed nodes', 'machines', KILLS],
+  ],
+  [
+    ['credentials and settings', 'machines', CREDENTIALS],
+    ['nodes that drift apart', 'machines', [...DRIFT, ...DISKS]],
+    ['a local cluster', 'local', ON_THIS_MACHINE],
+  ],
 ];
-const SAMPLES: readonly Group[] = [['a local cluster', 'local', ON_THIS_MACHINE.slice(0, 1)]];
+const SAMPLE_LANE: readonly Group[] = [['a local cluster', 'local', ON_THIS_MACHINE.slice(0, 1)]];
 
-describe.concurrent.each(searchCases(GROUPS, SAMPLES))('%s', (_, kind, troubles) => {
+for (const [index, groups] of searchCases(LANES, [SAMPLE_LANE]).entries()) {
+  describe(`lane ${index + 1}`, { concurrent: true }, () => {
+    for (const group of groups) describe(group[0], { concurrent: false }, () => testGroup(group));
+  });
+}
+
+function testGroup([, kind, troubles]: Group): void {
   const site = new Site(kind);
   let roles: Roles;
   beforeAll(async () => {
@@ -111,7 +124,6 @@ describe.concurrent.each(searchCases(GROUPS, SAMPLES))('%s', (_, kind, troubles)
   for (const trouble of troubles) {
     it(trouble.name, {
       ...(trouble.needsRoot && needsRoot(['unshare', 'nft', 'ip'], IS_PRIVILEGED)),
-      concurrent: false,
       timeout: 240_000,
     }, async () => {
       const first = await untilDiagnosed(site, trouble, await trouble.cause(site, roles));
@@ -143,4 +155,4 @@ describe.concurrent.each(searchCases(GROUPS, SAMPLES))('%s', (_, kind, troubles)
       await site.must(`raftkv-tui put works yes ${site.flags}`);
     });
   }
-});
+}
