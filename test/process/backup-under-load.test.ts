@@ -39,19 +39,22 @@ describe('a backup of a cluster under load', () => {
     const cluster = await embeddedCluster();
     const cli = (...args: string[]) => jsonOf(cluster.home, ...args);
     const client = await cluster.client();
-    // The first writes open the session and meet cold nodes, so they do not count for the rate.
+    // The first writes open the session and fill the store.
     let warmUpWrites = 1_000;
     const earlier = await writeAll(client, 64, 100, () => warmUpWrites-- <= 0);
     let isDone = false;
-    const started = performance.now();
     const writing = writeAll(client, 64, 100, () => isDone);
     const files = ['a', 'b', 'c'].map((name) => join(cluster.home, `${name}.backup`));
     const backups = [];
-    for (const file of files) backups.push(await cli('backup', file));
+    for (const file of files) {
+      const backup = await cli('backup', file);
+      // Every writer may have had one write in flight, so further ones show that writes continued.
+      const { revision } = await client.get('k0/0');
+      expect(revision - Number(backup['revision']), 'writes during a backup').toBeGreaterThan(64);
+      backups.push(backup);
+    }
     isDone = true;
     const changes = await writing;
-    const rate = changes.length / ((performance.now() - started) / 1_000);
-    expect(rate, 'writes a second').toBeGreaterThan(500);
 
     const file = files.at(-1) ?? '';
     const made = backups.at(-1) ?? {};
