@@ -6,7 +6,7 @@ import { runVitest } from './support/run-vitest.ts';
 it('counts and names failed tests and failed hooks', () => {
   const source = `
     it('passes', () => {});
-    it('fails', () => { throw new Error('wrong value'); });
+    it('fails', () => { throw new Error('wrong\\n  value'); });
     describe('a suite', () => { beforeAll(() => { throw new Error('no cluster'); }); it('never runs', () => {}); });`;
   expect(runVitest({ a: source })).toEqual([
     'FAILED a.test.js: no cluster',

@@ -1,5 +1,8 @@
 import type { Reporter, TestCase, TestModule, TestSuite } from 'vitest/node';
 
+/** Enough for a screen. The end of a log must have room for several failures. */
+const MAX_FAILURE_CHARACTERS = 1_200;
+
 /**
  * Ends a run with the plain lines that continuous integration reads: `SKIPPED …` for each test or
  * suite that lacks a program or root, `FAILED …` for each failure, then `N passed, N failed`. A
@@ -37,7 +40,7 @@ export default class PlainLineReporter implements Reporter {
       skipped.push('On Debian and Ubuntu, .ci/install-programs installs the missing programs.\n');
     }
 
-    const lines = failures.map((failure) => `FAILED ${failure.split('\n')[0]}\n`);
+    const lines = failures.map(describeFailure);
     process.stdout.write(
       `\n${[this.#note, ...skipped, ...lines].join('')}${passed} passed, ${failures.length} failed\n`,
     );
@@ -55,6 +58,11 @@ function findUnmet(parent: TestModule | TestSuite): (TestCase | TestSuite)[] {
 function listMissing(test: TestCase | TestSuite): readonly string[] {
   const { missingPrograms = [], missingRight } = test.meta();
   return missingRight === undefined ? missingPrograms : [missingRight, ...missingPrograms];
+}
+
+/** Joins the lines of the message, since the cause is often a screen below its first line. */
+function describeFailure(failure: string): string {
+  return `FAILED ${failure.replace(/[\s─│]+/g, ' ').slice(0, MAX_FAILURE_CHARACTERS)}\n`;
 }
 
 function describeSkipped(test: TestCase | TestSuite): string {
