@@ -4,10 +4,9 @@ import { formatLine } from '../base/text/advised-line.ts';
 import { suggestSimilarWords } from '../base/text/suggest.ts';
 import { USER_SHELL } from '../base/text/user-shell.ts';
 import { UsageError } from '../base/usage-error.ts';
-import type { CliCommandInvocation, GlobalCliOptions } from '../commands/terminal/io.ts';
+import type { CliCommandInvocation } from '../commands/terminal/io.ts';
+import { listKnownNames } from '../commands/terminal/remote-clusters.ts';
 import { expandHome } from '../commands/typed-path.ts';
-import { listClusterNames } from '../hosting/local/folder/directory.ts';
-import { defaultClustersHome } from '../hosting/local/folder/home.ts';
 
 const ON = /^(?:true|on|yes|1|all)$/i;
 const OFF = /^(?:false|off|no|0|none)$/i;
@@ -17,7 +16,7 @@ const setLine = (name: string, value: string): string =>
 
 /** `before` is the value that would be replaced, or empty. */
 export async function refuseMistakenSetting(
-  { globals }: CliCommandInvocation,
+  { globals, io }: CliCommandInvocation,
   name: string,
   value: string,
   before: string,
@@ -29,7 +28,7 @@ export async function refuseMistakenSetting(
   }
   if (name !== 'read-only') return;
 
-  const known = await listLocalClusters(globals);
+  const known = await listKnownNames(io.env, globals.home);
   const names = value.split(',');
   const word = names.find((each) => !known.includes(each) && (ON.test(each) || OFF.test(each)));
   if (word === undefined) return;
@@ -39,14 +38,11 @@ export async function refuseMistakenSetting(
     (each) => each !== '' && !ON.test(each) && !OFF.test(each),
   );
   const added = word.toLowerCase() === 'all' && known.length > 0 ? known : [selected];
-  throw new UsageError(
-    `read-only takes the names of clusters, and no local cluster is named "${word}"`,
-    {
-      next: OFF.test(word)
-        ? `to protect none: ${formatLine('argv', 'config unset read-only')}`
-        : `you may mean: ${setLine(name, [...new Set([...kept, ...added])].join())}`,
-    },
-  );
+  throw new UsageError(`read-only takes the names of clusters, and no cluster is named "${word}"`, {
+    next: OFF.test(word)
+      ? `to protect none: ${formatLine('argv', 'config unset read-only')}`
+      : `you may mean: ${setLine(name, [...new Set([...kept, ...added])].join())}`,
+  });
 }
 
 export async function findSettingWarning(
@@ -59,11 +55,11 @@ export async function findSettingWarning(
   }
   if (name !== 'read-only' && name !== 'cluster') return null;
 
-  const known = await listLocalClusters(globals);
+  const known = await listKnownNames(io.env, globals.home);
   const names = value.split(',');
   const unknown = names.filter((each) => !known.includes(each));
 
-  // An unknown name may be that of a remote cluster, or of one that is yet to be started.
+  // An unknown name may be the own name of a remote cluster, or that of one that is yet to be started.
   const unlisted = known.filter((each) => !names.includes(each));
   const meant = names.map((each) =>
     unknown.includes(each) ? (suggestSimilarWords(each, unlisted)[0] ?? each) : each,
@@ -72,14 +68,5 @@ export async function findSettingWarning(
   const mistyped = names.find((each, at) => each !== meant[at]);
   return mistyped === undefined
     ? null
-    : `no local cluster is named "${mistyped}". You may mean: ${setLine(name, meant.join())}`;
-}
-
-async function listLocalClusters({ home }: GlobalCliOptions): Promise<readonly string[]> {
-  try {
-    return await listClusterNames(home ?? defaultClustersHome());
-  } catch {
-    // A home that cannot be read must not keep the user from choosing another one.
-    return [];
-  }
+    : `no cluster is named "${mistyped}". You may mean: ${setLine(name, meant.join())}`;
 }

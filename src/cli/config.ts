@@ -1,5 +1,4 @@
-import Conf from 'conf';
-import { ClusterError, errorMessageOf, systemErrorCodeOf } from '../base/cluster-error.ts';
+import { ClusterError } from '../base/cluster-error.ts';
 import { escapeForTerminal } from '../base/safe.ts';
 import { alignTextColumns } from '../base/text/columns.ts';
 import { didYouMean } from '../base/text/suggest.ts';
@@ -7,16 +6,10 @@ import { UsageError } from '../base/usage-error.ts';
 import type { CliCommandInvocation } from '../commands/terminal/io.ts';
 import { printLinesOrJson } from '../commands/terminal/print.ts';
 import {
-  CLI_CONFIG_FILE_BASENAME,
-  findJsonFileProblem,
   keyBindingsFromSetting,
-  readPreferenceFile,
-  settingLineNumber,
   USER_SETTING_SCHEMAS,
-  userConfigDir,
   userSettingsPath,
 } from '../commands/terminal/settings-file.ts';
-import { describeWriteError } from '../commands/typed-path.ts';
 import {
   buildKeymap,
   checkChoice,
@@ -25,10 +18,10 @@ import {
   REBINDABLE_ACTIONS,
 } from '../console/terminal/key-preferences.ts';
 import { findSettingWarning, refuseMistakenSetting } from './config-warnings.ts';
+import { readSettingValues, type SettingValues, writeSetting } from './settings-store.ts';
 
 type Name = keyof typeof USER_SETTING_SCHEMAS;
 type Environment = CliCommandInvocation['io']['env'];
-type Values = Record<string, unknown>;
 
 export const CONFIG_ACTIONS = ['get', 'set', 'unset', 'path', 'keys'] as const;
 
@@ -41,7 +34,7 @@ export async function runConfigCommand(invocation: CliCommandInvocation): Promis
     return 0;
   }
 
-  const values = readValues(io.env);
+  const values = readSettingValues(io.env);
   switch (action) {
     case 'show':
       await show(invocation, values);
@@ -66,7 +59,7 @@ export async function runConfigCommand(invocation: CliCommandInvocation): Promis
       return 0;
     }
     case 'unset':
-      write(io.env, isKeyName(name) ? `keys.${actionOf(name)}` : settingName(name), null);
+      writeSetting(io.env, isKeyName(name) ? `keys.${actionOf(name)}` : settingName(name), null);
       return 0;
     default:
       throw new UsageError(`unknown action "${action}" for config`, {
@@ -87,7 +80,7 @@ function withVerb(args: readonly string[]): readonly string[] {
   return [rest.length === 0 ? 'get' : 'set', first, ...rest];
 }
 
-async function show({ io, globals }: CliCommandInvocation, values: Values): Promise<void> {
+async function show({ io, globals }: CliCommandInvocation, values: SettingValues): Promise<void> {
   const names = Object.keys(USER_SETTING_SCHEMAS).filter(isName);
   const lines = alignTextColumns([
     ...names.map((each) => [
@@ -110,7 +103,10 @@ async function show({ io, globals }: CliCommandInvocation, values: Values): Prom
   });
 }
 
-async function showKeys({ io, globals }: CliCommandInvocation, values: Values): Promise<void> {
+async function showKeys(
+  { io, globals }: CliCommandInvocation,
+  values: SettingValues,
+): Promise<void> {
   const { keymap, problems } = buildKeymap(chosenKeys(values));
   const rows = listKeyBindings(keymap);
   await printLinesOrJson(
@@ -124,7 +120,7 @@ async function showKeys({ io, globals }: CliCommandInvocation, values: Values): 
 const KEYS = 'keys.';
 const isKeyName = (name: string | undefined): name is string => name?.startsWith(KEYS) === true;
 
-const chosenKeys = (values: Values): ReadonlyMap<string, string> =>
+const chosenKeys = (values: SettingValues): ReadonlyMap<string, string> =>
   keyBindingsFromSetting(values['keys']);
 
 function actionOf(name: string): string {
@@ -138,7 +134,7 @@ function actionOf(name: string): string {
 /** Binds keys to a console action. Returns a note for each action that has lost its default key. */
 function setKeys(
   env: Environment,
-  values: Values,
+  values: SettingValues,
   action: string,
   text: string | undefined,
 ): readonly string[] {
@@ -150,7 +146,7 @@ function setKeys(
 
   try {
     const notes = checkChoice(chosenKeys(values), action, text);
-    write(env, `keys.${action}`, text);
+    writeSetting(env, `keys.${action}`, text);
     return notes;
   } catch (error) {
     if (error instanceof KeyBindingError) throw new UsageError(error.message, { next: error.next });
@@ -158,75 +154,10 @@ function setKeys(
   }
 }
 
-/** Creates the folder if the file is missing. */
-function openStore(env: Environment): Conf<Values> {
-  const rules = Object.entries(USER_SETTING_SCHEMAS).map(
-    ([name, { summary: _, ...rule }]) => [name, rule] as const,
-  );
-
-  const schema = {
-    ...Object.fromEntries(rules),
-    keys: { type: 'object', additionalProperties: { type: 'string' } },
-  } as const;
-
-  return new Conf<Values>({
-    projectName: 'raftkv-tui',
-    cwd: userConfigDir(env),
-    configName: CLI_CONFIG_FILE_BASENAME,
-    configFileMode: 0o600,
-    schema,
-    // `conf` passes the file decoded as UTF-8, which it may not be. A power failure can leave it
-    // empty.
-    deserialize: () => JSON.parse(readPreferenceFile(userSettingsPath(env)).trim() || '{}'),
-  });
-}
-
-/** Null removes the setting. An invalid value throws the error of `conf`. */
-function write(env: Environment, name: string, value: string | boolean | null): void {
-  try {
-    if (value === null) openStore(env).delete(name);
-    else openStore(env).set(name, value);
-  } catch (error) {
-    const code = systemErrorCodeOf(error);
-    if (!code) throw error;
-    const message = `${userSettingsPath(env)} cannot be written: ${describeWriteError(error)}.`;
-    // Scripts may rely on the released exit codes: 1 if a file is in the place of the folder, and
-    // otherwise 2.
-    if (code === 'ENOTDIR') throw new ClusterError(message);
-    throw new UsageError(message, { next: 'make its folder writable, and run the command again' });
-  }
-}
-
-/** Writes nothing. Throws a UsageError with the line of a mistake in the file. */
-function readValues(env: Environment): Values {
-  const path = userSettingsPath(env);
-  const text = readPreferenceFile(path);
-  if (text.trim() === '') return {};
-
-  const problem =
-    findJsonFileProblem(path, text) ??
-    (/^\s*[^\s{]/.test(text) ? `${path}:1: the settings must be a JSON object` : null);
-  if (problem !== null) throw configError(problem);
-
-  try {
-    return openStore(env).store;
-  } catch (error) {
-    const [message = ''] = errorMessageOf(error)
-      .replace(/^Config schema violation: /, '')
-      .split('; ');
-    const name = /`(?:[^`]*\/)?([^`/]+)`/.exec(message)?.[1] ?? '';
-    throw configError(`${path}:${settingLineNumber(text, name)}: ${message.replaceAll('`', '')}`);
-  }
-}
-
-function configError(problem: string): UsageError {
-  return new UsageError(problem, { next: 'correct the line, or delete the file to start over' });
-}
-
 /** Resolves with a warning if the value is unlikely to do what the user meant. */
 async function set(
   invocation: CliCommandInvocation,
-  before: Values,
+  before: SettingValues,
   name: Name,
   value: string | undefined,
 ): Promise<readonly string[]> {
@@ -243,7 +174,7 @@ async function set(
 
   await refuseMistakenSetting(invocation, name, value, String(before[name] ?? ''));
   try {
-    write(invocation.io.env, name, wantsSwitch ? value === 'true' : value);
+    writeSetting(invocation.io.env, name, wantsSwitch ? value === 'true' : value);
   } catch (error) {
     if (error instanceof ClusterError || error instanceof UsageError) throw error;
     const schema = USER_SETTING_SCHEMAS[name];

@@ -1,5 +1,6 @@
 /** Runs a parsed command line on the cluster that its flags select. */
 
+import { resolve } from 'node:path';
 import { escapeForTerminal } from '../base/safe.ts';
 import { quoteForUserShell } from '../base/text/quote.ts';
 import { joinWithConjunction } from '../base/text/wording.ts';
@@ -18,8 +19,10 @@ import {
   skipsTlsVerification,
 } from '../commands/terminal/etcd-target.ts';
 import type { CliCommandInvocation, CliIo, GlobalCliOptions } from '../commands/terminal/io.ts';
+import { loginEnvironmentOf } from '../commands/terminal/remote-clusters.ts';
 import { repeatLine } from '../commands/terminal/repeat-line.ts';
 import { readUserSettings } from '../commands/terminal/settings-file.ts';
+import type { ClusterIdentity } from '../commands/terminal/write-access.ts';
 import { isPath } from '../hosting/local/folder/home.ts';
 import { wrongCountError } from './argv-mistake.ts';
 import {
@@ -30,6 +33,7 @@ import {
 } from './global-flags.ts';
 import { LOADERS } from './loaders.ts';
 import { assertOneCluster } from './one-cluster.ts';
+import { resolveRemoteName } from './remote-name.ts';
 
 export interface ParsedArgv {
   readonly spec: CommandSpec;
@@ -45,7 +49,8 @@ export async function dispatch(
 ): Promise<number> {
   assertSelectionNotEmpty(given, spec.flags);
   assertOneCluster({ spec, positional, given }, (kept) => toWords(spec, kept));
-  const globals = globalsOf(given, io, spec, positional);
+  const typed = globalsOf(given, io, spec, positional);
+  const globals = await resolveRemoteName({ spec, positional, given }, typed, io.env);
   const isRemote = given.some(({ key }) => key === spec.remoteFlag);
   assertSupportsCluster(isRemote ? { ...spec, cluster: 'any' } : spec, globals);
   const missing = findMissingArgument(spec, positional, given);
@@ -75,8 +80,11 @@ export async function dispatch(
 
   const { admitProgram } = await import('../commands/gate.ts');
   const { readOnlyReasonOf } = await import('../commands/terminal/write-access.ts');
-  const name = isRemote ? null : await clusterOnDisk(spec, args, globals.cluster);
-  const open = admitProgram(io.open, name === null ? undefined : readOnlyReasonOf(io.env, name));
+  const onDisk = isRemote ? null : await clusterOnDisk(spec, args, globals);
+  const open = admitProgram(
+    io.open,
+    onDisk === null ? undefined : readOnlyReasonOf(io.env, onDisk),
+  );
   return run({ ...invocation, io: { ...io, open } });
 }
 
@@ -84,13 +92,15 @@ export async function dispatch(
  * `--quiet` does not hide the warning. The flag is refused for this store, whose certificates are
  * always verified.
  */
-function warnOfUnverifiedTls({ env, err }: CliIo, { etcd, urls }: GlobalCliOptions): void {
+function warnOfUnverifiedTls({ env, err }: CliIo, globals: GlobalCliOptions): void {
+  const { etcd, urls } = globals;
   if (etcd?.skipsVerification === true && !urls.some(isEtcdUrl)) {
     throw new UsageError('--insecure-skip-tls-verify works only with the endpoints of etcd', {
       next: 'add --endpoints HOST:PORT; for this store, give --ca FILE',
     });
   }
-  if (skipsTlsVerification(etcd, env) && urls.some((url) => url.startsWith('https:'))) {
+  const isSkipped = skipsTlsVerification(etcd, loginEnvironmentOf(globals, env));
+  if (isSkipped && urls.some((url) => url.startsWith('https:'))) {
     err.write(
       "warning: etcd's certificates are not verified, so an impostor could read your password and data\n",
     );
@@ -153,25 +163,34 @@ function toWords(spec: CommandSpec, given: readonly GivenFlag[]): readonly strin
   );
 }
 
-/**
- * The name of the cluster whose files a command changes without a driver; null if there is none.
- */
+/** The cluster whose files a command changes without a driver; null if there is none. */
 async function clusterOnDisk(
   spec: CommandSpec,
   args: CommandArgs,
-  selected: string,
-): Promise<string | null> {
+  { cluster, home, remote }: GlobalCliOptions,
+): Promise<ClusterIdentity | null> {
   const nodePath = spec.nodePath?.(args) ?? null;
   if (nodePath !== null) {
     const { readNodeConfigFromFolder } = await import('../hosting/recovery/recover-cluster.ts');
     // The command reads the same file, and reports its errors.
-    return (await readNodeConfigFromFolder(nodePath).catch(() => null))?.config.clusterName ?? null;
+    const node = await readNodeConfigFromFolder(nodePath).catch(() => null);
+    if (node === null) return null;
+    const { clusterName, clusterId, members } = node.config;
+    return { ownName: clusterName, id: clusterId, addresses: members.map(({ url }) => url) };
   }
-  if (spec.cluster === 'folder' && isPath(selected)) {
+  if (spec.cluster === 'folder' && isPath(cluster)) {
     const { readConnectionConfig } = await import('../hosting/deploy/operator-folder.ts');
-    return (await readConnectionConfig(selected)).clusterName;
+    const { clusterName, clusterId, members } = await readConnectionConfig(cluster);
+    return {
+      ownName: clusterName,
+      names: remote === undefined ? [] : [remote.name],
+      id: clusterId,
+      addresses: [resolve(cluster), ...members.map(({ url }) => url)],
+    };
   }
-  return spec.cluster === 'local' ? selected : null;
+
+  const { readLocalIdentity } = await import('../commands/terminal/write-access.ts');
+  return spec.cluster === 'local' ? readLocalIdentity(home, cluster) : null;
 }
 
 function globalsOf(
@@ -195,7 +214,7 @@ function globalsOf(
     },
   };
 
-  const attached = spec.name === 'attach' ? positional : [];
+  const attached = positional.slice(spec.targetsFrom ?? positional.length);
   const urls = parseUrlList([...flags.url, ...flags.endpoints, ...attached.filter(isClusterUrl)]);
   const isNamed = urls.length + attached.length > 0 || flags.cluster !== null;
 
@@ -213,7 +232,11 @@ function globalsOf(
     named: { cluster: flags.cluster, home: flags.home },
     unclear: flags.cluster !== null && home !== null ? null : (settings.problem ?? null),
     home: home ?? settings.home ?? null,
-    cluster: flags.cluster ?? settings.cluster ?? 'default',
+    cluster:
+      attached.find((word) => !isClusterUrl(word)) ??
+      flags.cluster ??
+      settings.cluster ??
+      'default',
     urls:
       flags.tokenFile === null
         ? completeEtcdUrls(usesEnvironment ? readEtcdEndpoints(env) : urls, login, env)
@@ -228,32 +251,47 @@ function globalsOf(
   };
 }
 
+const takesAnyCluster = ({ cluster, targetsFrom }: CommandSpec): boolean =>
+  cluster === 'any' || targetsFrom !== undefined;
+
 function listRemoteCommands(): readonly string[] {
   return listAvailableCommands('argv', null).flatMap((spec) => {
-    if (spec.cluster === 'any' || spec.acceptsUrl === true) return [argvName(spec)];
+    if (takesAnyCluster(spec) || spec.acceptsUrl === true) return [argvName(spec)];
     return spec.remoteFlag === undefined ? [] : [`${argvName(spec)} --${spec.remoteFlag}`];
   });
 }
 
-function suggestAlternative({ cluster, remoteFlag }: CommandSpec): string {
+function suggestAlternative(
+  { cluster, remoteFlag }: CommandSpec,
+  { remote }: GlobalCliOptions,
+): string {
   if (remoteFlag !== undefined) return `add --${remoteFlag} to work on running nodes`;
   if (cluster === 'folder') return 'name the folder from init instead, with --cluster ./FOLDER';
+  if (remote !== undefined && cluster === 'local') {
+    return 'name a local cluster with --cluster NAME';
+  }
   return `use a command that accepts it: ${listRemoteCommands().join(', ')}`;
 }
 
+/** Null for a local cluster. */
+function describeRemoteSelection({ cluster, remote, urls }: GlobalCliOptions): string | null {
+  if (remote !== undefined) return `the remote cluster ${remote.name}`;
+  if (urls.length > 0) return '--url';
+  return isPath(cluster) ? `--cluster ${cluster}` : null;
+}
+
 function assertSupportsCluster(spec: CommandSpec, globals: GlobalCliOptions): void {
-  const { cluster, urls, tokenFile, caFile, unclear } = globals;
-  const folderFlag = isPath(cluster) ? `--cluster ${cluster}` : null;
-  const remote = urls.length > 0 ? '--url' : folderFlag;
+  const { urls, tokenFile, caFile, unclear } = globals;
+  const remote = describeRemoteSelection(globals);
   if (
     remote !== null &&
-    spec.cluster !== 'any' &&
+    !takesAnyCluster(spec) &&
     !(spec.cluster === 'folder' && (urls.length === 0 || spec.acceptsUrl === true))
   ) {
     throw new UsageError(
       `${argvName(spec)} cannot be used with ${remote}: it works only on this machine`,
       {
-        next: suggestAlternative(spec),
+        next: suggestAlternative(spec, globals),
       },
     );
   }

@@ -11,7 +11,7 @@ export const COMMON_FLAGS = {
     'dir',
   ),
   cluster: flag.text(
-    'the name of a local cluster, or a folder created by init, such as ./prod (default: default)',
+    'the name of a cluster, or a folder created by init, such as ./prod (default: default)',
     'name',
   ),
   url: flag.list(
@@ -51,6 +51,14 @@ export const ETCD_FLAGS = {
 };
 
 export const GLOBAL_FLAGS = { ...COMMON_FLAGS, ...ETCD_FLAGS };
+
+/** The flags that only a cluster with an address takes. */
+export const REMOTE_KEYS: readonly string[] = [
+  'url',
+  'tokenFile',
+  'ca',
+  ...Object.keys(ETCD_FLAGS),
+];
 
 const { cluster, home, url, tokenFile, ca } = COMMON_FLAGS;
 const SELECTING_FLAGS = listFlags({ cluster, home, url, tokenFile, ca, ...ETCD_FLAGS });

@@ -8,7 +8,7 @@ import { bindArguments, takesValues } from '../commands/parse-arguments.ts';
 import { isClusterUrl } from '../commands/terminal/etcd-target.ts';
 import { repeatLine } from '../commands/terminal/repeat-line.ts';
 import { isPath } from '../hosting/local/folder/home.ts';
-import { ETCD_FLAGS } from './global-flags.ts';
+import { REMOTE_KEYS } from './global-flags.ts';
 
 interface TypedLine {
   readonly spec: CommandSpec;
@@ -22,9 +22,6 @@ interface Conflict {
   /** The flags of the line that keeps only the first one. */
   readonly kept: readonly GivenFlag[];
 }
-
-/** The flags that only a cluster with an address takes. */
-const REMOTE_KEYS: readonly string[] = ['url', 'tokenFile', 'ca', ...Object.keys(ETCD_FLAGS)];
 
 /** `toWords` writes flags as words of the user's shell. */
 export function assertOneCluster(
@@ -73,15 +70,15 @@ function findRepeated({ given }: TypedLine, key: 'cluster' | 'home'): Conflict |
   };
 }
 
-/** `attach` takes a cluster as its argument, and `recover` the folder of a node. */
+/** `attach` and `cluster add` take a cluster as their argument, and `recover` the folder of a node. */
 function findArgumentBesideName({ spec, positional, given }: TypedLine): Conflict | null {
   const name = given.find(({ key }) => key === 'cluster');
   if (name === undefined) return null;
 
   const argument =
-    spec.name === 'attach'
-      ? positional.find((word) => word !== name.text)
-      : spec.nodePath?.(bindArguments(spec, positional, given));
+    spec.targetsFrom === undefined
+      ? spec.nodePath?.(bindArguments(spec, positional, given))
+      : positional.slice(spec.targetsFrom).find((word) => word !== name.text);
   if (argument == null) return null;
 
   return {

@@ -216,6 +216,8 @@ export interface EndedFault extends ActiveFault {
  */
 export interface ClusterStatus {
   readonly name: string;
+  /** The name that the cluster has for itself, if `name` is one that `cluster add` has given it. */
+  readonly ownName?: string;
   /** Folder of the cluster; null if it is known only by its URLs. */
   readonly dir: string | null;
   /** The folder of `init` through which the cluster was opened, as the user named it. */
@@ -410,6 +412,11 @@ export interface FaultLimits {
 export interface Dialect {
   /** Whether the ids of leases are written in hexadecimal (client/lease-id.ts). */
   readonly hasHexLeaseIds?: boolean;
+  /**
+   * Whether the cluster's id is computed from its first configuration, so that two clusters may
+   * have the same one.
+   */
+  readonly hasComputedId?: boolean;
   /** Whether a key is any sequence of bytes. This store's limits on sizes then do not apply. */
   readonly hasByteKeys?: boolean;
   /** Whether the history has no limit, and keeps every revision until it is compacted. */
@@ -450,6 +457,13 @@ export interface EngineSnapshots {
   stream(signal: AbortSignal): AsyncIterable<SnapshotPart>;
 }
 
+export interface OwnFaults {
+  /** Their `owner` in the status. */
+  readonly owner: string;
+  /** Heals them, for a driver that stays open. */
+  end(): Promise<unknown>;
+}
+
 /**
  * A driver is a record: all members are own properties, and its functions do not need `this`. So
  * `{ ...driver, kv }` is a driver with one member replaced. A class that implements it uses arrow
@@ -478,6 +492,8 @@ export interface ClusterDriver {
    */
   readonly close: () => Promise<void>;
 
+  /** In hexadecimal. It is absent if it was not known when the cluster was opened. */
+  readonly clusterId?: string | undefined;
   /**
    * The keys as one node serves them: it forwards no request, and none is retried. It is absent if
    * members always forward.
@@ -535,6 +551,8 @@ export interface ClusterDriver {
    * cluster does not.
    */
   readonly hasFolderOf?: (node: string) => boolean;
+  /** The faults that end when this driver closes. It is absent if its faults outlast it. */
+  readonly ownFaults?: OwnFaults | undefined;
   /** Whether this program launched the nodes, and will stop them when the driver closes. */
   readonly ownsNodes?: () => boolean;
   /**

@@ -8,7 +8,8 @@ import type { ClusterStatus } from '../cluster/driver.ts';
 import { clusterFlagsOfFolder } from '../hosting/local/folder/home.ts';
 import { argvName, type CommandContext } from './command.ts';
 
-type ClusterFolders = Pick<ClusterStatus, 'dir' | 'operatorDir'>;
+type ClusterFolders = Pick<ClusterStatus, 'dir' | 'operatorDir'> &
+  Partial<Pick<ClusterStatus, 'name' | 'ownName'>>;
 
 /** A command's context is one. Without a driver or a status, no cluster is open. */
 export interface AdviceTarget
@@ -17,8 +18,8 @@ export interface AdviceTarget
 }
 
 /**
- * A line from a prompt is typed in another terminal, so it names the cluster's folder if there is
- * one.
+ * A line from a prompt is typed in another terminal, so it has the cluster's name or folder if
+ * there is one.
  */
 export function clusterFlagsOf({
   surface,
@@ -27,6 +28,7 @@ export function clusterFlagsOf({
   status = driver?.status(),
 }: AdviceTarget): TypedFlags {
   if (surface === 'argv' || status === undefined) return clusterFlags;
+  if (status.ownName !== undefined) return { cluster: status.name };
   if (status.dir !== null) return clusterFlagsOfFolder(status.dir);
   return status.operatorDir === undefined ? clusterFlags : { cluster: status.operatorDir };
 }

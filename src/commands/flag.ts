@@ -8,6 +8,7 @@ import { UsageError } from '../base/usage-error.ts';
 export type ValueKind =
   | 'key'
   | 'value'
+  | 'cluster'
   | 'node'
   | 'node-set'
   | 'groups'

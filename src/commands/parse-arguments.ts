@@ -167,7 +167,7 @@ export function paramAt({ params }: CommandSyntax, position: number): CommandPar
 const ARGV_FLAG_ADVICE: ReadonlyMap<string, string> = new Map([
   ['json', 'here, write -w json'],
   ['help', 'here, write help COMMAND'],
-  ['cluster', 'a shell stays with its cluster; for another one: raftkv-tui sh --cluster NAME'],
+  ['cluster', 'to switch to another cluster, write use NAME'],
 ]);
 
 function takeFlag(

@@ -23,6 +23,7 @@ import { KEY_HISTORY_COMMANDS } from './keys/history-commands.ts';
 import { KEY_VALUE_COMMAND_SPECS } from './keys/kv-commands.ts';
 import { OUTPUT_FORMAT_COMMAND } from './output.ts';
 import { PROGRAM_COMMANDS } from './program-commands.ts';
+import { USE_COMMAND } from './use-command.ts';
 
 export const COMMAND_REGISTRY: readonly CommandSpec[] = [
   ...KEY_VALUE_COMMAND_SPECS,
@@ -39,6 +40,7 @@ export const COMMAND_REGISTRY: readonly CommandSpec[] = [
   CAN_STOP_COMMAND,
   EDIT_COMMAND,
   AT_COMMAND,
+  USE_COMMAND,
   OUTPUT_FORMAT_COMMAND,
   ...CONSOLE_ONLY_COMMANDS,
   ...DEBUG_COMMANDS,

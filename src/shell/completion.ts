@@ -15,8 +15,10 @@ import {
 } from '../commands/command.ts';
 import { flagValuePlaceholder, listFlags, type ValueKind } from '../commands/flag.ts';
 import { NODE_SELECTOR_KEYWORDS, PARTITION_LAYOUT_KEYWORDS } from '../commands/node-set.ts';
+import type { OtherClusters } from '../commands/other-clusters.ts';
 import { listAvailableCommands } from '../commands/registry.ts';
 import { type CompletionCandidate, completeKey } from './key-completion.ts';
+import { mayChange } from './line-kind.ts';
 import { parseRepeatCount } from './repeat.ts';
 import { findCommandOrEquivalent, REDIS_ETCD_COMMAND_NAMES } from './spellings.ts';
 
@@ -52,11 +54,14 @@ export async function completeCommandLine(
   cursor: number,
   driver: ClusterDriver,
   surface: CommandSurface = 'shell',
+  clusters?: OtherClusters,
 ): Promise<CommandLineCompletion> {
   const specs = listAvailableCommands(surface, capabilitiesOf(driver));
   const place = positionOf(line.slice(0, cursor), specs);
   if (place === null) return { from: cursor, to: cursor, candidates: [] };
-  const candidates = await candidatesAt(place, specs, driver);
+  const candidates = await (takesCluster(place)
+    ? clusterCandidates(place.typed, clusters)
+    : candidatesAt(place, specs, driver));
   return { from: place.from, to: cursor, candidates };
 }
 
@@ -92,16 +97,27 @@ export function completedWord(completion: CommandLineCompletion, line: string): 
   return only.isFolder ? only.text : `${only.text} `;
 }
 
-/** The rest of the newest history line that begins with `line`; empty if there is none. */
-export function suggestFromHistory(line: string, history: readonly string[]): string {
+/** Each frame may ask about thousands of lines, so the answers are kept with their history. */
+const changesByHistory = new WeakMap<readonly string[], Map<string, boolean>>();
+
+/**
+ * The rest of the newest history line that begins with `line`; empty if there is none. A change is
+ * offered only if it is in `typedHere`, since any other may have been meant for another cluster.
+ */
+export function suggestFromHistory(
+  line: string,
+  history: readonly string[],
+  typedHere: ReadonlySet<string>,
+): string {
   if (line.trim() === '') return '';
-  for (let i = history.length - 1; i >= 0; i -= 1) {
-    const past = history[i];
-    if (past !== undefined && past !== line && past.startsWith(line)) {
-      return past.slice(line.length);
-    }
-  }
-  return '';
+  const changes = changesByHistory.getOrInsertComputed(history, () => new Map());
+  const found = history.findLast(
+    (past) =>
+      past !== line &&
+      past.startsWith(line) &&
+      (typedHere.has(past) || !changes.getOrInsertComputed(past, mayChange)),
+  );
+  return found?.slice(line.length) ?? '';
 }
 
 /**
@@ -226,6 +242,25 @@ function progress(
   }
 
   return { flag, position, flagsEnded };
+}
+
+function takesCluster({ spec, flag, position, typed }: Position): boolean {
+  const value =
+    flag === null
+      ? spec?.params[position]
+      : listFlags(spec?.flags ?? {}).find(({ name }) => name === flag);
+  return value?.kind === 'cluster' && !typed.startsWith('-');
+}
+
+async function clusterCandidates(
+  typed: string,
+  clusters?: OtherClusters,
+): Promise<readonly CompletionCandidate[]> {
+  const names = (await clusters?.listNames()) ?? [];
+  return withPrefix(
+    names.map((text) => ({ text, summary: '' })),
+    typed,
+  );
 }
 
 function candidatesAt(

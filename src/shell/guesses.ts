@@ -58,7 +58,7 @@ export const COMMAND_GUESSES: readonly (readonly [names: RegExp, ...answers: Ans
     ['for the time left in a script', 'lease ttl ID'],
   ],
   [/^exists$/, ['exists takes one key; to read several', "txn 'get a' 'get b'"]],
-  [/^(info|ping|health|leader|whoami|cluster)$/, ['to see every node and the leader', 'status']],
+  [/^(info|ping|health|leader|whoami)$/, ['to see every node and the leader', 'status']],
   [/^(count|dbsize|size|len|wc)$/, ['to count the keys', 'range --count']],
   [/^mget$/, ['a transaction reads several keys at one revision', "txn 'get a' 'get b'"]],
   [/^mset(nx)?$/, ['a transaction writes several keys in one step', "txn 'put a 1' 'put b 2'"]],
@@ -81,8 +81,11 @@ export const COMMAND_GUESSES: readonly (readonly [names: RegExp, ...answers: Ans
   ],
   [/^exec$/, ['txn runs several operations atomically', "txn 'put a 1' 'put b 2'"], SHELL],
   [
-    /^(select|use|context)$/,
-    ['a cluster has one set of keys; to choose another cluster', 'config set cluster NAME'],
+    /^(select|context)$/,
+    [
+      'a cluster has one set of keys, and at a prompt use NAME switches to another; to change the default',
+      'config set cluster NAME',
+    ],
   ],
   [/^(flush(all|db)?|truncate)$/, ['to delete all keys', 'del --all']],
   [/^publish$/, ['a write reaches every watch of its key', 'put KEY VALUE']],

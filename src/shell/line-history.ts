@@ -26,6 +26,7 @@ function parseShellHistory(text: string): readonly string[] {
 export class LineHistory {
   readonly #file: string | null;
   #lines: string[];
+  #typedHere: ReadonlySet<string> = new Set();
 
   /** With null, the history stays in memory. A file that cannot be read is treated as empty. */
   constructor(file: string | null = null) {
@@ -37,6 +38,15 @@ export class LineHistory {
     return this.#lines;
   }
 
+  /** The lines that were added since the present cluster was opened. */
+  get typedHere(): ReadonlySet<string> {
+    return this.#typedHere;
+  }
+
+  enterCluster(): void {
+    this.#typedHere = new Set();
+  }
+
   /**
    * Skips a repetition and a line that must not be saved. A command stays in memory only if it
    * cannot be put on one line, or if the file cannot be written.
@@ -44,7 +54,10 @@ export class LineHistory {
   add(line: string): void {
     const flat = toSingleLine(line);
     const kept = flat ?? line;
-    if (!isSavedInHistory(kept) || this.#lines.at(-1) === kept) return;
+    if (!isSavedInHistory(kept)) return;
+    this.#typedHere = new Set([...this.#typedHere, kept].slice(-MAX_HISTORY_LINES));
+    if (this.#lines.at(-1) === kept) return;
+
     this.#lines = [...this.#lines.slice(-(MAX_HISTORY_LINES - 1)), kept];
     if (this.#file === null || flat === null) return;
     try {

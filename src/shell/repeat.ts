@@ -8,6 +8,7 @@ import { UsageError } from '../base/usage-error.ts';
 import type { CommandContext, CommandResult, CommandSpec } from '../commands/command.ts';
 import { isFailedCommandResult, stopsScript } from '../commands/failure.ts';
 import { formatForPipe } from '../commands/render-result.ts';
+import { USE_COMMAND } from '../commands/use-command.ts';
 
 /** A higher count is an error. `bench` generates and measures larger loads. */
 export const MAX_COMMAND_REPEATS = 10_000;
@@ -39,7 +40,7 @@ export function parseRepeatCount(
 }
 
 export function assertCommandRepeatable(spec: CommandSpec, count: CommandLineWord): void {
-  if (spec.action === undefined) return;
+  if (spec.action === undefined && spec !== USE_COMMAND) return;
   throw new UsageError(`${spec.name} is not repeated`, {
     column: count.start,
     next: `write ${spec.name} without the number`,

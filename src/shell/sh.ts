@@ -14,8 +14,10 @@ import type { Consent } from '../commands/consent.ts';
 import { failureOf, stopsScript, toLastFailure } from '../commands/failure.ts';
 import { withFullWidthAdvice } from '../commands/full-width.ts';
 import { type Journal, labelOfLine, updateJournal } from '../commands/keys/change/journal.ts';
+import type { ClusterSwitch } from '../commands/other-clusters.ts';
 import { createOutputFormatSetting } from '../commands/output.ts';
 import { askConsent } from '../commands/terminal/ask.ts';
+import { ClusterSession } from '../commands/terminal/cluster-session.ts';
 import { type InterruptHandler, installInterruptHandler } from '../commands/terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../commands/terminal/io.ts';
 import { ProgressBar } from '../commands/terminal/progress-bar.ts';
@@ -23,10 +25,12 @@ import { ResultPrinter } from '../commands/terminal/result-printer.ts';
 import { shellHistoryPath } from '../commands/terminal/settings-file.ts';
 import type { LastFailure } from '../explain/explanation-context.ts';
 import { isComment } from './command-reader.ts';
+import { isUseLine } from './line-kind.ts';
 import { errorResult, runShellLine } from './run-line.ts';
 import { readScript, type ScriptCommand, toGivenCommand, withLineNumber } from './script.ts';
 
 const END_OF_INPUT_MS = 1_000;
+const REFRESH_MS = 1_000;
 
 export async function runClusterShellCommand(
   invocation: CliCommandInvocation<'sh'>,
@@ -45,27 +49,37 @@ export async function runClusterShellCommand(
     io.out.isTTY === true &&
     io.env['TERM'] !== 'dumb';
 
+  const options = {
+    watch: interactive,
+    prepare: (each: ClusterDriver) => each.refresh(REFRESH_MS),
+  };
   const driver = await io.open(globals, { watch: interactive });
+  const session = new ClusterSession(invocation, driver, options);
   try {
-    await driver.refresh(1_000);
-    if (interactive) {
-      const limited = describeReadablePart(driver.status().limitedToken);
-      if (limited !== null) io.err.write(`${escapeForTerminal(limited)}\n`);
-      const { ShellSession } = await import('./shell-session.ts');
-      return await new ShellSession(io, globals, driver, shellHistoryPath(io.env)).run();
-    }
-    const before = new Set(driver.status().faults.map(({ id }) => id));
-    const exit = await runScript(invocation, driver, lines);
+    await options.prepare(driver);
+    if (!interactive) return await runScript(invocation, session, lines);
+
+    const limited = describeReadablePart(driver.status().limitedToken);
+    if (limited !== null) io.err.write(`${escapeForTerminal(limited)}\n`);
+    const { ShellSession } = await import('./shell-session.ts');
+    return await new ShellSession(io, globals, driver, shellHistoryPath(io.env), { session }).run();
+  } finally {
+    await session.close();
+  }
+}
+
+/** The faults of a script outlast it, so it names them when it leaves their cluster. */
+function reportFaultsOnLeave({ io, globals }: CliCommandInvocation, session: ClusterSession): void {
+  const { driver, clusterFlags } = session;
+  const before = new Set(driver.status().faults.map(({ id }) => id));
+  session.onLeave(() => {
     const left = driver
       .status()
       .faults.filter(({ id, until }) => until === null && !before.has(id));
     if (left.length > 0 && !globals.quiet) {
-      io.err.write(`${escapeForTerminal(activeFaultsNotice(left, globals.clusterFlags))}\n`);
+      io.err.write(`${escapeForTerminal(activeFaultsNotice(left, clusterFlags))}\n`);
     }
-    return exit;
-  } finally {
-    await driver.close();
-  }
+  });
 }
 
 function activeFaultsNotice(faults: readonly ActiveFault[], flags: TypedFlags): string {
@@ -81,17 +95,18 @@ function activeFaultsNotice(faults: readonly ActiveFault[], flags: TypedFlags): 
  * failure. Without one, it is 3 if any command has answered with that code.
  */
 async function runScript(
-  { io, globals, flags }: CliCommandInvocation<'sh'>,
-  driver: ClusterDriver,
+  invocation: CliCommandInvocation<'sh'>,
+  session: ClusterSession,
   given: readonly string[],
 ): Promise<number> {
+  const { io, globals, flags } = invocation;
   const interrupt = installInterruptHandler({ finishing: 'finishing the current command' });
   const stopsReading = whenToStopReading(interrupt);
   const output = createOutputFormatSetting(globals);
   const printer = new ResultPrinter(io, globals);
   const consent: Consent = (question) =>
     askConsent({ io, globals }, question, {
-      name: driver.status().name,
+      name: session.driver.status().name,
       signal: interrupt.signal,
       next: 'to confirm, run the script with sh --yes',
     });
@@ -107,7 +122,18 @@ async function runScript(
     io.err.write(`raftkv-tui: the script was interrupted ${position}${cause}\n`);
     return exit === 0 || exit === 3 ? 1 : exit;
   };
+  const clusterSwitch: ClusterSwitch = {
+    describeLoss: () => null,
+    use: async (name, signal) => {
+      const warnings = await session.use(name, signal);
+      journal = [];
+      lastFailure = null;
+      reportFaultsOnLeave(invocation, session);
+      return warnings;
+    },
+  };
 
+  reportFaultsOnLeave(invocation, session);
   try {
     for await (const command of commands) {
       const { text, line, refusal } = command;
@@ -117,10 +143,12 @@ async function runScript(
       if (interrupt.signal.aborted) return await failUnfinished();
 
       const context: CommandContext = {
-        driver,
+        driver: session.driver,
         marked: [],
         cursor: null,
-        clusterFlags: globals.clusterFlags,
+        clusterFlags: session.clusterFlags,
+        clusters: session.clusters,
+        clusterSwitch,
         startProgress: () => new ProgressBar(io.err, globals.quiet),
         consent,
         signal: interrupt.signal,
@@ -187,13 +215,16 @@ function combineExitCodes(soFar: number, result: CommandResult): number {
 
 /** What standard error says if the script stops after this command; null if it continues. */
 function describeStop(
-  { line, isEndInDoubt }: ScriptCommand,
+  { text, line, isEndInDoubt }: ScriptCommand,
   result: CommandResult,
   keepsGoing: boolean,
 ): string | null {
   const stopped = `stopped at ${line === null ? 'the command that failed' : `line ${line}`}`;
   if (isEndInDoubt && failureOf(result)?.kind === 'USAGE') {
     return `${stopped}, because the end of its value is unknown`;
+  }
+  if (stopsScript(result) && isUseLine(text)) {
+    return `${stopped}, because the cluster was not switched`;
   }
   return stopsScript(result) && !keepsGoing ? stopped : null;
 }

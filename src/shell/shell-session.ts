@@ -18,7 +18,9 @@ import { withFullWidthAdvice } from '../commands/full-width.ts';
 import type { PreparedCommand } from '../commands/gate.ts';
 import { type Journal, labelOfLine, updateJournal } from '../commands/keys/change/journal.ts';
 import type { EditorOutcome, ValueEditor } from '../commands/keys/value-edit.ts';
+import { type ClusterSwitch, describeLeaving } from '../commands/other-clusters.ts';
 import { createOutputFormatSetting } from '../commands/output.ts';
+import type { ClusterSession } from '../commands/terminal/cluster-session.ts';
 import { editInExternalEditor } from '../commands/terminal/external-editor.ts';
 import {
   describeClosing,
@@ -38,6 +40,7 @@ import {
   suggestFromHistory,
 } from './completion.ts';
 import { NO_PARENT_SHELL_MESSAGE, suspendProcessGroup } from './job-control.ts';
+import { KeyDropper } from './key-dropper.ts';
 import {
   applyCommandInput,
   clearEditorLine,
@@ -49,6 +52,7 @@ import {
   replaceEditorText,
 } from './line-editor.ts';
 import { LineHistory } from './line-history.ts';
+import { isUseLine } from './line-kind.ts';
 import { describeSkipped, listCommands } from './pasted-text.ts';
 import { PromptDisplay } from './prompt-display.ts';
 import { prepareShellLine } from './run-line.ts';
@@ -61,14 +65,6 @@ import {
   formatShellResult,
 } from './shell-view.ts';
 import { listenForTerminalKeys } from './terminal-keys.ts';
-import {
-  type DroppedLines,
-  describeDropped,
-  dropKey,
-  mayBePasted,
-  NO_DROPPED_LINES,
-  PASTE_PAUSE_MS,
-} from './unbracketed-paste.ts';
 
 const PASTE_ON = '\x1b[?2004h';
 const PASTE_OFF = '\x1b[?2004l';
@@ -90,14 +86,21 @@ export interface InteractiveShellOptions extends Pick<CommandContext, 'readOnlyR
   readonly answerLine?: (line: string) => readonly string[] | null;
   /** Called before each command. */
   readonly observeCommand?: () => ObservedCommand;
+  /** It has the shell's first driver open. Without it, the shell keeps its cluster. */
+  readonly session?: ClusterSession;
+  /** Called once `use` has opened another cluster. It says why that one is read-only, if it is. */
+  readonly onSwitch?: () => Pick<CommandContext, 'readOnlyReason'>;
 }
 
 export class ShellSession {
   readonly #io: CliIo;
   readonly #color: boolean;
-  readonly #driver: ClusterDriver;
+  readonly #session: ClusterSession | undefined;
+  readonly #onSwitch: InteractiveShellOptions['onSwitch'];
+  #driver: ClusterDriver;
+  #stopWatching: (() => void) | undefined;
   readonly #history: LineHistory;
-  readonly #fixedContext: Pick<CommandContext, 'readOnlyReason' | 'clusterFlags'>;
+  #clusterContext: Pick<CommandContext, 'readOnlyReason' | 'clusterFlags'>;
   readonly #spoken: boolean;
   readonly #answerLine: InteractiveShellOptions['answerLine'];
   readonly #observeCommand: InteractiveShellOptions['observeCommand'];
@@ -121,17 +124,25 @@ export class ShellSession {
   readonly #pendingLines: string[] = [];
   /** Keys pressed while a shell command runs. They are handled after it. */
   readonly #typedAhead: LineEditorInputEvent[] = [];
-  /** Set from the refusal of a value until the input pauses. */
-  #dropping: { lines: DroppedLines; readonly pause: NodeJS.Timeout } | null = null;
+  readonly #dropper = new KeyDropper((text) => this.announce(text));
 
   constructor(
     io: CliIo,
     globals: GlobalCliOptions,
     driver: ClusterDriver,
     historyFile: string,
-    { spoken = false, answerLine, observeCommand, ...limits }: InteractiveShellOptions = {},
+    {
+      spoken = false,
+      answerLine,
+      observeCommand,
+      session,
+      onSwitch,
+      ...limits
+    }: InteractiveShellOptions = {},
   ) {
-    this.#fixedContext = { ...limits, clusterFlags: globals.clusterFlags };
+    this.#session = session;
+    this.#onSwitch = onSwitch;
+    this.#clusterContext = { ...limits, clusterFlags: globals.clusterFlags };
     this.#spoken = spoken;
     this.#answerLine = answerLine;
     this.#observeCommand = observeCommand;
@@ -150,7 +161,7 @@ export class ShellSession {
     const onContinue = (): void => this.#retakeTerminal();
     using interrupt = installInterruptHandler({ finishing: describeClosing(this.#driver) });
     void interrupt.interrupted.then((signal) => this.#ended.resolve(exitCodeOfSignal(signal)));
-    const stopWatching = this.#driver.onStatus?.(() => this.#onStatus());
+    this.#stopWatching = this.#driver.onStatus?.(() => this.#onStatus());
     const stopListening = listenForTerminalKeys(input, (key) => this.#press(key));
     input.once('end', onEnd);
     out.on?.('resize', onResize);
@@ -171,8 +182,8 @@ export class ShellSession {
       return await this.#ended.promise;
     } finally {
       this.#open = false;
-      clearTimeout(this.#dropping?.pause);
-      stopWatching?.();
+      this.#dropper.close();
+      this.#stopWatching?.();
       this.#running?.abort();
       stopListening();
       input.off('end', onEnd);
@@ -231,11 +242,8 @@ export class ShellSession {
 
   #press(key: LineEditorInputEvent): void {
     const name = key.type === 'key' ? key.name : '';
-    if (!mayBePasted(key)) this.#stopDropping();
-    if (this.#dropping !== null) {
-      this.#dropping.lines = dropKey(this.#dropping.lines, key);
-      this.#dropping.pause.refresh();
-    } else if (this.#questions.isOpen) {
+    if (this.#dropper.take(key)) return;
+    if (this.#questions.isOpen) {
       this.#questions.press(key);
     } else if (this.#running !== null) {
       if (name === 'ctrl-c') this.#stopRunning(this.#running);
@@ -245,19 +253,6 @@ export class ShellSession {
     } else {
       this.#edit(key);
     }
-  }
-
-  #startDropping(): void {
-    const pause = setTimeout(() => this.#stopDropping(), PASTE_PAUSE_MS);
-    this.#dropping = { lines: NO_DROPPED_LINES, pause };
-  }
-
-  #stopDropping(): void {
-    if (this.#dropping === null) return;
-    const { lines, pause } = this.#dropping;
-    clearTimeout(pause);
-    this.#dropping = null;
-    if (lines.count > 0) this.announce(describeDropped(lines));
   }
 
   #edit(key: LineEditorInputEvent): void {
@@ -326,7 +321,11 @@ export class ShellSession {
     const { text, cursor, search } = this.#line;
     const takes = key.type === 'key' && ['right', 'ctrl-f', 'end', 'ctrl-e'].includes(key.name);
     if (!takes || this.#spoken || search !== null || cursor !== text.length) return null;
-    return replaceEditorText(this.#line, text + suggestFromHistory(text, this.#history.lines));
+    return replaceEditorText(this.#line, text + this.#suggest(text));
+  }
+
+  #suggest(text: string): string {
+    return suggestFromHistory(text, this.#history.lines, this.#history.typedHere);
   }
 
   #cancel(): void {
@@ -361,7 +360,11 @@ export class ShellSession {
       } else if (!(await this.#execute(text))) {
         const skipped = commands.slice(i + 1).filter((each) => !isComment(each.text)).length;
         if (skipped > 0) this.#write(`${describeSkipped(skipped)}\n`);
-        if (isEndInDoubt) this.#startDropping();
+        if (commands.slice(i).some((each) => isUseLine(each.text))) {
+          this.#dropper.start('failed-use', this.#typedAhead.splice(0));
+        } else if (isEndInDoubt) {
+          this.#dropper.start('open-value');
+        }
         break;
       }
     }
@@ -394,7 +397,9 @@ export class ShellSession {
           return this.#confirm(consequence);
         },
         consent: (question: ActionConsequence) => this.#confirm(question),
-        ...this.#fixedContext,
+        ...this.#clusterContext,
+        clusters: this.#session?.clusters,
+        clusterSwitch: this.#session && this.#createSwitch(this.#session),
         output: this.#output,
         lastFailure: this.#lastFailure,
         isInteractive: true,
@@ -432,6 +437,29 @@ export class ShellSession {
     }
   }
 
+  #createSwitch(session: ClusterSession): ClusterSwitch {
+    return {
+      describeLoss: () => describeLeaving(this.#driver, this.#editor.drafts.size),
+      use: async (name, signal) => {
+        const warnings = await session.use(name, signal);
+        if (this.#open) this.#enterCluster(session);
+        return warnings;
+      },
+    };
+  }
+
+  /** Drops everything that belongs to the cluster that was left. */
+  #enterCluster({ driver, clusterFlags }: ClusterSession): void {
+    this.#stopWatching?.();
+    this.#driver = driver;
+    this.#stopWatching = driver.onStatus?.(() => this.#onStatus());
+    this.#clusterContext = { ...this.#onSwitch?.(), clusterFlags };
+    this.#journal = [];
+    this.#lastFailure = null;
+    this.#editor.drafts.clear();
+    this.#history.enterCluster();
+  }
+
   #confirm(question: ActionConsequence): Promise<boolean> {
     if (this.#running?.signal.aborted) return Promise.resolve(false);
     return this.#questions.ask(question, this.#driver.status().name);
@@ -443,7 +471,13 @@ export class ShellSession {
 
   async #complete(): Promise<void> {
     const { text, cursor } = this.#line;
-    const found = await completeCommandLine(text, cursor, this.#driver);
+    const found = await completeCommandLine(
+      text,
+      cursor,
+      this.#driver,
+      'shell',
+      this.#session?.clusters,
+    );
     // The user has typed more meanwhile, so the found completions are outdated.
     if (this.#line.text !== text || this.#line.cursor !== cursor || this.#running !== null) return;
 
@@ -505,7 +539,7 @@ export class ShellSession {
     const suggestion = offers
       ? formatInlineSuggestion(
           text,
-          suggestFromHistory(text, this.#history.lines),
+          this.#suggest(text),
           text.includes('\n') ? '' : remainingArgumentsHint(text),
           this.#columns() - measureTextWidth(lead + lastText) - 1,
         )

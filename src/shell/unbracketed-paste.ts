@@ -1,7 +1,8 @@
 /**
  * A terminal that does not mark a paste sends it as keys, and only their pace tells them from typing.
  * If a command fails and its end is in doubt, the keys that follow without a pause are probably the
- * rest of its value. `sh` and the console drop them by the rule in this file.
+ * rest of its value. Those after a failed `use` were meant for another cluster. `sh` and the console
+ * drop both by the rule in this file.
  */
 
 import { formatCountWithNoun } from '../base/text/wording.ts';
@@ -28,5 +29,11 @@ export function dropKey({ count, isInLine }: DroppedLines, key: Key): DroppedLin
   return { count: isInLine || endsLine ? count : count + 1, isInLine: !endsLine };
 }
 
-export const describeDropped = ({ count }: DroppedLines): string =>
-  `${formatCountWithNoun(count, 'more line')} did not run, because the end of the value is unknown.`;
+const DROP_CAUSES = {
+  'open-value': 'the end of the value is unknown',
+  'failed-use': 'the cluster was not switched',
+} as const;
+export type DropCause = keyof typeof DROP_CAUSES;
+
+export const describeDropped = ({ count }: DroppedLines, cause: DropCause): string =>
+  `${formatCountWithNoun(count, 'more line')} did not run, because ${DROP_CAUSES[cause]}.`;

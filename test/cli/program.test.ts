@@ -160,7 +160,7 @@ describe('start-up', () => {
 describe('a remote cluster', () => {
   const ELSEWHERE = ['--url', 'ws://127.0.0.1:1/', '--token-file', 'token'];
   const BY_URL =
-    'attach backup bench can-stop cas claim clients compact copy defragment del diff disarm doctor elect export get history import keys lease lock locks member nodes put range refill rename revert search sh snapshot status sync transfer trust txn usage watch why'.split(
+    'attach backup bench can-stop cas claim clients cluster compact copy defragment del diff disarm doctor elect export get history import keys lease lock locks member nodes put range refill rename revert search sh snapshot status sync transfer trust txn usage watch why'.split(
       ' ',
     );
   const commands = listAvailableCommands('argv', null).map(

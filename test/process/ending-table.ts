@@ -113,6 +113,9 @@ export const ENDINGS: readonly Ending[] = [
   onKeys('doctor'),
   onKeys('can-stop n1', { exit: 1, isSample: true }),
   onKeys('ls'),
+  onKeys('cluster add live $(cat url) --token-file "$RAFTKV_HOME/default/client.token"', {
+    before: "rk nodes --json | grep -o 'ws://[0-9.:]*' | head -1 >url",
+  }),
   onKeys('token ls --json'),
 
   onThree('fault kill n3'),

@@ -34,7 +34,7 @@ const ETCD: Scene = {
   steps: [
     { lines: /^start .*--engine etcd/ },
     {
-      lines: /^(defragment|disarm)|^attach --engine etcd|--endpoints host/,
+      lines: /^(defragment|disarm)|^attach --engine etcd|^(?!cluster ).*--endpoints host/,
       before: `
         raftkv-tui rm --cluster real --force
         raftkv-tui start 3 --engine etcd --etcd-no-login --cluster real --detach
@@ -52,7 +52,7 @@ const ETCD: Scene = {
         login`,
     },
     {
-      lines: /^attach \S*host1:2379 --cacert ca.crt --cert/,
+      lines: /^(attach |cluster add .*)\S*host1:2379 --cacert ca.crt --cert/,
       before: `
         raftkv-tui stop
         raftkv-tui init --node client=127.0.0.1:$PORT1 --out tls
@@ -85,7 +85,7 @@ const MACHINES: Scene = {
       before: 'raftkv-tui init --node n1=127.0.0.1:$PORT1 --etcd-api --etcd-port $PORT5 --out prod',
     },
     {
-      lines: /^(sync|backup|recover|restore) .*\.\/prod|^attach wss:/,
+      lines: /^(sync|backup|recover|restore) .*\.\/prod|^attach wss:|^cluster (?!.*2379)/,
       before: `
         rm -r prod && raftkv-tui init --node n1=127.0.0.1:$PORT1 --node n2=127.0.0.1:$PORT2 --out prod
         ${startNode('n1')}
@@ -121,6 +121,12 @@ const ONE_NODE: Scene = {
         seq 1300 | sed 's/.*/{"key":"city:&","value":"&"}/' >cities.ndjson
         ${KEYS}
         raftkv-tui import cities.ndjson`,
+    },
+    {
+      lines: /^copy .*--from-cluster staging/,
+      before: `
+        raftkv-tui start 1 --detach --cluster staging
+        raftkv-tui txn 'put app/DB_HOST db.staging' 'put app/POOL 20' --cluster staging`,
     },
     { lines: /^(copy|txn 'value|txn 'put|cas lock free)/ },
     // A line must exit with 0, so nothing may differ.

@@ -106,6 +106,7 @@ export const WITHOUT_NAMES: readonly string[] = [
   'sync',
   'renew',
   'env',
+  'cluster',
   'attach',
   'ls',
   'stop',

@@ -139,6 +139,8 @@ const INIT_LINES = [
 const OPERATOR_LINES = [
   'put a one --cluster {work}/prod',
   'status --cluster {work}/prod',
+  'cluster add shop {work}/prod',
+  'cluster forget shop',
   'backup {work}/prod.backup --cluster {work}/prod',
   'restore {work}/prod.backup --live --replace --yes --cluster {work}/prod',
   'sync --yes --cluster {work}/prod',

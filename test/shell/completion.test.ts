@@ -107,9 +107,25 @@ describe('complete', () => {
 
 describe('hints', () => {
   it('shows the newest line that begins like this one', () => {
-    expect(suggestFromHistory('put', ['put a 1', 'get a', 'put b 2'])).toBe(' b 2');
-    expect(suggestFromHistory('', ['put a 1'])).toBe('');
-    expect(suggestFromHistory('put b 2', ['put b 2'])).toBe('');
+    const history = ['put a 1', 'get a', 'put b 2'];
+    expect(suggestFromHistory('put', history, new Set(history))).toBe(' b 2');
+    expect(suggestFromHistory('', history, new Set(history))).toBe('');
+    expect(suggestFromHistory('put b 2', history, new Set(history))).toBe('');
+  });
+
+  it.each([
+    ['get a', true],
+    ['help put', true],
+    ['del --prefix a/ --dry-run', true],
+    ['del --prefix a/', false],
+    ['5 put a 1', false],
+    ['setnx a 1', false],
+    ['fault kill n1', false],
+    ['at n1 put a 1', false],
+  ])('offers %s from before this cluster was opened: %s', (line, isOffered) => {
+    expect(suggestFromHistory(line.slice(0, 3), [line], new Set())).toBe(
+      isOffered ? line.slice(3) : '',
+    );
   });
 
   it('names what is still missing', () => {

@@ -5,6 +5,7 @@ import type { ClusterDriver, ClusterStatus } from '../../src/cluster/driver.ts';
 import { ClusterRecording } from '../../src/cluster/recording/recording.ts';
 import { createWriteProtection, withWriteGate } from '../../src/cluster/write-gate.ts';
 import type { EditorOutcome } from '../../src/commands/keys/value-edit.ts';
+import type { OtherClusters } from '../../src/commands/other-clusters.ts';
 import { EffectRunner } from '../../src/console/frame/effect-runner.ts';
 import { NO_PARTS } from '../../src/console/frame/parts.ts';
 import { Store } from '../../src/console/frame/store.ts';
@@ -34,6 +35,7 @@ export class ConsoleSession {
     changes: Partial<State> = {},
     driver?: ClusterDriver,
     recording = new ClusterRecording(),
+    clusters?: OtherClusters,
   ) {
     this.#recording = recording;
     const kv = new KvClient(fakeBackend(this.store, (method) => this.onCall(method)));
@@ -43,6 +45,7 @@ export class ConsoleSession {
     const nothing = (): void => {};
     const effects = new EffectRunner({
       driver: this.driver,
+      clusters,
       history: new LineHistory(null),
       dispatch: (message) => this.#console.dispatch(message),
       take: (message) => this.#console.take(message),

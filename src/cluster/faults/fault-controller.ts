@@ -12,7 +12,7 @@ import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../../protocol/fault/plan.ts';
 import { MAX_LINK_FAULT_RULES, MAX_NODE_FAULT_RULES } from '../../protocol/fault/plan-limits.ts';
 import type { ClusterActionResult, RepairAction } from '../actions.ts';
-import type { EndedFault, NodeProcessState } from '../driver.ts';
+import type { EndedFault, NodeProcessState, OwnFaults } from '../driver.ts';
 import { MAX_ACTIVE_FAULTS } from './active-fault.ts';
 import { isClientFaultAction, NO_CLIENT_FAULTS } from './client-faults.ts';
 import {
@@ -217,6 +217,12 @@ export class FaultController {
       ...describeFaults(faults, unreached, ([from, to]) => `undid ${from}: back to ${to}`),
       fault: former.id,
     };
+  }
+
+  /** Undefined for a single command, whose faults outlast it. */
+  get ownFaults(): OwnFaults | undefined {
+    const owner = this.#owner;
+    return owner === 'cli' ? undefined : { owner, end: () => this.endOwner(owner) };
   }
 
   endOwner(owner: string): Promise<ClusterActionResult> {

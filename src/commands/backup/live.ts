@@ -2,8 +2,10 @@
  * `recover --live` and `restore --live`: what they show and ask. cluster/recovery/live-recovery.ts
  * does the work.
  */
+
 import { randomBytes } from 'node:crypto';
 import { stat } from 'node:fs/promises';
+import { resolve } from 'node:path';
 import { asRevision, asWallClockTime } from '../../base/brand.ts';
 import { realClock } from '../../base/clock.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
@@ -41,6 +43,7 @@ import { explainOnInterrupt } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
 import { ProgressBar } from '../terminal/progress-bar.ts';
+import { describeIdentity, otherClusterError } from '../terminal/remote-clusters.ts';
 import { StatusLine } from '../terminal/status-line.ts';
 import { assertClusterNotReadOnly } from '../terminal/write-access.ts';
 import { staleNotes } from './backup.ts';
@@ -311,10 +314,11 @@ async function run(
     );
   });
 
-  using calls = new MemberCalls(await readAccess(invocation), realClock);
+  const access = await readAccess(invocation);
+  using calls = new MemberCalls(access, realClock);
   const survey = await calls.survey();
-  const name = survey.states[0]?.clusterName ?? '';
-  assertClusterNotReadOnly(io.env, name);
+  assertMayReplace(invocation, access.urls, survey);
+  const name = globals.remote?.name ?? survey.states[0]?.clusterName ?? '';
   const confirm = (plan: LivePlan): Promise<boolean> => {
     const lines = [...describeMembers(plan), ...describeSource(plan), ...describeEffect(plan)];
     if (!globals.json) for (const line of lines) io.err.write(`${escapeForTerminal(line)}\n`);
@@ -339,6 +343,32 @@ async function run(
   return await recoverLive({ ...options, ...(await prepareSource(calls, survey)) }, survey).finally(
     () => progress.end(),
   );
+}
+
+/**
+ * Refuses a read-only cluster, and one for which the given name was not stored. An earlier run may
+ * have stopped halfway, so a node's configured id counts beside its present one.
+ */
+function assertMayReplace(
+  { globals: { cluster, remote }, io }: Invocation,
+  urls: readonly string[],
+  { states }: Survey,
+): void {
+  const ownName = states[0]?.clusterName ?? '';
+  const ids = states.flatMap(({ successor, configuredId }) => [
+    successor?.clusterId ?? configuredId,
+    configuredId,
+  ]);
+  const [found] = ids;
+  if (remote !== undefined && found !== undefined && !ids.includes(remote.id)) {
+    throw otherClusterError(remote, describeIdentity(ownName, found));
+  }
+
+  const names = remote === undefined ? [] : [remote.name];
+  const addresses = isPath(cluster) ? [...urls, resolve(cluster)] : urls;
+  for (const id of new Set(ids)) {
+    assertClusterNotReadOnly(io.env, { ownName, names, id, addresses });
+  }
 }
 
 function describeInterruption(invocation: Invocation, stage: LiveStage | null): readonly string[] {

@@ -8,6 +8,8 @@ import type { KeyValue } from '../../protocol/keys/key-value.ts';
 import { type KeySelection, rangeOf } from './change/selection.ts';
 
 export interface Side extends KeySelection {
+  /** The cluster that has its keys. */
+  readonly kv: KvClient;
   readonly revision: number;
   /** The number of its keys, if that is known. Then its revision need not be in the history. */
   readonly count?: number;
@@ -22,13 +24,12 @@ export interface KeyPair {
 
 /** Calls `visit` for each name that either side has, in the order of keys. */
 export async function visitPairs(
-  kv: KvClient,
   [oldSide, newSide]: readonly [Side, Side],
   options: CallOptions,
   visit: (pair: KeyPair) => void,
 ): Promise<void> {
-  const old = new Cursor(kv, oldSide, options);
-  const next = new Cursor(kv, newSide, options);
+  const old = new Cursor(oldSide, options);
+  const next = new Cursor(newSide, options);
   for (;;) {
     if (old.needsPage || next.needsPage) await Promise.all([old.fill(), next.fill()]);
     const name = firstOf(old.name, next.name);
@@ -49,8 +50,8 @@ class Cursor {
   #at = 0;
   #hasMore: boolean;
 
-  constructor(kv: KvClient, side: Side, options: CallOptions) {
-    const { count, revision } = side;
+  constructor(side: Side, options: CallOptions) {
+    const { count, kv, revision } = side;
     this.#pages = readRangePages(kv, rangeOf(side), {
       ...options,
       revision,

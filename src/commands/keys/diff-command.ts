@@ -1,4 +1,4 @@
-/** The `diff` command: compares two keys or folders, or one of them with its past. */
+/** The `diff` command: compares two keys or folders, also of two clusters, or one with its past. */
 
 import { quoteConsoleShellWord } from '../../base/text/quote.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
@@ -22,10 +22,18 @@ import {
 import { flag } from '../flag.ts';
 import { buildForms } from '../result-forms.ts';
 import { createPlanBudget } from './change/plan.ts';
-import { type KeySelection, rangeOf } from './change/selection.ts';
+import { rangeOf } from './change/selection.ts';
 import { type KeyPair, type Side, visitPairs } from './compare-sides.ts';
+import {
+  checkExceptFlag,
+  EXCEPT_FLAG,
+  type Exclusion,
+  Exclusions,
+  unmatchedError,
+} from './exclusions.ts';
 import { describeFolder, findFolder } from './folder.ts';
 import { INCOMPLETE_LIST, readRecentChanges } from './recent-changes.ts';
+import { fromClusterFlag, openSource, type SourceCluster } from './source-cluster.ts';
 import { keyValueToJson } from './value-json.ts';
 
 const DEFAULT_CHANGES = 1_000;
@@ -35,6 +43,11 @@ const TURN_MS = 50;
 const FLAGS = {
   prefix: flag.switch('compare all keys that begin with OLD and NEW, by the rest of their names'),
   rev: flag.integer('with one name, show everything that has changed since this revision', 1),
+  fromCluster: fromClusterFlag(
+    'read NEW in this other cluster; without NEW, both sides are named OLD',
+  ),
+  except: EXCEPT_FLAG,
+  skipLeased: flag.switch('leave out the keys that expire'),
   limit: limitFlag(DEFAULT_CHANGES),
   ...CALL_FLAGS,
 };
@@ -43,7 +56,8 @@ type Args = CommandArgs<typeof FLAGS>;
 export const DIFF_COMMAND = defineCommand({
   name: 'diff',
   group: 'keys and values',
-  summary: 'Compare two keys or folders, or one with its past; exit code 3 when they differ.',
+  summary:
+    'Compare two keys or folders, also in two clusters, or one with its past; exit code 3 when they differ.',
   params: [
     { name: 'old', kind: 'key', summary: 'the key, or with --prefix the prefix', required: true },
     {
@@ -58,22 +72,35 @@ export const DIFF_COMMAND = defineCommand({
     'diff user:42',
     'diff production/ staging/ --prefix',
     'diff config/ --prefix --rev 1200',
+    'diff app/ --prefix --from-cluster staging --except app/DB_HOST',
   ],
   effect: 'reads',
   run: async (context, args) => {
     checkNames(context, args);
-    const comparison = await (args.flags.rev === null
-      ? retryReadWhenCompacted(() => compare(context, args))
-      : compare(context, args));
-    if (comparison.keys === 0) throw await nothingSelectedError(context, args);
-    return resultOf(context, comparison);
+    const { fromCluster, rev } = args.flags;
+    await using source =
+      fromCluster === null ? null : await openSource(context, fromCluster, context.signal);
+    checkReadable(context, args, source);
+
+    const comparison = await (rev === null
+      ? retryReadWhenCompacted(() => compare(context, args, source))
+      : compare(context, args, source));
+    if (comparison.keys + comparison.leftOut === 0) {
+      throw await nothingSelectedError(context, args, source);
+    }
+
+    const [unmatched] = comparison.unmatched;
+    if (unmatched !== undefined) throw unmatchedError(unmatched);
+    return resultOf(context, args, comparison);
   },
 });
 
 interface Comparison {
   readonly sides: readonly [Side, Side];
-  /** The number of names on either side. */
+  /** The number of names on either side, without those that are left out. */
   readonly keys: number;
+  readonly leftOut: number;
+  readonly unmatched: readonly Exclusion[];
   readonly differing: number;
   /** The pairs that differ, up to the limit. */
   readonly changes: readonly KeyPair[];
@@ -92,32 +119,64 @@ function checkNames(context: CommandContext, args: Args): void {
       next: 'name a key or a prefix',
     });
   }
-  if (names[0] === names[1]) {
-    const past = formatCommand(context, 'diff', names.slice(1), {
-      prefix: args.flags.prefix,
-      rev: args.flags.rev,
-    });
-    throw new UsageError('OLD and NEW are the same, and diff reads only one cluster', {
-      next: `to compare two clusters, export both; to compare with the past, write ${past}`,
+  const { prefix, rev, fromCluster, except } = args.flags;
+  checkExceptFlag(except, prefix);
+  if (fromCluster !== null && rev !== null) {
+    throw new UsageError(
+      '--rev cannot be used with --from-cluster, since each cluster has its own revisions',
+      {
+        next: 'leave one of them out',
+      },
+    );
+  }
+  if (names[0] === names[1] && fromCluster === null) {
+    const past = formatDiff(context, args, names.slice(1), prefix);
+    throw new UsageError('OLD and NEW are the same', {
+      next: `to compare two clusters, add --from-cluster NAME; to compare with the past, write ${past}`,
     });
   }
-  if (names.length === 2 && args.flags.rev !== null) {
+  if (names.length === 2 && rev !== null) {
     throw new UsageError('--rev takes one name, which it compares with its own past', {
       next: 'leave out NEW or --rev',
     });
   }
-  if (!args.flags.prefix) return;
+  if (!prefix) return;
 
   const unfinished = names.find((name) => /[\p{L}\p{N}]$/u.test(name));
   if (unfinished !== undefined && names.some((name) => name.endsWith('/'))) {
     const folders = names.map((name) => (name === unfinished ? `${name}/` : name));
     throw new UsageError('only one of the names ends with a slash, so their keys would not match', {
-      next: `write ${formatCommand(context, 'diff', folders, { prefix: true })}`,
+      next: `write ${formatDiff(context, args, folders, true)}`,
     });
   }
+}
 
-  for (const name of names) {
-    const limited = describeReadablePart(context.driver.status().limitedToken, name);
+function formatDiff(
+  context: CommandContext,
+  { flags }: Args,
+  names: readonly string[],
+  prefix: boolean,
+): string {
+  return formatCommand(context, 'diff', names, {
+    prefix,
+    rev: flags.rev,
+    'skip-leased': flags.skipLeased,
+    'from-cluster': flags.fromCluster,
+    except: flags.except,
+  });
+}
+
+function checkReadable(context: CommandContext, args: Args, source: SourceCluster | null): void {
+  if (!args.flags.prefix) return;
+  const [oldName, newName = oldName] = namesOf(args);
+  const own = context.driver.status();
+  const sides = [
+    [own.limitedToken, oldName],
+    [(source ?? own).limitedToken, newName],
+  ] as const;
+
+  for (const [token, name] of sides) {
+    const limited = describeReadablePart(token, name);
     if (limited === null) continue;
     throw new UsageError(`diff needs all keys of the prefix, but ${limited}`, {
       next: 'use a longer prefix, or another token',
@@ -125,14 +184,41 @@ function checkNames(context: CommandContext, args: Args): void {
   }
 }
 
-async function compare(context: CommandContext, args: Args): Promise<Comparison> {
-  const sides = await findSides(context, args);
+/**
+ * The rows of two folders in one cluster are named by the part that their keys share. All others
+ * have the whole key of the old side, as the rows of a copy to it do.
+ */
+const showsWholeKeys = ({ flags }: Args, [old, next]: Comparison['sides']): boolean =>
+  old.name === next.name || flags.fromCluster !== null;
+
+async function compare(
+  context: CommandContext,
+  args: Args,
+  source: SourceCluster | null,
+): Promise<Comparison> {
+  const sides = await (source === null
+    ? findSides(context, args)
+    : findSidesAcross(context, args, source));
+  const { except, skipLeased } = args.flags;
+  const exclusions = new Exclusions(
+    except,
+    showsWholeKeys(args, sides) ? sides.map(({ name }) => name) : [],
+  );
   const limit = rowLimit(context, args.flags.limit, DEFAULT_CHANGES);
   const spend = createPlanBudget('add --limit, or compare smaller folders');
   const changes: KeyPair[] = [];
   let keys = 0;
+  let leftOut = 0;
   let differing = 0;
-  await visitPairs(context.driver.kv, sides, callOptions(context, args), (pair) => {
+  await visitPairs(sides, callOptions(context, args), (pair) => {
+    if (
+      exclusions.has(pair.name) ||
+      (skipLeased && (pair.after ?? pair.before)?.lease !== undefined)
+    ) {
+      leftOut += 1;
+      return;
+    }
+
     keys += 1;
     if (pair.before?.value === pair.after?.value) return;
     differing += 1;
@@ -141,16 +227,31 @@ async function compare(context: CommandContext, args: Args): Promise<Comparison>
     changes.push(pair);
   });
 
-  return { sides, keys, differing, changes };
+  return { sides, keys, leftOut, unmatched: exclusions.listUnmatched(), differing, changes };
+}
+
+/** Each side has the newest revision of its own cluster. */
+function findSidesAcross(
+  context: CommandContext,
+  args: Args,
+  source: SourceCluster,
+): Promise<readonly [Side, Side]> {
+  const [oldName = '', newName = oldName] = namesOf(args);
+  const pin = async (kv: Side['kv'], name: string): Promise<Side> => {
+    const selection = { kv, name, isPrefix: args.flags.prefix };
+    const [newest] = await pinRanges(kv, [rangeOf(selection)], callOptions(context, args));
+    return { ...selection, revision: 0, ...newest };
+  };
+  return Promise.all([pin(context.driver.kv, oldName), pin(source.kv, newName)]);
 }
 
 async function findSides(context: CommandContext, args: Args): Promise<readonly [Side, Side]> {
   const [name = '', otherName] = namesOf(args);
   const { prefix: isPrefix, rev } = args.flags;
-  const selection = { name, isPrefix };
+  const selection = { kv: context.driver.kv, name, isPrefix };
   if (otherName === undefined && rev === null) return findLastChange(context, args, selection);
 
-  const other = { name: otherName ?? name, isPrefix };
+  const other = { ...selection, name: otherName ?? name };
   const ranges = (rev === null ? [selection, other] : [other]).map(rangeOf);
   const pins = await pinRanges(context.driver.kv, ranges, callOptions(context, args));
   const newest = { revision: 0, ...pins.at(-1) };
@@ -170,7 +271,7 @@ async function findSides(context: CommandContext, args: Args): Promise<readonly 
 async function findLastChange(
   context: CommandContext,
   args: Args,
-  selection: KeySelection,
+  selection: Omit<Side, 'revision'>,
 ): Promise<readonly [Side, Side]> {
   const { driver } = context;
   const options = callOptions(context, args);
@@ -197,27 +298,36 @@ async function findLastChange(
   });
 }
 
-async function nothingSelectedError(context: CommandContext, args: Args): Promise<UsageError> {
+async function nothingSelectedError(
+  context: CommandContext,
+  args: Args,
+  source: SourceCluster | null = null,
+): Promise<UsageError> {
   const names = namesOf(args);
-  const { prefix, rev } = args.flags;
   const quoted = names.map(quoteConsoleShellWord).join(' or ');
   const next = 'to see which keys exist, run keys';
-  if (prefix) return new UsageError(`no key begins with ${quoted}`, { next });
+  if (args.flags.prefix) return new UsageError(`no key begins with ${quoted}`, { next });
 
+  const options = callOptions(context, args);
   const folders = await Promise.all(
-    names.map((name) => findFolder(context.driver.kv, name, callOptions(context, args))),
+    names.map(
+      async (name) =>
+        (await findFolder(context.driver.kv, name, options)) ??
+        (source && findFolder(source.kv, name, options)),
+    ),
   );
   const folder = names.find((_, i) => folders[i] !== null);
   if (folder === undefined) return new UsageError(`there is no key ${quoted}`, { next });
 
   const prefixes = names.map((name, i) => folders[i] ?? name.replace(/(?<![/:])$/, '/'));
   return new UsageError(describeFolder(folder), {
-    next: `write ${formatCommand(context, 'diff', prefixes, { prefix: true, rev })}`,
+    next: `write ${formatDiff(context, args, prefixes, true)}`,
   });
 }
 
 async function describeChanges(
-  { sides: [old, next], changes }: Comparison,
+  args: Args,
+  { sides, changes }: Comparison,
   signal: AbortSignal,
 ): Promise<Pick<CommandResult, 'lines'>> {
   if (changes.length === 0) return { lines: ['Nothing differs.'] };
@@ -226,8 +336,9 @@ async function describeChanges(
   const lines: string[] = [];
   let pausedAt = performance.now();
   for (const { name, before, after } of changes) {
-    // The keys of two folders are named by the part that they share.
-    const key = old.name === next.name || name === '' ? ((after ?? before)?.key ?? '') : name;
+    const key = showsWholeKeys(args, sides)
+      ? sides[0].name + name
+      : name || ((after ?? before)?.key ?? '');
     lines.push(
       ...describeChange({ key, before: before?.value ?? null, after: after?.value ?? null }),
     );
@@ -242,24 +353,40 @@ async function describeChanges(
   return { lines };
 }
 
-async function resultOf(context: CommandContext, comparison: Comparison): Promise<CommandResult> {
-  const { sides, keys, differing, changes } = comparison;
+function describeRevisions(
+  { driver }: CommandContext,
+  { flags }: Args,
+  [old, next]: Comparison['sides'],
+): string {
+  if (flags.fromCluster !== null) {
+    return `from ${driver.status().name} rev ${old.revision} to ${flags.fromCluster} rev ${next.revision}`;
+  }
+  return old.revision === next.revision
+    ? `rev ${next.revision}`
+    : `from rev ${old.revision} to rev ${next.revision}`;
+}
+
+async function resultOf(
+  context: CommandContext,
+  args: Args,
+  comparison: Comparison,
+): Promise<CommandResult> {
+  const { sides, keys, leftOut, differing, changes } = comparison;
   const [old, next] = sides;
   const more = differing > changes.length;
   const cut = `only the first ${formatWithCommas(changes.length)} are shown: raise --limit`;
   const count = `${formatWithCommas(differing)} of ${formatCountWithNoun(keys, 'key')} ${differing === 1 ? 'differs' : 'differ'}`;
-  const revisions =
-    old.revision === next.revision
-      ? `rev ${next.revision}`
-      : `from rev ${old.revision} to rev ${next.revision}`;
+  const excepted = leftOut === 0 ? [] : [`${formatWithCommas(leftOut)} left out`];
+  const revisions = describeRevisions(context, args, sides);
 
   const forms = await buildForms(context, {
-    lines: () => describeChanges(comparison, context.signal),
+    lines: () => describeChanges(args, comparison, context.signal),
     ...(differing === 0 && { raw: () => '' }),
     json: () => ({
       oldRevision: old.revision,
       newRevision: next.revision,
       keys,
+      ...(leftOut > 0 && { leftOut }),
       differing,
       more,
       changes: changes.map(({ name, before, after }) => ({
@@ -275,7 +402,7 @@ async function resultOf(context: CommandContext, comparison: Comparison): Promis
     exit: differing === 0 ? 0 : 3,
     isAnswer: true,
     showsChanges: true,
-    trailer: [count, revisions, ...(more ? [cut] : [])].join('  '),
+    trailer: [count, ...excepted, revisions, ...(more ? [cut] : [])].join('  '),
     ...(more && { notice: `${count}; ${cut}` }),
   };
 }

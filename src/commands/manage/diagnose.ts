@@ -2,6 +2,7 @@
  * `attach --diagnose`: prints the steps of a connection to each URL of a cluster, up to the one
  * that fails.
  */
+
 import { readFile } from 'node:fs/promises';
 import { credentialText } from '../../base/text/edited-text.ts';
 import { UsageError } from '../../base/usage-error.ts';
@@ -13,17 +14,22 @@ import { readTokenFile } from '../../hosting/system/token-file.ts';
 import { isEtcdUrl, readEtcdCredentials } from '../terminal/etcd-target.ts';
 import type { CliCommandInvocation, GlobalCliOptions } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
+import { loginEnvironmentOf } from '../terminal/remote-clusters.ts';
 
 const STEP_TIMEOUT_MS = 3_000;
 const EXIT_UNREACHABLE = 4;
 
-export async function runConnectionDiagnosis(
-  { globals, io }: CliCommandInvocation,
-  target: GlobalCliOptions,
-): Promise<number> {
-  const { caFile, tokenFile, urls } = target;
+export async function runConnectionDiagnosis({
+  globals,
+  io,
+}: CliCommandInvocation): Promise<number> {
+  const { caFile, tokenFile, urls } = globals;
   if (urls.some(isEtcdUrl)) {
-    return report({ globals, io }, urls, await etcdDiagnosis(io.env, target));
+    return report(
+      { globals, io },
+      urls,
+      await etcdDiagnosis(loginEnvironmentOf(globals, io.env), globals),
+    );
   }
   if (urls.length === 0 || tokenFile === null) {
     const next = 'attach wss://HOST:PORT --token-file FILE --ca FILE --diagnose';

@@ -183,12 +183,31 @@ export const CLUSTER_PROGRAMS = [
     ],
     effect: ({ values }) => ((values.get('action') ?? 'ls') === 'ls' ? 'reads' : 'changes'),
   }),
+  program('cluster', {
+    targetsFrom: 2,
+    params: [
+      { ...param('<action>', 'add or forget'), kind: 'choice', choices: ['add', 'forget'] },
+      param('<name>', 'your name for the cluster'),
+      param('[targets...]', 'for add: node URLs as for attach, or a folder created by init'),
+    ],
+    group: 'clusters',
+    summary:
+      'Give a remote cluster a name, or forget that name. The preferences keep its addresses and the paths of its secrets.',
+    examples: [
+      'cluster add live wss://host1:7000 --token-file client.token --ca ca.crt',
+      'cluster add shop ./prod',
+      'cluster add k8s --endpoints host1:2379 --cacert ca.crt --cert client.crt --key client.key',
+      'cluster forget live',
+    ],
+    effect: 'reads',
+  }),
   program('attach', {
     cluster: 'any',
+    targetsFrom: 0,
     params: [
       param(
         '[targets...]',
-        'the name of a local cluster, or node URLs: ws:// for this store, https:// or host:port for etcd',
+        'the name of a cluster, or node URLs: ws:// for this store, https:// or host:port for etcd',
       ),
     ],
     group: 'clusters',
@@ -263,9 +282,8 @@ export const CLUSTER_PROGRAMS = [
     effect: 'reads',
   }),
   program('ls', {
-    cluster: 'local',
     group: 'clusters',
-    summary: 'List the clusters of this machine.',
+    summary: 'List the local and the named remote clusters, and ask each how it is.',
     examples: ['ls', 'ls --json'],
     effect: 'reads',
   }),

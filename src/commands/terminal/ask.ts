@@ -74,7 +74,7 @@ export async function askConsent(
   { io, globals }: Pick<CliCommandInvocation, 'io' | 'globals'>,
   question: ActionConsequence,
   {
-    name = globals.urls.join(',') || globals.cluster,
+    name = globals.remote?.name ?? (globals.urls.join(',') || globals.cluster),
     signal,
     next = 'add --yes to confirm',
   }: ConsentOptions = {},

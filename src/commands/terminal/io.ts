@@ -5,7 +5,8 @@ import type { TypedFlags } from '../../base/text/advised-line.ts';
 import type { ClusterDriver } from '../../cluster/driver.ts';
 import { isPath } from '../../hosting/local/folder/home.ts';
 import type { ProgramFlags } from '../program-commands.ts';
-import { type EtcdLoginOptions, isEtcdUrl, readEtcdCredentials } from './etcd-target.ts';
+import { isEtcdUrl, readEtcdCredentials } from './etcd-target.ts';
+import type { Connection } from './remote-clusters.ts';
 import { StandardOutput } from './standard-output.ts';
 
 export interface TextSink {
@@ -24,13 +25,8 @@ export interface TextSink {
  * Selects a local cluster by name, one on several machines by its `init` folder, or any by its
  * URLs.
  */
-export interface ClusterTarget {
+export interface ClusterTarget extends Connection {
   readonly home: string | null;
-  readonly cluster: string;
-  readonly urls: readonly string[];
-  readonly tokenFile: string | null;
-  readonly caFile: string | null;
-  readonly etcd?: EtcdLoginOptions;
   /** `--cluster` and `--home` as they were typed, without preferences and defaults. */
   readonly named?: { readonly cluster: string | null; readonly home: string | null };
 }
@@ -47,6 +43,8 @@ export interface CliDriverOptions {
    * cluster.
    */
   readonly readsNode?: string | undefined;
+  /** How long a remote node of this store may take to answer while the cluster is opened. */
+  readonly timeoutMs?: number;
 }
 
 export interface CliIo {
@@ -114,11 +112,32 @@ async function openTarget(
   options: CliDriverOptions,
 ): Promise<ClusterDriver> {
   const { protectWrites, findPinnedLocalName } = await import('./write-access.ts');
-  const name = target.urls.some(isEtcdUrl)
+  const localName = target.urls.some(isEtcdUrl)
     ? await findPinnedLocalName(process.env, target.home, target.urls)
     : undefined;
-  const driver = await openUnprotected(target, options);
-  return protectWrites(driver, { env: process.env, isOpen: options.isReadOnly !== true, name });
+  const driver = await applyRemoteName(await openUnprotected(target, options), target);
+  return protectWrites(driver, {
+    env: process.env,
+    isOpen: options.isReadOnly !== true,
+    localName,
+  });
+}
+
+/** Closes the driver and rejects if the name was stored for another cluster. */
+async function applyRemoteName(
+  driver: ClusterDriver,
+  { remote }: ClusterTarget,
+): Promise<ClusterDriver> {
+  if (remote === undefined) return driver;
+  const { describeIdentity, otherClusterError, withRemoteName } = await import(
+    './remote-clusters.ts'
+  );
+  // The id is unknown only if no node has answered.
+  const { clusterId = remote.id } = driver;
+  if (clusterId === remote.id) return withRemoteName(driver, remote.name);
+
+  await driver.close();
+  throw otherClusterError(remote, describeIdentity(driver.status().name, clusterId));
 }
 
 async function openUnprotected(
@@ -127,7 +146,7 @@ async function openUnprotected(
 ): Promise<ClusterDriver> {
   if (target.urls.some(isEtcdUrl)) return openEtcdUrls(target, options);
   const { connectByFolder, connectByUrls } = await import('../../drivers/native/open-driver.ts');
-  const { mayBeSilent, readsNode, watch } = options;
+  const { mayBeSilent, readsNode, timeoutMs, watch } = options;
   if (target.urls.length > 0) {
     const { UsageError } = await import('../../base/usage-error.ts');
     if (target.tokenFile === null) {
@@ -136,10 +155,10 @@ async function openUnprotected(
       });
     }
     const caFile = target.caFile === null ? {} : { caFile: target.caFile };
-    return connectByUrls(target.urls, target.tokenFile, { watch, readsNode, ...caFile });
+    return connectByUrls(target.urls, target.tokenFile, { watch, readsNode, timeoutMs, ...caFile });
   }
   if (isPath(target.cluster)) {
-    return connectByFolder(target.cluster, { watch, mayBeSilent, readsNode });
+    return connectByFolder(target.cluster, { watch, mayBeSilent, readsNode, timeoutMs });
   }
 
   const home = target.home === null ? {} : { home: target.home };
@@ -153,17 +172,20 @@ async function openUnprotected(
   }
 
   const { openAnyLocalCluster } = await import('./open-local.ts');
+  const { listRemoteNames } = await import('./remote-clusters.ts');
   return openAnyLocalCluster(target.cluster, {
     ...home,
+    remoteNames: listRemoteNames(process.env),
     watch: options.watch,
     ownsNodes: options.ownsNodes ?? false,
   });
 }
 
 async function openEtcdUrls(
-  { caFile, etcd, urls }: ClusterTarget,
+  target: ClusterTarget,
   { watch }: CliDriverOptions,
 ): Promise<ClusterDriver> {
+  const { caFile, etcd, urls } = target;
   const other = urls.find((url) => !isEtcdUrl(url));
   if (other !== undefined) {
     const { UsageError } = await import('../../base/usage-error.ts');
@@ -173,9 +195,10 @@ async function openEtcdUrls(
   }
 
   const { openEtcdCluster } = await import('../../drivers/etcd/open-etcd.ts');
+  const { loginEnvironmentOf } = await import('./remote-clusters.ts');
   return openEtcdCluster(urls, {
     watch,
-    credentials: await readEtcdCredentials(etcd, caFile, process.env),
+    credentials: await readEtcdCredentials(etcd, caFile, loginEnvironmentOf(target, process.env)),
   });
 }
 

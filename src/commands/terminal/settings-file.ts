@@ -20,6 +20,8 @@ export interface UserSettings {
   readonly home?: string;
   readonly lang?: string;
   readonly readOnly?: (cluster: string) => boolean;
+  /** The entries that `cluster add` has stored, by name. remote-clusters.ts checks them. */
+  readonly remotes?: ReadonlyMap<string, unknown>;
   readonly keys: ReadonlyMap<string, string>;
   /**
    * Position (FILE:LINE) and error of a damaged or unreadable preferences file that may select the
@@ -59,7 +61,7 @@ export const USER_SETTING_SCHEMAS = {
     type: 'string',
     pattern: '^[A-Za-z0-9_-][A-Za-z0-9_.-]*(,[A-Za-z0-9_-][A-Za-z0-9_.-]*)*$',
     summary:
-      'clusters in which this program changes nothing, separated by commas: the names that status and the console show',
+      'clusters in which this program changes nothing, separated by commas: the names that ls, status and the console show',
   },
   home: {
     type: 'string',
@@ -70,7 +72,7 @@ export const USER_SETTING_SCHEMAS = {
 
 export const CLI_CONFIG_FILE_BASENAME = 'config';
 
-type Environment = Readonly<Record<string, string | undefined>>;
+export type Environment = Readonly<Record<string, string | undefined>>;
 
 export function userConfigDir(env: Environment): string {
   const xdg = env['XDG_CONFIG_HOME'];
@@ -124,7 +126,7 @@ export function readUserSettings(env: Environment): UserSettings {
 
   const damage = findJsonFileProblem(path, content);
   if (damage !== null || content.trim() === '') {
-    const isHarmless = damage === null || !/"(cluster|home)"/.test(content);
+    const isHarmless = damage === null || !/"(clusters?|home)"/.test(content);
     // A damaged preferences file that contains `read-only` makes all clusters read-only, since the
     // names of the protected ones are unknown.
     const readOnly = content.includes('"read-only"') ? { readOnly: () => true } : {};
@@ -167,6 +169,7 @@ export function readUserSettings(env: Environment): UserSettings {
     ...(wrong === undefined
       ? {}
       : { problem: `${path}:${settingLineNumber(content, wrong)}: ${wrong} must be text` }),
+    ...(found.has('clusters') && { remotes: new Map(Object.entries(found.get('clusters') ?? {})) }),
     keys: keyBindingsFromSetting(found.get('keys')),
   };
 }

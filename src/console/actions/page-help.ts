@@ -9,12 +9,13 @@ import { moveHint } from './list.ts';
 /** Null unless a page of text is open. */
 export function openPageHelp(state: State): State | null {
   const own = state.overlay && overlayOf(state)?.listKeys?.(state, state.overlay);
-  return own ? show(state, 'pageHelp', { keys: [...own, ...listKeysOfLess(state)] }) : null;
+  return own ? show(state, 'pageHelp', { keys: [...own, ...listKeysOfLess(state, own)] }) : null;
 }
 
-function listKeysOfLess(state: State): readonly PageKey[] {
+function listKeysOfLess(state: State, own: readonly PageKey[]): readonly PageKey[] {
+  const takesSpace = own.some(([keys]) => keys === 'Space');
   const keys: readonly PageKey[] = [
-    ['f b', 'Go a page down or up; Space goes down too.'],
+    ['f b', takesSpace ? 'Go a page down or up.' : 'Go a page down or up; Space goes down too.'],
     ['d u', 'Go half a page down or up.'],
     ['< >', 'Go to the beginning or the end.'],
     ['/ ?', 'Search forward or backward.'],

@@ -49,8 +49,10 @@ export const HISTORY_HINTS: readonly Hint[] = [
 ];
 
 /** A prefilled line gets no suggestion, which would look like a part of it. */
-export const suggestionFor = ({ line, isPrefilled }: Prompt, { history }: State): string =>
-  isPrefilled === true ? '' : suggestFromHistory(line.text, history);
+export const suggestionFor = (
+  { line, isPrefilled }: Prompt,
+  { history, typedHere }: State,
+): string => (isPrefilled === true ? '' : suggestFromHistory(line.text, history, typedHere));
 
 export const requestPreview = (state: State, line: string): State =>
   splitCommands(line).length > 1

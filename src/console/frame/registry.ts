@@ -73,6 +73,7 @@ export interface StateOptions
       Pick<
         State,
         | 'clusterFlags'
+        | 'startedCluster'
         | 'pinned'
         | 'torture'
         | 'keymap'
@@ -90,6 +91,7 @@ export function createState(panes: Registry, start: StateOptions): State {
     predictions: NO_PREDICTIONS,
     torture: null,
     clusterFlags: {},
+    startedCluster: null,
     isColonRequired: false,
     ...start,
     status: toShownStatus(start.status, start.wall),
@@ -114,6 +116,7 @@ export function createState(panes: Registry, start: StateOptions): State {
     nodeCursor: start.status.nodes[0]?.id ?? null,
     marked: [],
     filters: {},
+    typedHere: new Set(),
     transcript: [],
     nextId: 1,
     lastFailure: null,

@@ -50,5 +50,7 @@ export function settleHeldKeys(state: State, handle: KeyHandler): State {
 function drop(state: State, keys: readonly Key[]): State {
   const dropped = keys.reduce(dropKey, doubtfulEnd.get(state).dropped);
   const counted = doubtfulEnd.set(state, { dropped });
-  return dropped.count === 0 ? counted : notify(counted, describeDropped(dropped), 'error');
+  return dropped.count === 0
+    ? counted
+    : notify(counted, describeDropped(dropped, doubtfulEnd.get(state).cause), 'error');
 }

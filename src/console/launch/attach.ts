@@ -1,6 +1,6 @@
 import { UsageError } from '../../base/usage-error.ts';
 import { isClusterUrl } from '../../commands/terminal/etcd-target.ts';
-import type { CliCommandInvocation, GlobalCliOptions } from '../../commands/terminal/io.ts';
+import type { CliCommandInvocation } from '../../commands/terminal/io.ts';
 import {
   explainMissingScreen,
   preloadConsole,
@@ -11,18 +11,15 @@ import {
 export async function runAttachCommand(
   invocation: CliCommandInvocation<'attach'>,
 ): Promise<number> {
-  const { io, args, flags } = invocation;
-  const target = targetOf(invocation, args);
+  const { io, globals, flags } = invocation;
+  assertOneTarget(invocation);
   if (flags.diagnose) {
-    return (await import('../../commands/manage/diagnose.ts')).runConnectionDiagnosis(
-      invocation,
-      target,
-    );
+    return (await import('../../commands/manage/diagnose.ts')).runConnectionDiagnosis(invocation);
   }
 
   // Loads the console's modules while the cluster answers: both take about the same time.
   void preloadConsole(invocation);
-  const driver = await io.open(target, { watch: true, isReadOnly: !flags.write });
+  const driver = await io.open(globals, { watch: true, isReadOnly: !flags.write });
   explainMissingScreen(
     invocation,
     'To see the state once and return, use status instead of attach.',
@@ -32,16 +29,13 @@ export async function runAttachCommand(
   return showClusterUntilExit(invocation, driver, { writable: flags.write });
 }
 
-/** The urls among `words` are in `globals` already. */
-function targetOf(
-  { globals }: CliCommandInvocation<'attach'>,
-  words: readonly string[],
-): GlobalCliOptions {
-  const [name, ...others] = words.filter((word) => !isClusterUrl(word));
-  if (others.length > 0 || (name !== undefined && globals.urls.length > 0)) {
+/** `globals` select the cluster that the arguments name. */
+function assertOneTarget({ args, globals }: CliCommandInvocation<'attach'>): void {
+  const names = args.filter((word) => !isClusterUrl(word));
+  const hasTypedUrls = globals.remote === undefined && globals.urls.length > 0;
+  if (names.length + Number(hasTypedUrls) > 1) {
     throw new UsageError('attach takes one cluster name, or URLs', {
       next: 'attach demo, or attach ws://HOST:PORT --token-file FILE',
     });
   }
-  return { ...globals, cluster: name ?? globals.cluster };
 }

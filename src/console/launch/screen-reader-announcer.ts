@@ -3,6 +3,7 @@
 import type { TypedFlags } from '../../base/text/advised-line.ts';
 import { formatClockTime } from '../../base/text/wording.ts';
 import type { ClusterDriver, ClusterEvent } from '../../cluster/driver.ts';
+import type { ClusterSession } from '../../commands/terminal/cluster-session.ts';
 import type { CliCommandInvocation } from '../../commands/terminal/io.ts';
 import { shellHistoryPath } from '../../commands/terminal/settings-file.ts';
 import { isVictory } from '../../explain/explanation-context.ts';
@@ -24,45 +25,52 @@ import { createPredictionAnnouncer, type PredictionAnnouncer } from './spoken-pr
  */
 const SETTLE_MS = 1_000;
 
-export async function runScreenReaderConsole(
+const READ_ONLY = { readOnlyReason: 'Read-only. To allow changes: attach --write' };
+
+/** The caller closes `session` afterwards, which ends the announcements. */
+export function runScreenReaderConsole(
   { io, globals }: CliCommandInvocation,
-  driver: ClusterDriver,
+  session: ClusterSession,
   writable: boolean,
 ): Promise<number> {
-  const limits = writable ? {} : { readOnlyReason: 'Read-only. To allow changes: attach --write' };
-  const journey = new SpokenJourney(driver, SYSTEM_TIMERS, (text) => session.announce(text));
+  const announce = (text: string): void => shell.announce(text);
+  const followCluster = (): SpokenJourney => {
+    const { driver, clusterFlags } = session;
+    const followed = new SpokenJourney(driver, SYSTEM_TIMERS, announce);
+    const speaker = new ScreenReaderAnnouncer(driver, announce, Date.now, clusterFlags);
+    speaker.start();
+    session.onLeave(() => {
+      speaker.stop();
+      followed.stop();
+    });
+    return followed;
+  };
+
   const answerLine = (line: string): readonly string[] | null => {
-    if (/^(p|play)$/i.test(line)) return describeLastElection(driver);
+    if (/^(p|play)$/i.test(line)) return describeLastElection(session.driver);
     return /^(j|journey)$/i.test(line) ? journey.answer() : null;
   };
 
-  const session: ShellSession = new ShellSession(
+  const shell: ShellSession = new ShellSession(
     io,
     { ...globals, color: false },
-    driver,
+    session.driver,
     shellHistoryPath(io.env),
     {
-      ...limits,
+      ...(writable ? {} : READ_ONLY),
       spoken: true,
       answerLine,
       observeCommand: () => journey.observeCommand(),
+      session,
+      onSwitch: () => {
+        journey = followCluster();
+        return READ_ONLY;
+      },
     },
   );
 
-  const speaker = new ScreenReaderAnnouncer(
-    driver,
-    (text) => session.announce(text),
-    Date.now,
-    globals.clusterFlags,
-  );
-
-  speaker.start();
-  try {
-    return await session.run();
-  } finally {
-    speaker.stop();
-    journey.stop();
-  }
+  let journey = followCluster();
+  return shell.run();
 }
 
 /**

@@ -1,7 +1,11 @@
-/** The keys after a command whose value may continue. frame/rest-of-value.ts decides on them. */
+/** The keys after a command whose value may continue, or a failed `use`. See frame/rest-of-value.ts. */
 
 import type { LineEditorInputEvent } from '../../shell/line-editor.ts';
-import { type DroppedLines, NO_DROPPED_LINES } from '../../shell/unbracketed-paste.ts';
+import {
+  type DropCause,
+  type DroppedLines,
+  NO_DROPPED_LINES,
+} from '../../shell/unbracketed-paste.ts';
 import { slot } from './slot.ts';
 
 export const doubtfulEnd = slot<{
@@ -9,4 +13,5 @@ export const doubtfulEnd = slot<{
   readonly phase: 'none' | 'holding' | 'dropping';
   readonly held: readonly LineEditorInputEvent[];
   readonly dropped: DroppedLines;
-}>({ phase: 'none', held: [], dropped: NO_DROPPED_LINES });
+  readonly cause: DropCause;
+}>({ phase: 'none', held: [], dropped: NO_DROPPED_LINES, cause: 'open-value' });

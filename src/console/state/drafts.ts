@@ -24,8 +24,10 @@ export function setDraft(state: State, key: string, draft: KeptDraft | null): St
   return drafts.set(state, { byKey });
 }
 
+export const countDrafts = (state: State): number => drafts.get(state).byKey.size;
+
 /** What quitting would lose; null if nothing. */
 export function describeDrafts(state: State): string | null {
-  const { size } = drafts.get(state).byKey;
+  const size = countDrafts(state);
   return size === 0 ? null : `discards ${formatCountWithNoun(size, 'unsaved draft')}`;
 }

@@ -1,8 +1,10 @@
 /** The options with which a console is started, and the result with which it ends. */
 
 import type { TypedFlags } from '../../base/text/advised-line.ts';
+import type { ClusterDriver } from '../../cluster/driver.ts';
 import type { ClusterRecording } from '../../cluster/recording/recording.ts';
 import type { ThemeName } from '../../commands/command.ts';
+import type { OtherClusters } from '../../commands/other-clusters.ts';
 import type { LessonPage, LessonUserInput } from '../../lab/lesson/shown.ts';
 import type { TortureRunState } from '../../lab/torture/progress.ts';
 import type { Keymap } from '../input/keymap.ts';
@@ -11,6 +13,28 @@ import type { Timers } from '../state/pane.ts';
 import type { Predictions } from '../state/predictions.ts';
 import type { TerminalInputStream } from './console-input.ts';
 import type { TerminalOutput } from './console-output.ts';
+
+/** The options that belong to one cluster. */
+export type ClusterOptions = Pick<
+  ConsoleOptions,
+  'clusterFlags' | 'writable' | 'narration' | 'lessons' | 'torture' | 'replay'
+>;
+
+export interface NextCluster extends ClusterOptions {
+  readonly driver: ClusterDriver;
+  /** The driver whose nodes this console has started, once it has left that cluster. */
+  readonly starter: ClusterDriver | null;
+  /** What has failed in leaving the cluster before. */
+  readonly warnings: readonly string[];
+}
+
+/** Lets `use` replace the console's cluster. */
+export interface ClusterSwitcher {
+  /** Rejects only while the console's cluster is unchanged. */
+  use(name: string, signal: AbortSignal): Promise<NextCluster>;
+  /** `cleanup` runs once, before the open cluster is left. */
+  onLeave(cleanup: () => Promise<unknown>): void;
+}
 
 export interface ConsoleOptions {
   readonly ascii: boolean;
@@ -30,6 +54,9 @@ export interface ConsoleOptions {
    * the user permits changes.
    */
   readonly writable?: boolean;
+  readonly clusters?: OtherClusters;
+  /** Without it, the console keeps its cluster. */
+  readonly switcher?: ClusterSwitcher;
   readonly startsTraffic?: boolean;
   /** Shown on the status line at first, since the console hides what its command has printed. */
   readonly warning?: string | null;

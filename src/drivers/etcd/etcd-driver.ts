@@ -48,6 +48,7 @@ const POLL_MS = 500;
 export interface LocalEtcdMemberController {
   readonly handlers: ActionHandlers;
   readonly ownsNodes: boolean;
+  readonly ownFaults?: ClusterDriver['ownFaults'];
   /**
    * Stops a member that etcd has removed, and takes it out of the cluster's folder. Resolves with
    * notes for the user.
@@ -61,23 +62,27 @@ export interface LocalEtcdMemberController {
 }
 
 export interface EtcdDriverOptions extends EtcdClusterObserverOptions {
+  readonly clusterId?: string;
   readonly local: LocalEtcdMemberController | null;
   readonly watch: boolean;
 }
 
 export class EtcdDriver implements ClusterDriver {
   readonly kv: KvClient;
+  readonly clusterId: string | undefined;
   readonly actionGroups: readonly ActionGroup[];
   readonly faultLimits: FaultLimits | undefined;
   readonly confirmsChanges = true;
   readonly dialect: Dialect = {
     hasHexLeaseIds: true,
+    hasComputedId: true,
     hasByteKeys: true,
     keepsWholeHistory: true,
     hasFreeMemberNames: true,
     cannotRefill: true,
   };
   readonly checks: DriverChecks | undefined;
+  readonly ownFaults: ClusterDriver['ownFaults'];
   readonly snapshots: EngineSnapshots;
   readonly detach: (() => void) | undefined;
   readonly #handlers: ActionHandlers;
@@ -89,6 +94,7 @@ export class EtcdDriver implements ClusterDriver {
 
   constructor(options: EtcdDriverOptions) {
     const { caller, local, watch } = options;
+    this.clusterId = options.clusterId;
     this.#options = options;
     this.#observer = new EtcdClusterObserver(options);
     this.#handlers = {
@@ -99,6 +105,7 @@ export class EtcdDriver implements ClusterDriver {
     this.actionGroups = groupsOf(this.#handlers);
     this.faultLimits = local === null ? undefined : ETCD_FAULT_LIMITS;
     this.detach = local === null ? undefined : () => local.detach();
+    this.ownFaults = local?.ownFaults;
     this.snapshots = {
       engineName: 'etcd',
       backupNote: BACKUP_NOTE,

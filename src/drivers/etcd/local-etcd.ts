@@ -215,6 +215,10 @@ class LocalEtcdMembers implements LocalEtcdMemberController {
     this.#ownsNodes = options.ownsNodes;
   }
 
+  get ownFaults(): LocalEtcdMemberController['ownFaults'] {
+    return this.#faults.ownFaults;
+  }
+
   get ownsNodes(): boolean {
     return this.#ownsNodes;
   }

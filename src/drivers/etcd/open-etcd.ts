@@ -43,8 +43,16 @@ export async function openEtcdCluster(
   try {
     const { header, members } = await listMembers(transport);
     const caller = new EtcdCaller(transport, await describeListedMembers(transport, members));
-    const name = deriveEtcdClusterName(header?.cluster_id ?? 0);
-    return new EtcdDriver({ name, dir: null, caller, findProcess: null, local: null, watch });
+    const id = header?.cluster_id ?? 0;
+    return new EtcdDriver({
+      name: deriveEtcdClusterName(id),
+      clusterId: toHex(id),
+      dir: null,
+      caller,
+      findProcess: null,
+      local: null,
+      watch,
+    });
   } catch (error) {
     transport.close();
     throw error;

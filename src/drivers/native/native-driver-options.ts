@@ -39,6 +39,7 @@ export interface RemoteDriverOptions {
 
 export interface NativeDriverOptions {
   readonly start: ClusterNameAndNodes;
+  readonly clusterId?: string | undefined;
   readonly client: ClusterClient;
   /** Calls the node at a URL once, with the credentials of `client`. */
   readonly callAt?: (url: string) => Call;

@@ -72,10 +72,12 @@ const NO_DATABASE_FILE =
 
 export class NativeDriver implements ClusterDriver {
   readonly kv: KvClient;
+  readonly clusterId: string | undefined;
   readonly kvAt: ClusterDriver['kvAt'];
   readonly actionGroups: readonly ActionGroup[];
   readonly checks: DriverChecks | undefined;
   readonly detach: (() => void) | undefined;
+  readonly ownFaults: ClusterDriver['ownFaults'];
   readonly saveLastCopies: ClusterDriver['saveLastCopies'];
   readonly #handlers: ActionHandlers;
   readonly #client: ClusterClient;
@@ -93,6 +95,7 @@ export class NativeDriver implements ClusterDriver {
 
   constructor({
     start,
+    clusterId,
     client,
     callAt,
     local,
@@ -100,6 +103,7 @@ export class NativeDriver implements ClusterDriver {
     watch,
     ownsNodes,
   }: NativeDriverOptions) {
+    this.clusterId = clusterId;
     this.#client = client;
     this.#checks = new LiveChecks({
       // The checks read every entry of every node, and need no commands, which would triple the
@@ -114,6 +118,7 @@ export class NativeDriver implements ClusterDriver {
     this.kvAt = callAt && ((node) => offer(client.wrap(() => callAt(this.#urlOf(node)))));
     this.checks = watch ? this.#checks : undefined;
     this.detach = local === null ? undefined : () => this.#detach(local);
+    this.ownFaults = local?.faults.ownFaults;
     this.saveLastCopies =
       local === null
         ? undefined

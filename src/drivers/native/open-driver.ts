@@ -56,6 +56,8 @@ export interface OpenLocalClusterOptions {
    * data folder.
    */
   readonly home?: string;
+  /** For the error about an unknown name. */
+  readonly remoteNames?: readonly string[];
   /**
    * False for a single command: the driver subscribes to no events and connects only when it has
    * to. Default true.
@@ -79,8 +81,8 @@ export async function openLocalCluster(
   name: string,
   options: OpenLocalClusterOptions = {},
 ): Promise<NativeDriver> {
-  const { watch = true, ownsNodes = false } = options;
-  const { dir, file } = await findCluster({ name, home: options.home });
+  const { watch = true, ownsNodes = false, home, remoteNames } = options;
+  const { dir, file } = await findCluster({ name, home, remoteNames });
   const owner = options.owner ?? (watch ? createConsoleOwnerId() : 'cli');
   let { guard } = options;
   if (guard === undefined) guard = owner === 'cli' ? null : await guardFor(dir, owner, ownsNodes);
@@ -107,6 +109,7 @@ export async function openLocalCluster(
 
   const driver = new NativeDriver({
     start: { name, dir, nodes },
+    clusterId: file.clusterId,
     client,
     callAt,
     local,
@@ -146,7 +149,7 @@ export interface ConnectByUrlsOptions {
   /**
    * Timeout in milliseconds for the nodes behind the URLs to identify themselves. Default 3,000.
    */
-  readonly timeoutMs?: number;
+  readonly timeoutMs?: number | undefined;
   /**
    * The node whose own data the command reads. If its cluster was replaced, that old cluster is
    * opened.
@@ -166,7 +169,7 @@ export async function connectByFolder(
     ...options
   }: { readonly watch: boolean; readonly mayBeSilent?: boolean | undefined } & Pick<
     ConnectByUrlsOptions,
-    'readsNode'
+    'readsNode' | 'timeoutMs'
   >,
 ): Promise<NativeDriver> {
   const { cluster, ...access } = await readFolderAccess(dir);
@@ -287,6 +290,7 @@ async function connect(
       operatorDir,
       ...defined({ deployment, expectedLife, limitedToken: first?.limitedToken }),
     },
+    clusterId,
     client,
     callAt: (url) => callOnce(shared.dial, realClock, { url, token, ca, clusterId }),
     local: null,

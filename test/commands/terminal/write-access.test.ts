@@ -32,8 +32,8 @@ describe('config read-only', () => {
     const env = environmentWith('{ "read-only": "prod,demo" }');
     const driver = protectWrites(new FakeDriver(), { env, isOpen: true });
     await expect(driver.kv.put('k', 'v')).rejects.toThrow(/demo is read-only by configuration/);
-    expect(() => assertClusterNotReadOnly(env, 'prod')).toThrow(/prod is read-only/);
-    expect(() => assertClusterNotReadOnly(env, 'staging')).not.toThrow();
+    expect(() => assertClusterNotReadOnly(env, { ownName: 'prod' })).toThrow(/prod is read-only/);
+    expect(() => assertClusterNotReadOnly(env, { ownName: 'staging' })).not.toThrow();
   });
 
   it.each(['stop', 'separate --yes', 'recover --yes', 'rm --yes', 'restore file --yes'])(
@@ -105,13 +105,13 @@ describe('config read-only', () => {
     'understands %s in a file edited by hand',
     (value) => {
       const env = environmentWith(`{ "read-only": ${value} }`);
-      expect(() => assertClusterNotReadOnly(env, 'prod')).toThrow(/read-only/);
-      expect(() => assertClusterNotReadOnly(env, 'staging')).not.toThrow();
+      expect(() => assertClusterNotReadOnly(env, { ownName: 'prod' })).toThrow(/read-only/);
+      expect(() => assertClusterNotReadOnly(env, { ownName: 'staging' })).not.toThrow();
     },
   );
 
   it('protects every cluster when its file cannot be read', () => {
     const env = environmentWith('{ "read-only": "prod", }}');
-    expect(() => assertClusterNotReadOnly(env, 'staging')).toThrow(/read-only/);
+    expect(() => assertClusterNotReadOnly(env, { ownName: 'staging' })).toThrow(/read-only/);
   });
 });

@@ -10,7 +10,7 @@ function openWith(key: string): ConsoleSession {
 
 it('asks before the key t writes into a store that holds other data', async () => {
   const session = openWith('user:42');
-  expect(await session.press('t')).toMatch(/writes 50 times a second .* y\/N/);
+  expect(await session.press('t')).toMatch(/demo: traffic on: writes 50 times a second .* y\/N/s);
   await session.press('n');
   expect(session.state.traffic.isRunning).toBe(false);
   await session.press('t', 'y');

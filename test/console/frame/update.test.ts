@@ -77,7 +77,7 @@ describe('restarting', () => {
     expect(leader.effects).toEqual([]);
     expect(leader.state.overlay).toMatchObject({
       type: 'confirm',
-      question: 'restart n1',
+      question: 'demo: restart n1',
       detail: expect.stringContaining('a new leader'),
     });
 
@@ -202,9 +202,9 @@ describe('faults from keys', () => {
       send(consoleState(), { type: 'ask', id: 1, line, action, consequence, where: 'shell' }).state
         .overlay;
 
-    expect(asked('kill leader')).toMatchObject({ question: 'kill leader (n2)' });
-    expect(asked('kill')).toMatchObject({ question: 'kill (n2)' });
-    expect(asked('kill n2')).toMatchObject({ question: 'kill n2' });
+    expect(asked('kill leader')).toMatchObject({ question: 'demo: kill leader (n2)' });
+    expect(asked('kill')).toMatchObject({ question: 'demo: kill (n2)' });
+    expect(asked('kill n2')).toMatchObject({ question: 'demo: kill n2' });
     expect(withTargets('kill minority', action, 'writes go on')).toBe('n2: writes go on');
     expect(withTargets('kill leader', action, 'n2 leads: writes stop')).toBe(
       'n2 leads: writes stop',
@@ -216,7 +216,7 @@ describe('faults from keys', () => {
     expect(asked.effects).toEqual([]);
     expect(asked.state.overlay).toMatchObject({
       type: 'confirm',
-      question: 'kill n2',
+      question: 'demo: kill n2',
       detail: '2 of 5 remain, no quorum: writes stop',
     });
 

@@ -119,7 +119,7 @@ export async function findApplied(
   if (first === undefined || after === 0) return null;
 
   const { revision: newest } = await kv.range(
-    { ...(first.range ?? singleKeyRange(first.key)), countOnly: true },
+    { ...(first.range ?? singleKeyRange(first.target ?? first.key)), countOnly: true },
     options,
   );
 

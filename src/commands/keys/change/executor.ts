@@ -156,7 +156,10 @@ export function hasRevision(
   revision: number,
   options: CallOptions,
 ): Promise<boolean | null> {
-  const query = { ...(first?.range ?? singleKeyRange(first?.key ?? '')), countOnly: true };
+  const query = {
+    ...(first?.range ?? singleKeyRange(first?.target ?? first?.key ?? '')),
+    countOnly: true,
+  };
   return kv.range(query, { ...inquiryOptions(options), revision }).then(
     () => true,
     (error: unknown) => (isCompacted(error) ? false : null),

@@ -1,22 +1,18 @@
 /**
- * Plans of deletes, copies and renames. A plan selects its keys at one revision, and can be shown
- * before executor.ts applies it. Each write of a single key holds only if that key is still as the
- * plan saw it.
+ * Plans of changes to keys. Those of copies and renames are made in copy-plan.ts. A plan selects its
+ * keys at one revision, and can be shown before executor.ts applies it. Each write of a single key
+ * holds only if that key is still as the plan saw it.
  */
 
 import { LIMITS } from '../../../base/limits.ts';
 import { formatByteSize } from '../../../base/text/byte-size.ts';
-import { quoteConsoleShellWord } from '../../../base/text/quote.ts';
 import { storedByteLength } from '../../../base/text/stored-value.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type { CallOptions, KvClient } from '../../../client/kv-client.ts';
 import { readRangePages } from '../../../client/reading/range-reader.ts';
 import type { KeyRange } from '../../../client/transaction.ts';
-import type { ClusterDriver } from '../../../cluster/driver.ts';
-import { findKeyProblem } from '../../../protocol/keys/key-order.ts';
 import { resolveKeyRange } from '../../../protocol/keys/key-range.ts';
 import type { KeyValue } from '../../../protocol/keys/key-value.ts';
-import { readKeys } from './read-keys.ts';
 import { type KeySelection, visitSelection } from './selection.ts';
 
 export type Verb = 'delete' | 'copy' | 'rename' | 'revert' | 'prune';
@@ -81,11 +77,39 @@ export interface Plan {
   readonly dropsLeases?: boolean;
   /** The number of keys that are left out, because they are already as they should be. */
   readonly unchanged?: number;
+  /** The number of keys that the user has left out of a copy, by name and because they expire. */
+  readonly leftOut?: number;
+  readonly skippedLeased?: number;
+  /** The number of keys that a copy's new folder has and its old one lacks, if they were counted. */
+  readonly targetOnly?: number | undefined;
   readonly kept?: readonly KeptKey[];
   /** The writes that were taken back already. `expected` is the revision that their key has. */
   readonly alreadyReverted?: readonly PastWrite[];
   /** The history has lost even the names of some keys that a revert should restore. */
   readonly hasLostKeys?: boolean;
+}
+
+export interface CopyRequest {
+  readonly verb: 'copy' | 'rename';
+  readonly selections: readonly KeySelection[];
+  /** The text that replaces the name of a selection. */
+  newName(selection: KeySelection): string;
+  readonly dropsLeases: boolean;
+  /** Whether a copy leaves out the keys that already have its value and its lease. */
+  readonly skipsEqual: boolean;
+  /**
+   * The revision of a plan for the same request that stopped halfway. What that plan has written is
+   * left out.
+   */
+  readonly resumes: number | null;
+
+  /** The cluster that has the selected keys, if it is not the one that is written. */
+  readonly fromCluster?: string | null;
+  /** The names of `--except`, for a request with one selection. */
+  readonly except?: readonly string[];
+  readonly skipsLeased?: boolean;
+  /** Whether the plan gets `targetOnly`, which costs further reads. */
+  readonly countsTargetOnly?: boolean;
 }
 
 export type Batch = readonly PlannedChange[];
@@ -226,92 +250,6 @@ export async function planRangeDelete(
   });
 
   return { verb: 'delete', changes, revision };
-}
-
-export interface CopyRequest {
-  readonly verb: 'copy' | 'rename';
-  readonly selections: readonly KeySelection[];
-  /** The text that replaces the name of a selection. */
-  newName(selection: KeySelection): string;
-  readonly dropsLeases: boolean;
-  /** Whether a copy leaves out the keys that already have its value and its lease. */
-  readonly skipsEqual: boolean;
-  /**
-   * The revision of a plan for the same request that stopped halfway. What that plan has written is
-   * left out.
-   */
-  readonly resumes: number | null;
-}
-
-/** Throws a UsageError if the new names cannot work. */
-export async function planCopy(
-  { kv, dialect }: ClusterDriver,
-  request: CopyRequest,
-  options: CallOptions,
-): Promise<Plan> {
-  const { verb, selections, newName, dropsLeases, skipsEqual, resumes } = request;
-  const moves: {
-    readonly source: KeyValue;
-    readonly from: KeySelection;
-    readonly target: string;
-  }[] = [];
-
-  const spend = createPlanBudget();
-  const newNames = selections.map(newName);
-  const revision = await visitSelection(kv, selections, options, (source, from) => {
-    // If the prefixes overlap, the new keys are among the selected ones.
-    if (
-      resumes !== null &&
-      source.createRevision > resumes &&
-      newNames.some((name) => source.key.startsWith(name))
-    ) {
-      return;
-    }
-    spend(source);
-    moves.push({ source, from, target: newName(from) + source.key.slice(from.name.length) });
-  });
-
-  const sources = new Set(moves.map(({ source }) => source.key));
-  const targets = new Set<string>();
-  for (const { target } of moves) {
-    const problem = dialect?.hasByteKeys && target !== '' ? null : findKeyProblem(target);
-    if (problem !== null) throw new UsageError(`a new name is not valid: ${problem.detail}`);
-    if (sources.has(target)) {
-      throw new UsageError(`${quoteConsoleShellWord(target)} is both an old and a new name`, {
-        next: 'choose another name',
-      });
-    }
-    if (targets.has(target)) {
-      throw new UsageError(`two keys would get the name ${quoteConsoleShellWord(target)}`, {
-        next: `${verb} them separately`,
-      });
-    }
-    targets.add(target);
-  }
-
-  // Each write is guarded by the version that was read, so the targets need no history.
-  const existing = await readKeys(kv, [...targets], options, createPlanBudget());
-  const changes = moves.flatMap(({ source, from, target }): Batch => {
-    const put = putStep(target, source, dropsLeases);
-    const deletion = deletionOf(source, from);
-    const old = existing.get(target);
-    if ((skipsEqual || resumes !== null) && verb === 'copy' && isResultOf(put, old)) return [];
-
-    const change = {
-      ...deletion,
-      target,
-      overwrites: old !== undefined,
-      expected: [...deletion.expected, { key: target, modRevision: old?.modRevision ?? 0 }],
-      steps: verb === 'rename' ? [put, ...deletion.steps] : [put],
-      replaced: old === undefined ? [] : [old],
-      replacedBytes: sizeOf(old) + (verb === 'rename' ? deletion.replacedBytes : 0),
-    };
-
-    return [change];
-  });
-
-  const unchanged = moves.length - changes.length;
-  return { verb, changes, revision, selections, dropsLeases, unchanged };
 }
 
 /** Each batch fits into one transaction, here and on an etcd with its default limits. */

@@ -151,8 +151,19 @@ export const describeNewKeys = ({ newKeys }: Outcome): readonly string[] =>
         ]),
       ];
 
-export const describeUnchanged = ({ unchanged = 0 }: Plan): readonly string[] =>
-  unchanged === 0 ? [] : [`${formatCountWithNoun(unchanged, 'key is', 'keys are')} already equal.`];
+const describeCount = (count: number, state: string): readonly string[] =>
+  count === 0 ? [] : [`${formatCountWithNoun(count, 'key is', 'keys are')} ${state}.`];
+
+/** The selected keys that a copy does not write. */
+export const describeUnchanged = ({
+  unchanged = 0,
+  leftOut = 0,
+  skippedLeased = 0,
+}: Plan): readonly string[] => [
+  ...describeCount(unchanged, 'already equal'),
+  ...describeCount(leftOut, 'left out'),
+  ...describeCount(skippedLeased, 'left out because of a lease'),
+];
 
 /** What a result must mention beside its count. */
 export function describeRemarks(outcome: Outcome): readonly string[] {

@@ -1,7 +1,11 @@
 /** Draws an action on keys: what it will touch, how far it is, and why it stopped. */
 
 import { escapeForTerminal } from '../../../base/safe.ts';
-import { sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
+import {
+  measureTextWidth,
+  sanitizeUntrustedText,
+  wrapTextByWord,
+} from '../../../base/text/cell-width.ts';
 import { isAtEnd, START } from '../../../base/text/paged-text.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
 import { countDone } from '../../../commands/keys/change/executor.ts';
@@ -19,7 +23,16 @@ import { moveHint } from '../../actions/list.ts';
 import { listStepHints, withSearchHints } from '../../actions/pager.ts';
 import { type Area, innerArea, type Size } from '../../drawing/layout.ts';
 import { panelTitle } from '../../drawing/panel.ts';
-import { dim, type Row, type Style, span, textRow, truncateRow } from '../../drawing/rows.ts';
+import {
+  dim,
+  fitRows,
+  type Row,
+  rowWidth,
+  type Style,
+  span,
+  textRow,
+  truncateRow,
+} from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
 import { NEW_PAGER, pageOf, type Reading } from '../../state/pager.ts';
 import type { Hint } from '../../state/pane.ts';
@@ -32,10 +45,18 @@ import {
   countOverwrites,
   type KeyAction,
   needsOverride,
+  shownPlanOf,
   soleSourceOf,
   unseenChangesOf,
 } from './action-state.ts';
+import { addCheckboxes, CHECKBOX_CELLS, withMatchAtCursor } from './plan-cursor.ts';
 import { layOutPlan } from './plan-text.ts';
+
+/** The rules and spaces of a title with a remark. */
+const TITLE_MARGIN_CELLS = 7;
+/** The margin and the longest verb. */
+const TITLE_FRAME_CELLS = 12;
+const MIN_SUBJECT_CELLS = 16;
 
 function remarkRows(action: KeyAction, width: number): readonly Row[] {
   const { stage, notes, run, undo, revertProblem } = action;
@@ -63,7 +84,8 @@ function remarkRows(action: KeyAction, width: number): readonly Row[] {
     ...rows(
       'bold',
       ...(hasSeveral ? describeReverts(run.plan) : []),
-      ...describeUnchanged(run.plan),
+      // The title counts the keys that are left out.
+      ...describeUnchanged({ ...run.plan, leftOut: 0 }),
     ),
     ...rows(
       'warn',
@@ -78,22 +100,76 @@ function remarkRows(action: KeyAction, width: number): readonly Row[] {
 const roomBelow = (size: Size, remarks: readonly Row[]): number =>
   Math.max(1, Math.floor(innerArea(size).height * 0.7) - 2 - remarks.length);
 
-const planRowCount = (size: Size, action: KeyAction): number =>
-  roomBelow(size, remarkRows(action, innerArea(size).width));
+/** The plan of a copy takes the whole height. Any other leaves a part of the view in sight. */
+function planRowCount(size: Size, action: KeyAction): number {
+  const { width, height } = innerArea(size);
+  const remarks = remarkRows(action, width);
+  return action.verb === 'copy'
+    ? Math.max(1, height - 1 - remarks.length)
+    : roomBelow(size, remarks);
+}
+
+/** A question names its cluster, since the console may have shown another one a moment ago. */
+function nameAction({ status }: State, action: KeyAction, width: number): string {
+  const { verb, stage, undo, target, run, typedCopy } = action;
+  const source = typedCopy?.request.fromCluster;
+  const cluster = source == null ? `in ${status.name}` : `from ${source} to ${status.name}`;
+  const place = stage === 'review' ? sanitizeUntrustedText(cluster, width) : '';
+
+  const count = run.plan.changes.length;
+  const change = target === null ? undo?.entry.label : `back to revision ${target.to}`;
+  const keys = shownPlanOf(action).changes.length === 0 ? '' : formatCountWithNoun(count, 'key');
+  const subject = sanitizeUntrustedText(
+    change ?? keys,
+    Math.max(MIN_SUBJECT_CELLS, width - place.length - TITLE_FRAME_CELLS),
+  );
+  return [verb.toUpperCase(), subject, place].filter((part) => part !== '').join(' ');
+}
+
+function renderCopyPlan(
+  state: State,
+  action: KeyAction,
+  { width, height }: Area,
+  glyphs: Glyphs,
+): readonly Row[] {
+  const reading = readPlanText(state.size, action);
+  const page = drawPage(withMatchAtCursor(action, reading), glyphs);
+  const { leftOut = 0, targetOnly = 0 } = action.run.plan;
+  const counts = [
+    span(leftOut === 0 ? '' : `${formatWithCommas(leftOut)} left out`, 'warn'),
+    span(targetOnly === 0 ? '' : `${formatWithCommas(targetOnly)} only in the target`),
+  ];
+
+  // The counts come first, then the name, and then the place in the plan.
+  const position = page.isWhole ? [] : page.remarks.toReversed();
+  const room = width - TITLE_MARGIN_CELLS;
+  const name = sanitizeUntrustedText(
+    nameAction(state, action, width),
+    Math.max(width >> 1, room - rowWidth(fitRemarks(counts, width))),
+  );
+  const remark = fitRemarks([...position, ...counts], room - measureTextWidth(name));
+
+  const rows = [
+    panelTitle(name, width, glyphs, remark),
+    ...remarkRows(action, width),
+    ...addCheckboxes(action, reading, page.rows, glyphs),
+  ];
+  return fitRows(rows, height);
+}
 
 export function renderActionPanel(
   state: State,
   action: KeyAction,
-  { width }: Area,
+  area: Area,
   glyphs: Glyphs,
 ): readonly Row[] {
-  const { verb, stage, undo, target, run, selections } = action;
+  const { verb, stage, run, selections } = action;
+  if (verb === 'copy' && stage === 'review') return renderCopyPlan(state, action, area, glyphs);
+
+  const { width } = area;
   const remarks = remarkRows(action, width);
   const room = roomBelow(state.size, remarks);
-  const count = run.plan.changes.length;
-  const change = target === null ? undo?.entry.label : `back to revision ${target.to}`;
-  const subject = change ?? (count === 0 ? '' : formatCountWithNoun(count, 'key'));
-  const name = `${verb.toUpperCase()} ${sanitizeUntrustedText(subject, width)}`.trim();
+  const name = nameAction(state, action, width);
   const title = panelTitle(name, width, glyphs);
   if (stage === 'naming') {
     const more =
@@ -138,12 +214,17 @@ function findRevertedValue({ run }: KeyAction): readonly [stored: string, restor
 }
 
 export function readPlanText(size: Size, action: KeyAction): Reading {
-  const { pager, run } = action;
-  const area = { width: innerArea(size).width, height: planRowCount(size, action) };
+  const { pager, verb } = action;
+  const width = innerArea(size).width - (verb === 'copy' ? CHECKBOX_CELLS : 0);
+  const area = { width, height: planRowCount(size, action) };
   const values = findRevertedValue(action);
   // The name of a single key takes the row above its value.
   return values === null
-    ? { text: layOutPlan(run.plan), pager: { ...pager, top: pager.top ?? START }, area }
+    ? {
+        text: layOutPlan(shownPlanOf(action)).text,
+        pager: { ...pager, top: pager.top ?? START },
+        area,
+      }
     : readValueChange(...values, pager, { ...area, height: area.height - 1 });
 }
 
@@ -215,7 +296,13 @@ export function listChoices(action: KeyAction): readonly Hint[] {
     : [];
 
   const exportFirst: readonly Hint[] = action.revertProblem === null ? [] : [['X', 'export first']];
-  return [...(action.run.pending.length === 0 ? [] : [accept]), ...exportFirst, ...leases];
+  const leaveOut: readonly Hint[] = action.verb === 'copy' ? [['Space', 'leave out']] : [];
+  return [
+    ...(action.run.pending.length === 0 ? [] : [accept]),
+    ...leaveOut,
+    ...exportFirst,
+    ...leases,
+  ];
 }
 
 export function listActionHints(state: State, action: KeyAction): readonly Hint[] {

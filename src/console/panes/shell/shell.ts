@@ -130,7 +130,7 @@ function renderShellView(state: State, { width, height }: Area, glyphs: Glyphs):
     prompt.line,
     width - 1,
     free + 1,
-    suggestFromHistory(prompt.line.text, state.history),
+    suggestFromHistory(prompt.line.text, state.history, state.typedHere),
   );
 
   const room = free + 1 - typed.length;

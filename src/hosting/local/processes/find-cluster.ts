@@ -30,6 +30,8 @@ export interface ClusterSelector {
   readonly name?: string;
   /** Whether a program has chosen it with the client's option `cluster`, and so has no flags. */
   readonly isOption?: true;
+  /** The names of remote clusters, which the error about an unknown name offers too. */
+  readonly remoteNames?: readonly string[] | undefined;
 }
 
 export function resolveClustersHome(which: ClusterSelector): string {
@@ -89,7 +91,8 @@ async function unknownCluster(which: ClusterSelector): Promise<string> {
 
   // The error message for an unknown cluster lists other names. It lists none if the folder with
   // all clusters cannot be read.
-  const names = await listClusterNames(resolveClustersHome(which)).catch(() => []);
+  const localNames = await listClusterNames(resolveClustersHome(which)).catch(() => []);
+  const names = [...localNames, ...(which.remoteNames ?? [])];
   const similar = suggestSimilarWords(name, names);
   const others = [...new Set([...similar, ...names])];
   const more = others.length > MAX_NAMED ? ', …' : '';

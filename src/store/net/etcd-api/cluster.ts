@@ -1,10 +1,11 @@
 /** The members and their state, as etcd's Cluster and Maintenance services report them. */
-import { createHash } from 'node:crypto';
+
 import type { NodeId } from '../../../base/brand.ts';
 import { type Clock, sleep } from '../../../base/clock.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { ClusterMember } from '../../../protocol/calls/answers.ts';
 import { parseRpcResult } from '../../../protocol/calls/check.ts';
+import { deriveEtcdId } from '../../../protocol/etcd/derived-id.ts';
 import type * as etcd from '../../../protocol/etcd/generated/messages.ts';
 import { type Init, toInt64 } from '../../../protocol/etcd/schema.ts';
 import type { MemberStatus } from '../../../protocol/status/status.ts';
@@ -44,16 +45,8 @@ export class EtcdCluster {
     this.ids = { cluster_id: this.#idOf(''), member_id: this.#idOf(options.self) };
   }
 
-  /** A hash of 63 bits that is never 0. */
   #idOf(name: string): etcd.Int64 {
-    return toInt64(
-      (createHash('sha256')
-        .update(`${this.#options.clusterId}/${name}`)
-        .digest()
-        .readBigUInt64BE() >>
-        1n) |
-        1n,
-    );
+    return toInt64(deriveEtcdId(this.#options.clusterId, name));
   }
 
   /**

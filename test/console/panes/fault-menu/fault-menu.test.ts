@@ -236,7 +236,8 @@ it('suggests nothing from the history on a line that the menu wrote, until the u
   const screenOf = (state: State) => renderFrame(state, UTF8_GLYPHS).rows.map(plainText).join('\n');
   const menu = opened(fakeClusterStatus(3));
   const line = buildFaultMenu(menu, selectedNodes(menu)).find(({ key }) => key === 'o')?.line;
-  const { state } = press({ ...menu, history: [`${line} --both`] }, ['o']);
+  const history = [`${line} --both`];
+  const { state } = press({ ...menu, history, typedHere: new Set(history) }, ['o']);
   expect(screenOf(state)).toContain(line);
   expect(screenOf(state)).not.toContain(`${line} --both`);
   expect(screenOf(press(state, ['right']).state)).not.toContain(`${line} --both`);

@@ -5,10 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { asRevision } from '../../../../src/base/brand.ts';
+import { type Journal, updateJournal } from '../../../../src/commands/keys/change/journal.ts';
 import { plainText } from '../../../../src/console/drawing/rows.ts';
 import { UTF8_GLYPHS } from '../../../../src/console/drawing/theme.ts';
 import { listRows } from '../../../../src/console/panes/keys/list-view.ts';
 import type { State } from '../../../../src/console/state/state.ts';
+import { runShellLine } from '../../../../src/shell/run-line.ts';
 import { ConsoleSession } from '../../../support/console-session.ts';
 import { driverWithHistory } from '../../../support/driver-with-history.ts';
 import { FakeDriver } from '../../../support/fake-driver.ts';
@@ -366,11 +368,39 @@ it('shows the values that a copy replaces, and takes n for no in a short plan', 
 it('steps through the changes of a long plan with n', async () => {
   const { session, stored } = await inKeys(promotionOf(60));
   expect(await session.press(...COPY_TO_P)).toContain('change 1 of 60');
-  expect(await session.press('n', 'n')).toMatch(/change 3 of 60(.|\n)*>~ p\/102/);
+  expect(await session.press('n', 'n')).toMatch(/change 3 of 60(.|\n)*▸\[x\] ~ p\/102/);
   expect(await session.press('O')).toContain('Copied 60 keys.');
   expect((await stored())['p/159']).toBe('new');
 
   await session.press('U');
   expect(await session.press('n', 'enter')).toContain('Did you mean to undo?');
   expect((await stored())['p/159']).toBe('new');
+});
+
+it.each([
+  [['x', 'enter'], ['del a/1']],
+  [
+    ['k', 'x', 'enter', 'U', 'enter'],
+    ['del --prefix a/', 'revert'],
+  ],
+  [
+    ['/', 't', 'enter', 'ctrl-a', 'x', 'enter'],
+    ['del a/2', 'del b'],
+  ],
+  [['k', 'R', 'ctrl-u', 'c', 'enter', 'enter'], ['rename a/ c/ --prefix']],
+  [['k', 'c', 'ctrl-u', 'c', 'enter', 'space', 'enter'], ['copy a/ c/ --prefix --except c/1']],
+  [['c', 'ctrl-u', 'b', 'enter', 'O'], ['copy a/1 b --overwrite']],
+])('adds the commands of %j to the Shell view, which do the same', async (keys, lines) => {
+  const pressed = await inKeys();
+  await pressed.session.press(...keys);
+  expect(pressed.session.state.transcript.map(({ line }) => line)).toEqual(lines);
+
+  const { kv, stored } = await inKeys();
+  const { signal } = new AbortController();
+  const context = { driver: { ...new FakeDriver(), kv }, marked: [], cursor: null, signal };
+  let journal: Journal = [];
+  for (const line of lines) {
+    journal = updateJournal(journal, line, await runShellLine(line, { ...context, journal }));
+  }
+  expect(await stored()).toEqual(await pressed.stored());
 });
