@@ -8,13 +8,12 @@ import { type CommandContext, type CommandResult, defineCommand } from './comman
 export const USE_COMMAND = defineCommand({
   name: 'use',
   group: 'shell',
-  summary:
-    'Switch to another cluster. The console opens it read-only; without a name, it lists them.',
+  summary: 'Switch to another cluster; without a name, list them.',
   params: [
     {
       name: 'name',
       kind: 'cluster',
-      summary: 'the name of a cluster, or a folder created by init',
+      summary: 'a name from ls, or a folder',
       required: false,
     },
   ],

@@ -6,10 +6,7 @@ import { type Flag, flag } from '../flag.ts';
 import type { KeySelection } from './change/selection.ts';
 
 export const EXCEPT_FLAG: Flag<readonly string[]> = {
-  ...flag.list(
-    'leave out this key, or this folder if it ends in / or :, named as its row shows it; may be repeated',
-    'name',
-  ),
+  ...flag.list('leave out this row, or a folder ending in / or :; may be repeated', 'name'),
   kind: 'key',
 };
 

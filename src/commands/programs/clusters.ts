@@ -188,11 +188,10 @@ export const CLUSTER_PROGRAMS = [
     params: [
       { ...param('<action>', 'add or forget'), kind: 'choice', choices: ['add', 'forget'] },
       param('<name>', 'your name for the cluster'),
-      param('[targets...]', 'for add: node URLs as for attach, or a folder created by init'),
+      param('[targets...]', 'node URLs, or a folder created by init'),
     ],
     group: 'clusters',
-    summary:
-      'Give a remote cluster a name, or forget that name. The preferences keep its addresses and the paths of its secrets.',
+    summary: 'Name a remote cluster, or forget its name. No secret is stored.',
     examples: [
       'cluster add live wss://host1:7000 --token-file client.token --ca ca.crt',
       'cluster add shop ./prod',
@@ -283,7 +282,7 @@ export const CLUSTER_PROGRAMS = [
   }),
   program('ls', {
     group: 'clusters',
-    summary: 'List the local and the named remote clusters, and ask each how it is.',
+    summary: 'List your clusters, and ask each how it is.',
     examples: ['ls', 'ls --json'],
     effect: 'reads',
   }),
