@@ -14,7 +14,8 @@ export function escapeForTerminal(text: string): string {
   return MAY_BE_UNSAFE.test(text) ? text.replace(UNSAFE, escapeCharacter) : text;
 }
 
-function escapeCharacter(character: string): string {
+/** The visible form of any one code point. */
+export function escapeCharacter(character: string): string {
   const named = NAMED[character];
   if (named !== undefined) return named;
   const code = character.codePointAt(0) ?? 0;

@@ -37,6 +37,8 @@ export type DiffMark = ' ' | '-' | '+' | '@';
 export interface PagedText {
   /** They are escaped for the terminal, except for the tabs of a value. */
   readonly lines: readonly string[];
+  /** What a diff compares, since two different lines may have the same escaped form. */
+  readonly unescapedLines?: readonly string[];
   /**
    * A `value` breaks between words only near the end of a row. `prose` does so anywhere, and has a
    * hanging indent. Each line of a `list` takes one row, and is shortened.

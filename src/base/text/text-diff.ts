@@ -1,12 +1,12 @@
 /** Compares two texts line by line, before anything is wrapped. */
 
-import { diffArrays } from 'diff';
-import type { DiffMark, PagedText, Stretch } from './paged-text.ts';
+import { revealLookAlikeLines } from './look-alikes.ts';
+import { type DiffMark, escapeValueLines, type PagedText, type Stretch } from './paged-text.ts';
+import { compareSequences, measureCommonEnds, type Run } from './sequence-diff.ts';
 import { formatWithCommas } from './wording.ts';
 
-/** Both bound the time of a comparison. Lines that repeat need many comparisons for few changes. */
+/** Bounds the time of a comparison. */
 export const MAX_CHANGED_LINES = 500;
-const MAX_COMPARISONS = 3_000_000;
 /** After a longer removed line, the line that replaces it could be beyond the first page. */
 const LONG_LINE_UNITS = 240;
 
@@ -14,23 +14,59 @@ const CONTEXT_LINES = 3;
 
 const TOO_DIFFERENT = 'The changes are too many to mark, so this is the plain new value.';
 
-type Run = readonly [mark: DiffMark, lines: readonly string[]];
-
 /** The lines of both texts with their marks, or only `after` with a note if that costs too much. */
 export function diffTexts(before: PagedText, after: PagedText): PagedText {
-  const runs = compareLines(before.lines, after.lines);
-  if (runs === null) return { ...after, notes: [...(after.notes ?? []), TOO_DIFFERENT] };
+  const { unescapedLines, ...shown } = after;
+  const runs = compareSequences(
+    before.unescapedLines ?? before.lines,
+    unescapedLines ?? after.lines,
+    MAX_CHANGED_LINES,
+  );
+  if (runs === null) return { ...shown, notes: [...(after.notes ?? []), TOO_DIFFERENT] };
 
   const lines: string[] = [];
   const marks: DiffMark[] = [];
-  for (const [mark, run] of runs) {
+  const add = (mark: DiffMark, run: readonly string[]): void => {
     for (const line of run) {
       lines.push(line);
       marks.push(mark);
     }
+  };
+
+  for (const [at, run] of runs.entries()) {
+    const next = runs[at + 1];
+    if (run.mark === '-' && next?.mark === '+') {
+      const [removed, added] = showReplacement(before, after, run, next);
+      add('-', removed);
+      add('+', added);
+    } else if (run.mark !== '+' || runs[at - 1]?.mark !== '-') {
+      add(run.mark, sliceRun((run.mark === '-' ? before : after).lines, run));
+    }
   }
 
-  return { ...after, lines, marks, changes: listChanges(lines, marks) };
+  return { ...shown, lines, marks, changes: listChanges(lines, marks) };
+}
+
+const sliceRun = (
+  lines: readonly string[],
+  { mark, count, beforeAt, afterAt }: Run,
+): readonly string[] =>
+  mark === '-' ? lines.slice(beforeAt, beforeAt + count) : lines.slice(afterAt, afterAt + count);
+
+function showReplacement(
+  before: PagedText,
+  after: PagedText,
+  removed: Run,
+  added: Run,
+): readonly [readonly string[], readonly string[]] {
+  if (before.unescapedLines === undefined || after.unescapedLines === undefined) {
+    return [sliceRun(before.lines, removed), sliceRun(after.lines, added)];
+  }
+  const [old, next] = revealLookAlikeLines(
+    sliceRun(before.unescapedLines, removed),
+    sliceRun(after.unescapedLines, added),
+  );
+  return [escapeValueLines(old), escapeValueLines(next)];
 }
 
 /** As git does, keeps a few lines around each change, and puts one line in place of the others. */
@@ -74,73 +110,6 @@ function listChanges(lines: readonly string[], marks: readonly DiffMark[]): read
     }
   }
   return changes;
-}
-
-function compareLines(before: readonly string[], after: readonly string[]): readonly Run[] | null {
-  const [head, tail] = measureCommonEnds(before, after);
-  const changes = compareChangedLines(
-    before.slice(head, before.length - tail),
-    after.slice(head, after.length - tail),
-  );
-
-  return (
-    changes && [[' ', after.slice(0, head)], ...changes, [' ', after.slice(after.length - tail)]]
-  );
-}
-
-function compareChangedLines(before: string[], after: string[]): readonly Run[] | null {
-  if (before.length === 0) return [['+', after]];
-  if (after.length === 0) return [['-', before]];
-
-  if (!areSimilar(before, after)) return null;
-
-  return diffArrays(before, after).map(({ added, removed, value }): Run => {
-    if (added) return ['+', value];
-    return [removed ? '-' : ' ', value];
-  });
-}
-
-/**
- * Whether a diff stays within both bounds. It only counts the edits of Myers's algorithm, which is
- * far cheaper than the library's search that records them. So the library's time, which grows with
- * the changed lines, is spent only on lines that are shown.
- */
-function areSimilar(before: readonly string[], after: readonly string[]): boolean {
-  /** For each diagonal, the number of lines of `before` that its best path has passed. */
-  const passed = new Int32Array(2 * MAX_CHANGED_LINES + 3).fill(-1);
-  const middle = MAX_CHANGED_LINES + 1;
-  let comparisons = 0;
-  for (let edits = 0; edits <= MAX_CHANGED_LINES; edits += 1) {
-    for (let diagonal = -edits; diagonal <= edits; diagonal += 2) {
-      const afterRemoval = (passed[middle + diagonal - 1] ?? -1) + 1;
-      const start = Math.max(afterRemoval, passed[middle + diagonal + 1] ?? -1);
-      let at = start;
-      while (at < before.length && before[at] === after[at - diagonal]) at += 1;
-      comparisons += at - start + 1;
-      if (comparisons > MAX_COMPARISONS) return false;
-      if (at >= before.length && at - diagonal >= after.length) return true;
-      passed[middle + diagonal] = at;
-    }
-  }
-
-  return false;
-}
-
-/** The numbers of equal items at the start and at the end. They do not overlap. */
-export function measureCommonEnds(
-  one: ArrayLike<string>,
-  other: ArrayLike<string>,
-): [number, number] {
-  const shorter = Math.min(one.length, other.length);
-  let head = 0;
-  while (head < shorter && one[head] === other[head]) head += 1;
-
-  let tail = 0;
-  while (head + tail < shorter && one[one.length - 1 - tail] === other[other.length - 1 - tail]) {
-    tail += 1;
-  }
-
-  return [head, tail];
 }
 
 /** The start of the changed line `first`. If a long line is replaced, the part that is new. */

@@ -111,11 +111,15 @@ const describeBytes = keepIfLarge(describeStoredBinaryValue);
 
 export const measureValueBytes: (value: string) => number = keepIfLarge(storedByteLength);
 
-const splitIntoLines = (text: string): ValueText => ({
-  kind: 'text',
-  wrapping: 'value',
-  lines: escapeValueLines(text.split('\n')),
-});
+function splitIntoLines(text: string): ValueText {
+  const unescapedLines = text.split('\n');
+  return {
+    kind: 'text',
+    wrapping: 'value',
+    lines: escapeValueLines(unescapedLines),
+    unescapedLines,
+  };
+}
 
 const layOutText = (value: string): ValueText => splitIntoLines(toReadableText(value));
 
@@ -132,7 +136,13 @@ function layOutJson(json: string): ValueText {
   if (lines.length > MAX_JSON_LINES) return unindented('it would have too many lines');
 
   const escaped = isSingleWidthText(readable) ? lines : escapeLines(lines);
-  return { kind: 'JSON', wrapping: 'value', lines: escaped, findStyles: styleJsonLine };
+  return {
+    kind: 'JSON',
+    wrapping: 'value',
+    lines: escaped,
+    unescapedLines: lines,
+    findStyles: styleJsonLine,
+  };
 }
 
 /**

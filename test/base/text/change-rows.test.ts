@@ -85,3 +85,83 @@ it('keeps control characters as text, and lets no value pass for the row of a ke
     }),
   );
 });
+
+it.each([
+  ['two words', 'two\xa0words', String.raw`"two words" -> "two\xa0words"`],
+  ['admin', '\u0430dmin', String.raw`"admin" -> "\u{430}dmin"`],
+  ['caf\xe9', 'cafe\u0301', String.raw`"caf\xe9" -> "cafe\u{301}"`],
+  ['北京 a-b', '北京 a\u2013b', String.raw`"北京 a-b" -> "北京 a\u{2013}b"`],
+  ['a b', 'a\tb', String.raw`"a b" -> "a\tb"`],
+  ['在北京', '在上海', '"在北京" -> "在上海"'],
+  ['data', 'база', '"data" -> "база"'],
+])('escapes only what a reader could not see between %j and %j', (before, after, shown) => {
+  expect(rowsOf(before, after)).toEqual([`~ k  ${shown}`]);
+});
+
+it('compares the stored lines, although their escaped forms are equal', () => {
+  expect(rowsOf('P=\\x1b[1m\nsame\nport=1', 'P=\x1b[1m\nsame\nport=2').slice(1)).toEqual([
+    String.raw`  - P=\\x1b[1m`,
+    String.raw`  + P=\x1b[1m`,
+    '    same',
+    '  - port=1',
+    '  + port=2',
+  ]);
+});
+
+it('finds the line that looks alike among several changed ones', () => {
+  expect(rowsOf('a\n你好 世界', 'a\nnew\n你好\xa0世界')).toContain(String.raw`  + 你好\xa0世界`);
+});
+
+it('never shows a removed and an added line alike', async () => {
+  const units = [
+    'a',
+    '\u0430',
+    ' ',
+    '\xa0',
+    '\t',
+    '\\t',
+    '\\x20',
+    '\x1b',
+    '\\x1b',
+    '\\',
+    '\r',
+    '\\r',
+    '人',
+    '\u2f08',
+  ];
+  const line = fc.string({ unit: fc.constantFrom(...units), maxLength: 3 });
+  const appearanceOf = (row: string): string =>
+    row.slice(4).normalize('NFKC').replaceAll('\u0430', 'a').trimEnd();
+  await fc.assert(
+    fc.property(line, line, (before, after) => {
+      fc.pre(before !== after);
+      const [, , old = '', next = ''] = rowsOf(`first\n${before}\nlast`, `first\n${after}\nlast`);
+      expect(appearanceOf(old)).not.toBe(appearanceOf(next));
+    }),
+    { numRuns: 500 },
+  );
+});
+
+it.each([['opt=1;'], ['f']])('shows each differing part of a long line of %s', (filler) => {
+  const line = (level: string, host: string): string => `${level}${filler.repeat(400)}${host}`;
+  const rows = rowsOf(line('log', 'prod'), line('debug', 'staging')).slice(1);
+  expect(rows).toEqual(
+    [
+      /^ {2}- log.*\.{3}$/,
+      /^ {2}- \.{3}.*prod$/,
+      /^ {2}\+ debug.*\.{3}$/,
+      /^ {2}\+ \.{3}.*staging$/,
+    ].map((row) => expect.stringMatching(row)),
+  );
+});
+
+it('says that more differs than it shows of a line', () => {
+  expect(rowsOf('a'.repeat(300), 'b'.repeat(300))[2]).toBe(
+    `  + ${'b'.repeat(200)}... (100 more that differ)`,
+  );
+});
+
+it('says where two binary values of the same size differ', () => {
+  const bytes = (last: number): string => bytesToText(Buffer.from([...Array(20).fill(0xff), last]));
+  expect(rowsOf(bytes(1), bytes(2))[1]).toBe('  @ The first difference is at offset 20.');
+});
