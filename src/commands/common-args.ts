@@ -1,9 +1,18 @@
 /** Flags and arguments that several commands share. */
+
 import { UsageError } from '../base/usage-error.ts';
 import type { CallOptions, ReadOptions } from '../client/kv-client.ts';
-import type { CommandArgs, CommandContext } from './command.ts';
+import type { CommandArgs, CommandContext, CommandResult } from './command.ts';
 import { type Flag, type FlagValues, flag } from './flag.ts';
 import type { NodeSelectionContext } from './node-set.ts';
+import {
+  findRevisionAt,
+  formatDatedRevision,
+  isTime,
+  noteTime,
+  orTime,
+  type Past,
+} from './past-flag.ts';
 
 export const CALL_FLAGS = { deadline: flag.duration('time limit (default 5s)') };
 const CONSISTENCY = flag
@@ -28,7 +37,7 @@ export function revisionFlag(summary: string): Flag<number | null> {
 }
 
 export const READ_FLAGS = {
-  rev: revisionFlag('read at this revision; 0 is the newest'),
+  rev: orTime(revisionFlag('read at this revision or time, such as 10m or 14:05; 0 is the newest')),
   consistency: CONSISTENCY_FLAG,
   readFrom: flag.choice(
     'the node that answers: the leader (default), or any node, which asks the leader only for the read index',
@@ -45,12 +54,14 @@ export function getRequiredArgument(args: CommandArgs, name: string): string {
 }
 
 interface ReadArgs {
-  readonly flags: Partial<FlagValues<typeof READ_FLAGS>>;
+  readonly flags: Partial<Omit<FlagValues<typeof READ_FLAGS>, 'rev'>> & {
+    readonly rev?: number | null;
+  };
 }
 
 export function callOptions(
   { signal }: CommandContext,
-  { flags: { deadline } }: ReadArgs,
+  { flags: { deadline } }: { readonly flags: Partial<FlagValues<typeof CALL_FLAGS>> },
 ): CallOptions {
   return deadline == null ? { signal } : { signal, deadlineMs: deadline };
 }
@@ -63,6 +74,32 @@ export function readOptions(context: CommandContext, args: ReadArgs): ReadOption
     ...(rev != null && { revision: rev }),
     ...(readFrom != null && { readFrom }),
   };
+}
+
+type TypedArgs = CommandArgs & {
+  readonly flags: Omit<ReadArgs['flags'], 'rev'> & { readonly rev: Past | null };
+};
+
+/** The arguments of a command, once a time in `--rev` has become a revision. */
+export type AtRevision<Args extends TypedArgs> = Omit<Args, 'flags'> & {
+  readonly flags: Omit<Args['flags'], 'rev'> & { readonly rev: number | null };
+};
+
+/** Runs a command whose `--rev` may be a time. */
+export async function runAtRevision<Args extends TypedArgs>(
+  context: CommandContext,
+  args: Args,
+  run: (context: CommandContext, args: AtRevision<Args>) => Promise<CommandResult>,
+): Promise<CommandResult> {
+  const typed: Args['flags'] = args.flags;
+  const runAt = (rev: number | null): Promise<CommandResult> =>
+    run(context, { ...args, flags: { ...typed, rev } });
+  const { rev, ...flags }: TypedArgs['flags'] = args.flags;
+  if (!isTime(rev)) return runAt(rev);
+
+  const dated = await findRevisionAt(context, rev, readOptions(context, { flags }));
+  const note = `${rev.label} ${rev.text} is ${formatDatedRevision(dated)}`;
+  return noteTime(await runAt(dated.revision), note, dated);
 }
 
 /**

@@ -35,6 +35,7 @@ export const TABLE: readonly (readonly [string, number, string])[] = [
   ['del x', 0, '"deleted":true'],
   ['history x', 0, 'older'],
   ['history x --before 2', 0, 'older'],
+  ['history x --since 2', 0, '"type":"delete"'],
   ['watch x --rev 2 --previous --limit 2', 0, 'older'],
   ['watch --prefix a/ --rev 1 --limit 2', 0, '二'],
   ['del --prefix a/', 0, '"deleted":2'],

@@ -48,6 +48,7 @@ export function atRevision(kv: KvClient, at: number): KvClient {
       fromAnyNode(pinned(params), options, (...args) => kv.call('kv.get', ...args)),
     'kv.range': (params, options) =>
       fromAnyNode(pinned(params), options, (...args) => kv.call('kv.range', ...args)),
+    'kv.revisionAt': (params, options) => kv.call('kv.revisionAt', params, options),
     'kv.history': (params, options) =>
       fromAnyNode(
         { ...params, before: asRevision(Math.min(params.before ?? at + 1, at + 1)) },

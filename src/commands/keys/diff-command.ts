@@ -13,13 +13,16 @@ import {
   defineCommand,
 } from '../command.ts';
 import {
+  type AtRevision,
   CALL_FLAGS,
   callOptions,
   getRequiredArgument,
   limitFlag,
   rowLimit,
+  runAtRevision,
 } from '../common-args.ts';
 import { flag } from '../flag.ts';
+import { orTime } from '../past-flag.ts';
 import { buildForms } from '../result-forms.ts';
 import { createPlanBudget } from './change/plan.ts';
 import { rangeOf } from './change/selection.ts';
@@ -42,7 +45,12 @@ const TURN_MS = 50;
 
 const FLAGS = {
   prefix: flag.switch('compare all keys that begin with OLD and NEW, by the rest of their names'),
-  rev: flag.integer('with one name, show everything that has changed since this revision', 1),
+  rev: orTime(
+    flag.integer(
+      'with one name, show everything that has changed since this revision or time, such as 10m or 14:05',
+      1,
+    ),
+  ),
   fromCluster: fromClusterFlag(
     'read NEW in this other cluster; without NEW, both sides are named OLD',
   ),
@@ -51,7 +59,7 @@ const FLAGS = {
   limit: limitFlag(DEFAULT_CHANGES),
   ...CALL_FLAGS,
 };
-type Args = CommandArgs<typeof FLAGS>;
+type Args = AtRevision<CommandArgs<typeof FLAGS>>;
 
 export const DIFF_COMMAND = defineCommand({
   name: 'diff',
@@ -75,25 +83,27 @@ export const DIFF_COMMAND = defineCommand({
     'diff app/ --prefix --from-cluster staging --except app/DB_HOST',
   ],
   effect: 'reads',
-  run: async (context, args) => {
-    checkNames(context, args);
-    const { fromCluster, rev } = args.flags;
-    await using source =
-      fromCluster === null ? null : await openSource(context, fromCluster, context.signal);
-    checkReadable(context, args, source);
-
-    const comparison = await (rev === null
-      ? retryReadWhenCompacted(() => compare(context, args, source))
-      : compare(context, args, source));
-    if (comparison.keys + comparison.leftOut === 0) {
-      throw await nothingSelectedError(context, args, source);
-    }
-
-    const [unmatched] = comparison.unmatched;
-    if (unmatched !== undefined) throw unmatchedError(unmatched);
-    return resultOf(context, args, comparison);
-  },
+  run: (context, args) => runAtRevision(context, args, runDiff),
 });
+
+async function runDiff(context: CommandContext, args: Args): Promise<CommandResult> {
+  checkNames(context, args);
+  const { fromCluster, rev } = args.flags;
+  await using source =
+    fromCluster === null ? null : await openSource(context, fromCluster, context.signal);
+  checkReadable(context, args, source);
+
+  const comparison = await (rev === null
+    ? retryReadWhenCompacted(() => compare(context, args, source))
+    : compare(context, args, source));
+  if (comparison.keys + comparison.leftOut === 0) {
+    throw await nothingSelectedError(context, args, source);
+  }
+
+  const [unmatched] = comparison.unmatched;
+  if (unmatched !== undefined) throw unmatchedError(unmatched);
+  return resultOf(context, args, comparison);
+}
 
 interface Comparison {
   readonly sides: readonly [Side, Side];

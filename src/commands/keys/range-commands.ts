@@ -9,18 +9,21 @@ import { UsageError } from '../../base/usage-error.ts';
 import type { ReadOptions } from '../../client/kv-client.ts';
 import type { KeyValue, RangeQuery } from '../../protocol/keys/key-value.ts';
 import {
+  type CommandArgs,
   type CommandContext,
   type CommandResult,
   type CommandResultTable,
   defineCommand,
 } from '../command.ts';
 import {
+  type AtRevision,
   CALL_FLAGS,
   CONSISTENCY_FLAG,
   limitFlag,
   READ_FLAGS,
   readOptions,
   rowLimit,
+  runAtRevision,
 } from '../common-args.ts';
 import { flag } from '../flag.ts';
 import { Listing, type ListingLayout } from '../listing.ts';
@@ -29,6 +32,16 @@ import { noteReadablePart } from './readable-part.ts';
 import { keyValueToJson } from './value-json.ts';
 
 const DEFAULT_ROWS = LIMITS.rangeRows;
+
+const RANGE_FLAGS = {
+  prefix: flag.prefix('only keys that begin with this'),
+  limit: limitFlag(DEFAULT_ROWS),
+  reverse: flag.switch('from the last to the first'),
+  keysOnly: flag.switch('without values'),
+  valuesOnly: flag.switch('without keys'),
+  count: flag.switch('only the number of keys'),
+  ...READ_FLAGS,
+};
 
 export const RANGE_COMMAND = defineCommand({
   name: 'range',
@@ -49,15 +62,7 @@ export const RANGE_COMMAND = defineCommand({
       required: false,
     },
   ],
-  flags: {
-    prefix: flag.prefix('only keys that begin with this'),
-    limit: limitFlag(DEFAULT_ROWS),
-    reverse: flag.switch('from the last to the first'),
-    keysOnly: flag.switch('without values'),
-    valuesOnly: flag.switch('without keys'),
-    count: flag.switch('only the number of keys'),
-    ...READ_FLAGS,
-  },
+  flags: RANGE_FLAGS,
   examples: [
     'range',
     "range user: 'user;'",
@@ -65,24 +70,29 @@ export const RANGE_COMMAND = defineCommand({
     'range --prefix city: --count',
   ],
   effect: 'reads',
-  run: async (context, args) => {
-    const query = {
-      start: args.values.get('start') ?? '',
-      end: args.values.get('end') ?? null,
-      prefix: args.flags.prefix,
-      limit: args.flags.limit,
-      reverse: args.flags.reverse,
-      keysOnly: args.flags.keysOnly,
-    };
-
-    const options = readOptions(context, args);
-    if (args.flags.count) return countKeys(context, query, options);
-
-    const withKeys = query.keysOnly ? 'keys' : 'both';
-    const columns = args.flags.valuesOnly ? 'values' : withKeys;
-    return (await listKeys(context, query, options, columns)).result;
-  },
+  run: (context, args) => runAtRevision(context, args, listRange),
 });
+
+async function listRange(
+  context: CommandContext,
+  args: AtRevision<CommandArgs<typeof RANGE_FLAGS>>,
+): Promise<CommandResult> {
+  const query = {
+    start: args.values.get('start') ?? '',
+    end: args.values.get('end') ?? null,
+    prefix: args.flags.prefix,
+    limit: args.flags.limit,
+    reverse: args.flags.reverse,
+    keysOnly: args.flags.keysOnly,
+  };
+
+  const options = readOptions(context, args);
+  if (args.flags.count) return countKeys(context, query, options);
+
+  const withKeys = query.keysOnly ? 'keys' : 'both';
+  const columns = args.flags.valuesOnly ? 'values' : withKeys;
+  return (await listKeys(context, query, options, columns)).result;
+}
 
 export const KEYS_COMMAND = defineCommand({
   name: 'keys',

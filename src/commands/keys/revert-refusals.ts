@@ -130,7 +130,7 @@ async function refusalOf(
   return new UsageError(message, {
     details: [
       ...details,
-      'To go back further, subtract 1 from the revision of the oldest change to take back.',
+      'To go back further, give a time, as in --to 10m, or the revision before the oldest change.',
     ],
     next: `to take back rev ${newest}: ${formatRevert(context, scope, { to: newest - 1, ...flags })}`,
   });

@@ -5,13 +5,20 @@ import { quoteWordIfNeeded } from '../../base/text/quote.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import type { KeyValue } from '../../protocol/keys/key-value.ts';
 import { formatCommand } from '../advised-command.ts';
-import { type CommandContext, defineCommand } from '../command.ts';
 import {
+  type CommandArgs,
+  type CommandContext,
+  type CommandResult,
+  defineCommand,
+} from '../command.ts';
+import {
+  type AtRevision,
   getRequiredArgument,
   limitFlag,
   READ_FLAGS,
   readOptions,
   rowLimit,
+  runAtRevision,
 } from '../common-args.ts';
 import { type KeyPages, Listing, type ListingLayout } from '../listing.ts';
 import { excerptAround, type KeyMatch, parseKeySearch, toValueSearch } from './key-search.ts';
@@ -26,6 +33,11 @@ interface Found {
   readonly in: 'name' | 'value';
   readonly excerpt: string | null;
 }
+
+const FLAGS = {
+  limit: limitFlag(DEFAULT_MATCHES),
+  ...READ_FLAGS,
+};
 
 export const SEARCH_COMMAND = defineCommand({
   name: 'search',
@@ -42,52 +54,54 @@ export const SEARCH_COMMAND = defineCommand({
       isPhrase: true,
     },
   ],
-  flags: {
-    limit: limitFlag(DEFAULT_MATCHES),
-    ...READ_FLAGS,
-  },
+  flags: FLAGS,
   examples: ['search ann@example.org', "search 'users/*/mail'", "search 'config/* smtp !test'"],
   effect: 'reads',
-  run: async (context, args) => {
-    const text = getRequiredArgument(args, 'text');
-    const { prefix, needsValues, match } = parseKeySearch(text);
-    const limit = rowLimit(context, args.flags.limit, DEFAULT_MATCHES);
-    let searched = 0;
-    let more = false;
-
-    async function* findMatches(pages: KeyPages): AsyncGenerator<readonly Found[]> {
-      let left = limit;
-      searched = 0;
-      for await (const kvs of pages) {
-        const matches: Found[] = [];
-        for (const kv of kvs) {
-          const why = match(kv);
-          more = why !== null && matches.length === left;
-          if (more) break;
-          searched += 1;
-          if (why !== null) matches.push(describeMatch(kv, why));
-        }
-        left -= matches.length;
-        yield matches;
-        if (more) return;
-      }
-    }
-
-    const listing = new Listing(context, layoutOf(context, text));
-    const query = { prefix, keysOnly: !needsValues };
-    const options = { ...readOptions(context, args), isPinned: true };
-    const { revision } = await listing.readRange(query, options, findMatches);
-
-    return noteReadablePart(context.driver, prefix, {
-      ...(await listing.finish({ searched, more, revision })),
-      exit: listing.length === 0 ? 3 : 0,
-      isAnswer: true,
-      trailer: more
-        ? `there are more than ${formatWithCommas(limit)} matches; --limit 0 lists all`
-        : `${formatWithCommas(listing.length)} of ${formatCountWithNoun(searched, 'key')}  rev ${revision}`,
-    });
-  },
+  run: (context, args) => runAtRevision(context, args, search),
 });
+
+async function search(
+  context: CommandContext,
+  args: AtRevision<CommandArgs<typeof FLAGS>>,
+): Promise<CommandResult> {
+  const text = getRequiredArgument(args, 'text');
+  const { prefix, needsValues, match } = parseKeySearch(text);
+  const limit = rowLimit(context, args.flags.limit, DEFAULT_MATCHES);
+  let searched = 0;
+  let more = false;
+
+  async function* findMatches(pages: KeyPages): AsyncGenerator<readonly Found[]> {
+    let left = limit;
+    searched = 0;
+    for await (const kvs of pages) {
+      const matches: Found[] = [];
+      for (const kv of kvs) {
+        const why = match(kv);
+        more = why !== null && matches.length === left;
+        if (more) break;
+        searched += 1;
+        if (why !== null) matches.push(describeMatch(kv, why));
+      }
+      left -= matches.length;
+      yield matches;
+      if (more) return;
+    }
+  }
+
+  const listing = new Listing(context, layoutOf(context, text));
+  const query = { prefix, keysOnly: !needsValues };
+  const options = { ...readOptions(context, args), isPinned: true };
+  const { revision } = await listing.readRange(query, options, findMatches);
+
+  return noteReadablePart(context.driver, prefix, {
+    ...(await listing.finish({ searched, more, revision })),
+    exit: listing.length === 0 ? 3 : 0,
+    isAnswer: true,
+    trailer: more
+      ? `there are more than ${formatWithCommas(limit)} matches; --limit 0 lists all`
+      : `${formatWithCommas(listing.length)} of ${formatCountWithNoun(searched, 'key')}  rev ${revision}`,
+  });
+}
 
 function layoutOf(context: CommandContext, text: string): ListingLayout<Found> {
   return {

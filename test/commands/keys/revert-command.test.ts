@@ -140,7 +140,7 @@ it.each([
   ['revert', 'no change'],
   ['revert --to 1', 'needs a key'],
   ['revert --prefix "" --to 1', '--all'],
-  ['revert --prefix a/ --to 2m', 'leave out --to'],
+  ['revert --prefix a/ --to yesterday', 'such as 10m'],
   ['revert a/1 --to 9', 'the newest is 2'],
   ['revert a/1 --to 2 --until 1', 'earlier revision'],
 ])('refuses %s', async (line, text) => {

@@ -1,8 +1,10 @@
 /** Implements the store's calls with etcd's API. */
+
 import { asLogIndex, asRevision, asTerm } from '../../../base/brand.ts';
 import { bytesToText, textToBytes } from '../../../base/byte-text.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
+import { UsageError } from '../../../base/usage-error.ts';
 import { type CallTable, dispatch, type RouteOptions } from '../../../client/call.ts';
 import { closingAtOnce } from '../../../client/close-at-once.ts';
 import { type CallOptions, KvClient } from '../../../client/kv-client.ts';
@@ -45,6 +47,12 @@ export function etcdClient(caller: EtcdCaller): KvClient {
             { limit, ...(before !== undefined && { before }) },
             { ...options, consistency },
           ) as Result<'kv.history'>,
+        'kv.revisionAt': () =>
+          Promise.reject(
+            new UsageError('etcd does not record when its keys change, so it takes no time', {
+              next: 'give a revision, which history shows for each change',
+            }),
+          ),
       },
       (method) =>
         Promise.reject(

@@ -23,6 +23,7 @@ const READS: Readonly<Record<string, string>> = {
   'kv.get': 'get',
   'kv.range': 'range',
   'kv.history': 'history',
+  'kv.revisionAt': 'history',
   'kv.usage': 'usage',
   'kv.watch': 'watch',
   'lease.keepAlive': 'lease-renew',

@@ -53,6 +53,7 @@ export const RPC_NEEDS: { readonly [M in RpcMethodName]?: (params: RpcMethodPara
     'node.subscribe': nothing,
     // The client also opens a session for a transaction that only reads.
     'session.open': nothing,
+    'kv.revisionAt': nothing,
     'kv.unwatch': nothing,
     'view.close': nothing,
     'view.leases': nothing,
