@@ -34,6 +34,7 @@ import {
   etcdApiStatus,
   limitUsage,
   memberStatusSchema,
+  readFigures,
   storageLimitWarning,
 } from '../src/protocol/status/status-schema.ts';
 
@@ -59,6 +60,7 @@ const STATUS_TYPES = {
   ProcessAddress: processAddress,
   AddressAnswer: addressAnswerSchema,
   StorageLimitWarning: storageLimitWarning,
+  ReadFigures: readFigures,
   LimitUsage: limitUsage,
   EtcdApiStatus: etcdApiStatus,
   ClusterSettings: clusterSettingsSchema,

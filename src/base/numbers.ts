@@ -13,3 +13,18 @@ export function bisect(from: number, to: number, isBefore: (at: number) => boole
   }
   return low;
 }
+
+export interface WeightedValue {
+  readonly value: number;
+  readonly weight: number;
+}
+
+/** The least value at which half of the total weight is reached; null without values. */
+export function weightedMedian(items: readonly WeightedValue[]): number | null {
+  let missing = items.reduce((sum, { weight }) => sum + weight, 0) / 2;
+  for (const { value, weight } of items.toSorted((a, b) => a.value - b.value)) {
+    missing -= weight;
+    if (missing <= 0) return value;
+  }
+  return null;
+}

@@ -16,6 +16,7 @@ import { describeFinding, type Finding, isOutage } from '../explain/finding.ts';
 import { listFindings } from '../explain/findings.ts';
 import { lacksMetrics } from '../explain/log-cells.ts';
 import { alignStatuses } from '../explain/one-moment.ts';
+import { formatReads, recentReadsOf } from '../explain/reads.ts';
 import { adviseOnStopped } from '../hosting/local/folder/home.ts';
 import { whyNotServing } from '../protocol/status/status.ts';
 
@@ -27,6 +28,7 @@ export function clusterStatusJson(status: ClusterStatus): Readonly<Record<string
     leader: status.leader,
     term: status.term,
     commitTimeMs: commitTimeOf(status),
+    reads: recentReadsOf(status),
     nodes: status.nodes.map((node) => ({
       id: node.id,
       url: node.url,
@@ -142,9 +144,11 @@ const isOutOfContact = ({ nodes }: ClusterStatus): boolean =>
 const formatTerm = (cluster: ClusterStatus): string =>
   cluster.nodes.every(({ status }) => status === null) ? '' : `T${cluster.term}  `;
 
-function formatCommitTime(cluster: ClusterStatus): string {
+function formatWork(cluster: ClusterStatus): string {
   const ms = commitTimeOf(cluster);
-  return ms === null ? '' : `  commits take ${formatRoundedTime(ms)}`;
+  const reads = recentReadsOf(cluster);
+  const commits = ms === null ? '' : `  commits take ${formatRoundedTime(ms)}`;
+  return reads === null ? commits : `${commits}  ${formatReads(reads)}`;
 }
 
 export function formatLeader(cluster: ClusterStatus): string {
@@ -178,7 +182,7 @@ export function formatClusterStatus(cluster: ClusterStatus): readonly string[] {
   const faults = cluster.faults.map((fault) => `fault ${fault.id}: ${fault.label}`);
   const versions = describeVersions(cluster);
   return [
-    `${cluster.name}  ${up}/${cluster.nodes.length} up${formatUnknownCount(cluster)}  ${formatTerm(cluster)}${formatLeader(cluster)}${versions.suffix}${formatCommitTime(cluster)}`,
+    `${cluster.name}  ${up}/${cluster.nodes.length} up${formatUnknownCount(cluster)}  ${formatTerm(cluster)}${formatLeader(cluster)}${versions.suffix}${formatWork(cluster)}`,
     ...alignTextColumns(
       [['NODE', 'ROLE', 'TERM', 'COMMIT', 'APPLIED', 'LAST', 'KEYS', 'PID', 'URL'], ...rows],
       [2, 3, 4, 5, 6, 7],

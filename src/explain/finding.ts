@@ -47,7 +47,8 @@ export const FINDING_MEANINGS = {
   'disk-low':
     "Less than 5 % of a disk's space is free, and less than 20 GiB. Or the next snapshot will not fit.",
   memory: "A node's cgroup, or a parent, uses 90 % of its limit.",
-  'slow-commits': 'A commit [takes 200 ms or more](#slow-commits) because of slow disks or links.',
+  'slow-commits':
+    'A commit or a read [takes 200 ms or more](#slow-commits) because of slow disks or links.',
   'client-fault': 'An injected [fault of clients](client-faults.md#faults) is active.',
   repairing: 'A node has lost log entries, and needs them back from the leader.',
   reload: 'A node could not load changed tokens or certificates.',

@@ -27,7 +27,13 @@ import {
 } from './why-election.ts';
 import { explainStoppedNode } from './why-silent.ts';
 
-export function explainLeadership(context: ExplanationContext): readonly string[] {
+/** Beside a problem, the last election would only distract, so `present` leaves it out. */
+export type LeadershipExtent = 'with-election' | 'present';
+
+export function explainLeadership(
+  context: ExplanationContext,
+  extent: LeadershipExtent = 'with-election',
+): readonly string[] {
   const leader = findLeaderNode(context.status);
   const named = findNamedLeader(context.status);
   if (leader === null && named !== null) {
@@ -35,12 +41,21 @@ export function explainLeadership(context: ExplanationContext): readonly string[
       `${named} leads term ${context.status.term}, as its followers report. It cannot be asked from here.`,
     ];
   }
-  return leader === null ? explainNoLeader(context) : explainLeader(context, leader);
+  if (leader !== null) return explainLeader(context, leader, extent);
+  return explainNoLeader(context, extent === 'present' ? [] : describeLastLeader(context));
 }
 
-function explainLeader(context: ExplanationContext, leader: ObservedNode): readonly string[] {
+function explainElection(context: ExplanationContext, { id }: ObservedNode): readonly string[] {
+  const election = explainElectionWin(context, id, context.status.term);
+  return election.length === 0 ? ['Its election is not among the recorded events.'] : election;
+}
+
+function explainLeader(
+  context: ExplanationContext,
+  leader: ObservedNode,
+  extent: LeadershipExtent,
+): readonly string[] {
   const { status: cluster } = context;
-  const election = explainElectionWin(context, leader.id, cluster.term);
   const stale = cluster.nodes
     .filter(
       ({ id, state, status }) => id !== leader.id && state === 'up' && status?.role === 'leader',
@@ -52,7 +67,7 @@ function explainLeader(context: ExplanationContext, leader: ObservedNode): reado
 
   return [
     `${leader.id} leads term ${cluster.term}.`,
-    ...(election.length === 0 ? ['Its election is not among the recorded events.'] : election),
+    ...(extent === 'present' ? [] : explainElection(context, leader)),
     explainSupport(cluster, leader),
     ...stale,
   ];
@@ -91,18 +106,21 @@ function explainSupport(cluster: ClusterStatus, leader: ObservedNode): string {
   return `Only ${share} follow it and ${quorum} are needed: it will step down.`;
 }
 
-function explainNoLeader(context: ExplanationContext): readonly string[] {
+function describeLastLeader(context: ExplanationContext): readonly string[] {
+  const last = findNewestRaftEvent(context, 'role', (event) => event.raft.role === 'leader');
+  if (last === null) return [];
+  const when = formatEventTime(context, last.time);
+  return [`The last leader was ${last.node}, elected in term ${last.raft.term} ${when}.`];
+}
+
+function explainNoLeader(
+  context: ExplanationContext,
+  before: readonly string[],
+): readonly string[] {
   const { status } = context;
   const quorum = majority(listVoters(status).length);
   const links = observeConnectivity(status);
   const reach = maxVotersReachableByLeader(links);
-  const last = findNewestRaftEvent(context, 'role', (event) => event.raft.role === 'leader');
-  const before =
-    last === null
-      ? []
-      : [
-          `The last leader was ${last.node}, elected in term ${last.raft.term} ${formatEventTime(context, last.time)}.`,
-        ];
   if (reach < quorum && status.nodes.some(({ unknown }) => unknown !== undefined)) {
     return [
       `No leader is known: ${reach} of ${listVoters(status).length} nodes are known to be connected, and an election needs ${quorum}.`,

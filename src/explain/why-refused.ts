@@ -47,7 +47,7 @@ export function explainRefusedRequest(context: ExplanationContext): readonly str
   const well = !listFindings({ ...context, now: context.wall }).some(isOutage);
   const now = well
     ? [`Now ${status.leader ?? 'a node'} leads term ${status.term}: the request would succeed.`]
-    : explainLeadership(context);
+    : explainLeadership(context, 'present');
 
   return [about, definite, ...now];
 }

@@ -16,10 +16,16 @@ afterAll(() => void vi.unstubAllEnvs());
  * What each picture must tell in words: which node leads, whether writes work, and what is broken.
  */
 const FACTS: Readonly<Record<string, readonly RegExp[]>> = {
-  idle: [/n\d leads term 1/, /all logs are equal/, /LEADER/, /Writes survive 2/, /Write a key/],
+  idle: [
+    /n\d leads term 1/,
+    /all logs are equal|(n\d +T1 no-op.*\n.*){5}/,
+    /LEADER/,
+    /Writes survive 2/,
+    /Write a key/,
+  ],
   traffic: [
     /n\d leads term 1/,
-    /all 5 .* k\d=#\d+/,
+    /all 5 .* k\d=#\d+|(n\d +term 1 .*\n.*){5}/,
     /\d\d commits\/s/,
     /user:42 +ann.*\n. traffic\/1fce\/k1 +#\d+/,
   ],

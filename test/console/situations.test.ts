@@ -70,7 +70,7 @@ describe('the console', () => {
     await expectSummary(
       cluster,
       [
-        /n\d leads term 2 .*linearizable +1 fault/,
+        /n\d leads term 2 .* 1 fault/,
         /faults .*partition/,
         /won term 2/,
         /KEYS .*n1 n3 n4 .*n2 n5/,

@@ -1,15 +1,17 @@
 /** Parses the question given to the `why` command, and selects the explanation that answers it. */
 
 import { UsageError } from '../../base/usage-error.ts';
+import { withShortFaultLabels } from '../../cluster/faults/all-nodes.ts';
 import { isAdvice } from '../../explain/diagnosis/summary.ts';
 import type { ExplanationContext } from '../../explain/explanation-context.ts';
 import { describeFinding, type Finding, isOutage } from '../../explain/finding.ts';
 import { listLiveFindings } from '../../explain/findings.ts';
 import { explainTerm, suggestTerm } from '../../explain/glossary.ts';
 import { findLessonFaqEntries, type LessonFaqEntry } from '../../explain/lesson-topics.ts';
+import { recentReadsOf } from '../../explain/reads.ts';
 import { applyRecentFaults } from '../../explain/recent-faults.ts';
 import { explainLogEntry } from '../../explain/why-entry.ts';
-import { explainFaultCost } from '../../explain/why-faults.ts';
+import { describeReads, explainFaultCost } from '../../explain/why-faults.ts';
 import { explainLeadership } from '../../explain/why-leader.ts';
 import { explainNodeState } from '../../explain/why-node.ts';
 import { explainRefusedRequest } from '../../explain/why-refused.ts';
@@ -32,7 +34,9 @@ export function answerWhyQuestion(
   scope: Pick<CommandContext, 'marked' | 'cursor'>,
   target: AdviceTarget | null = null,
 ): readonly string[] {
-  const context = { ...observed, status: applyRecentFaults(observed.status, observed.wall) };
+  const shown =
+    target?.surface === 'console' ? withShortFaultLabels(observed.status) : observed.status;
+  const context = { ...observed, status: applyRecentFaults(shown, observed.wall) };
   const findings = listLiveFindings({ ...context, now: context.wall });
   const problems = findings.filter((finding) => finding.severity !== 'info' && !isAdvice(finding));
   const linesFor = (isWanted: (finding: Finding) => boolean): readonly string[] =>
@@ -41,13 +45,7 @@ export function answerWhyQuestion(
     ({ kind, severity }) =>
       severity === 'error' || kind === 'slow-heartbeat' || problems.some(isOutage),
   );
-  if (about === null) {
-    return [
-      ...whyNow(context),
-      ...explainFaultCost(context.status, findings),
-      ...linesFor(() => true),
-    ];
-  }
+  if (about === null) return [...linesFor(() => true), ...explainPresent(context, problems)];
   if (about === 'leader' || about === 'election') return [...explainLeadership(context), ...alarms];
   if (about === 'refused' || about === 'request') {
     return [...explainRefusedRequest(context), ...alarms];
@@ -115,15 +113,33 @@ const lessonLines = ({ lesson, question }: LessonFaqEntry): readonly string[] =>
   `To start it: :lesson ${lesson} in the console, or raftkv-tui learn ${lesson}`,
 ];
 
-function whyNow(context: ExplanationContext): readonly string[] {
+/**
+ * What follows the problems. Active faults and failing reads count as trouble too, so the last
+ * election is told only without any of these.
+ */
+function explainPresent(
+  context: ExplanationContext,
+  problems: readonly Finding[],
+): readonly string[] {
   const { failure, wall, status: cluster } = context;
-  if (failure !== null && wall - failure.time < RECENT_MS) return explainRefusedRequest(context);
-  const troubled = cluster.nodes.filter(
+  const costs = [...explainFaultCost(cluster, problems), ...describeReads(cluster)];
+  if (failure !== null && wall - failure.time < RECENT_MS) {
+    return [...explainRefusedRequest(context), ...costs];
+  }
+
+  const unsettled = cluster.nodes.filter(
     ({ state, status }) =>
       state !== 'up' || status?.role === 'candidate' || status?.role === 'pre-candidate',
   );
-  return [
-    ...explainLeadership(context),
-    ...(cluster.leader === null ? [] : troubled.flatMap(({ id }) => explainNodeState(context, id))),
-  ];
+
+  // The explanation of a node begins with its state, which a problem may have named.
+  const named = problems.map(describeFinding);
+  const nodes = (cluster.leader === null ? [] : unsettled)
+    .flatMap(({ id }) => explainNodeState(context, id))
+    .filter((line) => !named.includes(line));
+
+  const doReadsFail = (recentReadsOf(cluster)?.failedPerSecond ?? 0) > 0;
+  return problems.length > 0 || cluster.faults.length > 0 || doReadsFail
+    ? [...costs, ...explainLeadership(context, 'present'), ...nodes]
+    : [...explainLeadership(context), ...nodes, ...costs];
 }

@@ -46,11 +46,16 @@ async function mayHoldOtherData(kv: KvClient): Promise<boolean> {
 
 /**
  * The same key is harmless in other views, so it asks before it writes into a store that is in use.
+ * A cluster that this console has created is there to be tried.
  */
 function startTraffic(state: State): State {
   // The command itself asks on a cluster that confirms all changes, and refuses during a lesson.
   if (state.capabilities.has('confirmed-changes') || state.lesson !== null) {
     return runLine(state, START, 'key', { isHarmless: true });
+  }
+
+  if (state.createdDir !== null && state.createdDir === state.status.dir) {
+    return runLine(state, START, 'key');
   }
 
   return startTask(state, {
@@ -121,7 +126,7 @@ export const TRAFFIC_KEYS: readonly Binding[] = [
     keys: ['t'],
     label: 'toggle traffic',
     hint: 'traffic',
-    summary: 'Start or stop background traffic; asks if the store holds data.',
+    summary: 'Start or stop background traffic; asks if an older store holds data.',
     inVirtualTime: NOT_IN_VIRTUAL_TIME,
     isOffered: (state) =>
       canChange(state) &&

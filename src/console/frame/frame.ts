@@ -28,10 +28,8 @@ export function renderParts(live: State, glyphs: Glyphs): Parts<Row> {
 
   const promptRows = state.overlay && overlayOf(state)?.aboveStatusLine?.(state, state.overlay);
   const docks = [...renderDocks(state, glyphs), ...(promptRows ?? [])];
-  const body = renderBody(
-    docks.length === 0 ? state : { ...state, size: { columns, rows: rows - docks.length } },
-    glyphs,
-  );
+  const size = { columns, rows: rows - docks.length, dockedRows: docks.length };
+  const body = renderBody(docks.length === 0 ? state : { ...state, size }, glyphs);
 
   const status = renderStatusLine(state, columns, glyphs, live.wall);
   const parts = {

@@ -74,6 +74,7 @@ export interface StateOptions
         State,
         | 'clusterFlags'
         | 'startedCluster'
+        | 'createdDir'
         | 'pinned'
         | 'torture'
         | 'keymap'
@@ -90,6 +91,7 @@ export function createState(panes: Registry, start: StateOptions): State {
     metrics: NO_METRICS,
     predictions: NO_PREDICTIONS,
     torture: null,
+    createdDir: null,
     clusterFlags: {},
     startedCluster: null,
     isColonRequired: false,

@@ -83,5 +83,9 @@ function statusMotion(before: MemberStatus, after: MemberStatus): Motion {
   if (STANDING.some((field) => before[field] !== after[field])) return 'state';
   if (whyNotServing(before) !== whyNotServing(after)) return 'state';
   if (problemSignature(before) !== problemSignature(after)) return 'state';
-  return RUNNING.some((field) => before[field] !== after[field]) ? 'counters' : 'none';
+  const hasMoved =
+    RUNNING.some((field) => before[field] !== after[field]) ||
+    before.reads?.count !== after.reads?.count ||
+    before.reads?.perSecond !== after.reads?.perSecond;
+  return hasMoved ? 'counters' : 'none';
 }

@@ -30,6 +30,7 @@ export async function runLessonInConsole(
     await controller.open(lesson.name);
     return await runFullScreenConsole(invocation, driver, {
       lessons: controller,
+      createdDir: driver.status().dir,
       narration: (show) => {
         say = show;
         return () => {

@@ -44,7 +44,10 @@ export async function runScenarioInConsole(
       ({ failure }) => narrator.end(failure),
       (error: unknown) => narrator.end(toError(error)),
     );
-    await runFullScreenConsole(invocation, driver, { narration: narrator.narration });
+    await runFullScreenConsole(invocation, driver, {
+      narration: narrator.narration,
+      createdDir: driver.status().dir,
+    });
     leaving.abort();
     const result = await playing.catch((error: unknown): ScenarioResult => {
       if (error instanceof Error && error.name === 'AbortError') {

@@ -42,17 +42,15 @@ export function shownAnswer(state: State): TranscriptEntry | undefined {
 }
 
 /**
- * A success goes when a key or a click leads from `before` to another view, or to a page that
- * replaces the view.
+ * An answer goes when a key or a click leads from `before` to another view. A success also goes
+ * when a page replaces the view, but an error stays, since that page may be the help about it.
  */
 export function dropSeenAnswer(state: State, before: State): State {
-  const hasLeft =
-    state.view !== before.view ||
-    (overlayOf(state)?.isFull && state.overlay?.type !== before.overlay?.type);
-  const seen = hasLeft ? shownAnswer(before) : undefined;
-  return seen?.result?.exit === 0 && seen.id === lastAnswer.get(state).id
-    ? lastAnswer.reset(state)
-    : state;
+  const hasNewView = state.view !== before.view;
+  const hasNewPage = overlayOf(state)?.isFull && state.overlay?.type !== before.overlay?.type;
+  const seen = hasNewView || hasNewPage ? shownAnswer(before) : undefined;
+  if (seen?.result == null || seen.id !== lastAnswer.get(state).id) return state;
+  return hasNewView || seen.result.exit === 0 ? lastAnswer.reset(state) : state;
 }
 
 /**

@@ -1,6 +1,6 @@
 /**
- * Merges events into rows: all steps of an election take one, and so do repeated pre-votes, which a
- * node that cannot win asks for once a second.
+ * Merges events into rows: all steps of an election take one. So do nodes that join a leader
+ * together, and repeated pre-votes, which a node that cannot win asks for once a second.
  */
 
 import type { NodeId } from '../../base/brand.ts';
@@ -19,7 +19,7 @@ interface ElectionRun {
 }
 
 export interface EventRow extends ClusterEvent {
-  /** The events of an election, which the row opens to. */
+  /** The merged events, which the row opens to. */
   readonly steps?: readonly ClusterEvent[];
 }
 
@@ -28,7 +28,7 @@ const ELECTION_MS = 1_000;
 const ROWS = new WeakMap<readonly ClusterEvent[], readonly EventRow[]>();
 
 export function foldEvents(events: readonly ClusterEvent[]): readonly EventRow[] {
-  const rows = ROWS.get(events) ?? collapse(foldElections(events));
+  const rows = ROWS.get(events) ?? collapse(foldFollowers(foldElections(events)));
   ROWS.set(events, rows);
   return rows;
 }
@@ -66,9 +66,63 @@ function foldElections(events: readonly ClusterEvent[]): readonly EventRow[] {
     replaced.set(last, { ...last, seq: first.seq, text, steps });
   }
 
+  return replaceEvents(events, replaced);
+}
+
+/** Null removes an event. */
+function replaceEvents(
+  events: readonly EventRow[],
+  replaced: ReadonlyMap<ClusterEvent, EventRow | null>,
+): readonly EventRow[] {
   return replaced.size === 0
     ? events
     : events.flatMap((event) => (replaced.has(event) ? (replaced.get(event) ?? []) : event));
+}
+
+/** After a partition, each node of the minority enters the newer term, and then follows. */
+function foldFollowers(events: readonly EventRow[]): readonly EventRow[] {
+  const replaced = new Map<ClusterEvent, EventRow | null>();
+  for (const run of listFollowerRuns(events)) {
+    const joined = run.filter(({ leader }) => leader !== null);
+    const nodes = [...new Set(joined.flatMap(({ event }) => event.node ?? []))].sort(compareNames);
+    const steps = run
+      .map(({ event }) => event)
+      .filter(({ node }) => node !== null && nodes.includes(node));
+    const last = joined.at(-1);
+    if (last === undefined || steps.length < 2) continue;
+
+    const text = `${joinWithConjunction(nodes)} follow ${last.leader} in term ${last.term}`;
+    const row = { ...last.event, seq: steps[0]?.seq ?? last.event.seq, steps };
+    for (const step of steps) replaced.set(step, null);
+    replaced.set(last.event, nodes.length === 1 ? row : { ...row, node: null, text });
+  }
+
+  return replaceEvents(events, replaced);
+}
+
+const compareNames = (a: string, b: string): number => a.length - b.length || (a < b ? -1 : 1);
+
+/** `leader` is null if the node has only entered the term. */
+interface FollowerStep {
+  readonly event: ClusterEvent;
+  readonly term: number;
+  readonly leader: NodeId | null;
+}
+
+/** A run has the steps of one term that come in quick succession. */
+function listFollowerRuns(events: readonly EventRow[]): readonly (readonly FollowerStep[])[] {
+  const runs: FollowerStep[][] = [];
+  for (const event of events) {
+    const { raft, severity, time } = event;
+    if (raft?.type !== 'role' || raft.role !== 'follower' || severity !== 'info') continue;
+    const { term, leader, cause } = raft;
+    if (leader === null && cause?.kind !== 'newer-term') continue;
+
+    const previous = runs.at(-1)?.at(-1);
+    if (previous?.term !== term || time - previous.event.time > ELECTION_MS) runs.push([]);
+    runs.at(-1)?.push({ event, term, leader });
+  }
+  return runs;
 }
 
 /** A leader that steps down is a warning, and keeps its own row. */

@@ -12,7 +12,12 @@ import {
   type PredictionOutcome,
 } from './outcome.ts';
 import { findOpenOutage } from './phases.ts';
-import { FAULT_OBSERVATION_MS, type Prediction, type Predictions } from './predictions.ts';
+import {
+  FAULT_OBSERVATION_MS,
+  type Prediction,
+  type Predictions,
+  type ReportedVerdict,
+} from './predictions.ts';
 import type { State } from './state.ts';
 
 /**
@@ -27,18 +32,19 @@ export function unreportedOutcomes(
 ): readonly {
   readonly prediction: Prediction;
   readonly outcome: PredictionOutcome;
-  readonly verdict: 'kept' | 'broken';
+  readonly verdict: ReportedVerdict;
 }[] {
   return list
     .filter((prediction) => canOutcomeChange(prediction, wall))
     .flatMap((prediction) => {
       const outcome = evaluatePrediction(prediction, history, wall);
       const { verdict } = outcome;
-      if (verdict !== 'kept' && verdict !== 'broken') return [];
+      if (verdict === 'open' || verdict === 'cut short') return [];
 
-      // The commit time is known a few seconds after most verdicts.
-      const isNewVerdict = verdict !== prediction.reported && prediction.reported !== 'broken';
-      if (!isNewVerdict && (outcome.slowdown === null || prediction.isSlowdownReported)) return [];
+      // The times of calls are known a few seconds after most verdicts.
+      const hasNewSlowdown = outcome.slowdown !== null && !prediction.isSlowdownReported;
+      const isNews = verdict !== prediction.reported || hasNewSlowdown;
+      if (!isNews || prediction.reported === 'broken') return [];
 
       // During the outage of a later fault, a report that writes continued would read as news.
       if (!outcome.isStopped && findOpenOutage(history.phases) !== null) return [];
@@ -53,7 +59,7 @@ export function canOutcomeChange({ fault }: Prediction, wall: number): boolean {
 export function markReported(
   predictions: Predictions,
   reported: Prediction,
-  verdict: 'kept' | 'broken',
+  verdict: ReportedVerdict,
   { slowdown }: PredictionOutcome,
 ): Predictions {
   return {
@@ -83,7 +89,7 @@ export function reportOutcomes(state: State): State {
     // On a busy machine an election is often a little late. The Faults view says so, but it is no
     // news.
     if (outcome.isOnlyLate) continue;
-    const severity = verdict === 'kept' && outcome.slowdown === null ? 'info' : 'warn';
+    const severity = verdict !== 'broken' && outcome.slowdown === null ? 'info' : 'warn';
     next = { ...next, predictions: markReported(next.predictions, prediction, verdict, outcome) };
     next = addOwnEvent(next, {
       time: state.wall,

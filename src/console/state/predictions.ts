@@ -1,10 +1,12 @@
 /**
  * Observes the effects of each injected fault, to compare them with the forecast made before it.
  */
+
 import type { ActiveFault, ClusterStatus } from '../../cluster/driver.ts';
 import { commitTimeOf } from '../../explain/diagnosis/slow-commits.ts';
 import { canForecastWith, type FaultForecast, forecastFault } from '../../explain/forecast.ts';
 import { doesClusterReportLogEntries, findLeaderNode } from '../../explain/log-cells.ts';
+import { countNewReads, type ReadCounts, readsByNode, readTimeOf } from '../../explain/reads.ts';
 
 /**
  * Milliseconds for which the effects of an injected fault are observed: later events have other
@@ -18,7 +20,7 @@ const STATUSES_MS = 3_000;
 const SEEN_LATE_MS = 600;
 const MAX_PREDICTIONS = 32;
 
-/** A sample is stored when the commit index changes, or whether entries wait. */
+/** A sample is stored when a program reads, the commit index changes, or whether entries wait. */
 export interface CommitSample {
   readonly at: number;
   readonly commit: number;
@@ -30,7 +32,11 @@ export interface CommitSample {
   readonly waits: boolean;
   /** The commit time that the leader reported with it. */
   readonly commitMs: number | null;
+  /** The reads of programs since the previous status, if there were any, and their time. */
+  readonly reads?: ReadCounts & { readonly timeMs: number | null };
 }
+
+export type ReportedVerdict = 'kept' | 'broken' | 'untested';
 
 export interface Prediction {
   readonly fault: ActiveFault;
@@ -47,8 +53,8 @@ export interface Prediction {
   /** Whether the cluster is polled, so that its writes are seen some seconds late. */
   readonly isPolled: boolean;
   /** The verdict that the event list last reported. */
-  readonly reported: 'kept' | 'broken' | null;
-  /** Whether that report said that commits had become slower. */
+  readonly reported: ReportedVerdict | null;
+  /** Whether that report said that commits or reads had become slower. */
   readonly isSlowdownReported: boolean;
 }
 
@@ -69,8 +75,8 @@ export function updatePredictions(
   status: ClusterStatus,
   wall: number,
 ): Predictions {
-  const samples = withCommit(predictions.samples, status, wall);
   const last = predictions.statuses.at(-1)?.status ?? null;
+  const samples = withSample(predictions.samples, last, status, wall);
   const recent = predictions.statuses.filter(({ at }) => wall - at <= STATUSES_MS);
   const statuses = last === status ? predictions.statuses : [...recent, { at: wall, status }];
   const open = predictions.list.map((prediction) => addSamples(prediction, samples, status, wall));
@@ -88,8 +94,9 @@ export function updatePredictions(
   };
 }
 
-function withCommit(
+function withSample(
   samples: readonly CommitSample[],
+  last: ClusterStatus | null,
   cluster: ClusterStatus,
   wall: number,
 ): readonly CommitSample[] {
@@ -98,10 +105,14 @@ function withCommit(
   const leader = findLeaderNode(cluster)?.status;
   const waits = leader != null && leader.lastIndex > leader.commitIndex;
   const newest = samples.at(-1);
-  if (newest !== undefined && newest.commit === commit && newest.waits === waits) return samples;
+  const counts = countNewReads(last && readsByNode(last), readsByNode(cluster) ?? new Map());
+  const hasReads = counts.succeeded + counts.failed > 0;
+  if (newest?.commit === commit && newest.waits === waits && !hasReads) return samples;
+
+  const reads = hasReads ? { reads: { ...counts, timeMs: readTimeOf(cluster) } } : {};
   return [
     ...samples.filter(({ at }) => wall - at <= FAULT_OBSERVATION_MS),
-    { at: wall, commit, revision, waits, commitMs: commitTimeOf(cluster) },
+    { at: wall, commit, revision, waits, commitMs: commitTimeOf(cluster), ...reads },
   ];
 }
 

@@ -1,12 +1,13 @@
 /** Turns a driver's status into the one that the console draws. */
 
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
+import { withShortFaultLabels } from '../../cluster/faults/all-nodes.ts';
 import { findLeaderNode } from '../../explain/log-cells.ts';
 import { alignStatuses } from '../../explain/one-moment.ts';
 import { applyRecentFaults } from '../../explain/recent-faults.ts';
 
 export const toShownStatus = (cluster: ClusterStatus, wall: number): ClusterStatus =>
-  alignStatuses(applyRecentFaults(withoutRemovedNodes(cluster), wall));
+  alignStatuses(applyRecentFaults(withShortFaultLabels(withoutRemovedNodes(cluster)), wall));
 
 /** The folder of a local cluster still lists a node that was removed through a URL. */
 function withoutRemovedNodes(cluster: ClusterStatus): ClusterStatus {

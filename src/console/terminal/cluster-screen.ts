@@ -27,7 +27,10 @@ export interface ScreenHost {
     EffectContext,
     'history' | 'clusters' | 'useCluster' | 'quit' | 'suspend' | 'redraw' | 'openEditor' | 'copy'
   >;
-  readonly start: Pick<StateOptions, 'size' | 'theme' | 'isColonRequired' | 'keymap'>;
+  readonly start: Pick<
+    StateOptions,
+    'size' | 'theme' | 'createdDir' | 'isColonRequired' | 'keymap'
+  >;
   draw(state: State): Screen;
   frameCostMs(): number;
   /** Ends the console in order if `run` throws. */

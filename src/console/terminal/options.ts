@@ -58,6 +58,8 @@ export interface ConsoleOptions {
   /** Without it, the console keeps its cluster. */
   readonly switcher?: ClusterSwitcher;
   readonly startsTraffic?: boolean;
+  /** The folder of the cluster that this console has just created. */
+  readonly createdDir?: string | null;
   /** Shown on the status line at first, since the console hides what its command has printed. */
   readonly warning?: string | null;
   /** Starts the texts of a scenario, and returns a function that stops them. */

@@ -28,7 +28,7 @@ import {
 } from './plot-list.ts';
 
 /** A frame, the time axis and three rows of bars. */
-const FULL_PLOT_ROWS = 6;
+export const FULL_PLOT_ROWS = 6;
 /** A frame around one row of bars. */
 export const SMALL_PLOT_ROWS = 3;
 /** With this many spare rows, the lists do not miss those that the axes take. */
@@ -49,8 +49,8 @@ export const TITLE_MARGIN_CELLS = 7;
  * Only as many plots are drawn as fit, so the order counts. One that no node measures gives way to
  * the next.
  */
-const listPlots = ({ metrics }: State): readonly Plot[] => [
-  ...listClusterPlots(metrics),
+const listPlots = ({ metrics, wall }: State): readonly Plot[] => [
+  ...listClusterPlots(metrics, wall),
   ...NODE_PLOTS.filter((plot) => !isUnreported(plot, metrics)),
   UNCOMMITTED,
 ];
@@ -92,29 +92,35 @@ export function drawPlotPanels(
   const rows = height >= TWO_ROWS_FROM ? 2 : 1;
   const all = listPlots(state);
   const plots = all.slice(all.length > columns * rows ? 1 : 0);
-  const drawPanel = (plot: Plot, wide: number, high: number): readonly Row[] => {
-    const inner = renderPlot(
-      state,
-      { ...plot, least: plot.high ?? plot.least },
-      wide - 2,
-      high - 1,
-      glyphs,
-    );
-    const marks = plot === plots[0] && high > SMALL_PLOT_ROWS ? drawMarksLegend(glyphs) : [];
-    const note = plot === REACTION_TIME ? [dim(REACTION_TIME.about)] : marks;
-    const bottom = drawBox({ width: wide, height: 2, title: [], note }, [], glyphs).slice(1);
-    return [...framePanel(inner, wide, high, glyphs).slice(0, -1), ...bottom];
-  };
-
   return Array.from({ length: rows }, (_, y) =>
-    beside(
-      plots
-        .slice(y * columns, (y + 1) * columns)
-        .map((plot, x, { length }) =>
-          drawPanel(plot, partOf(width, length, x), partOf(height, rows, y)),
-        ),
+    drawPlotRow(
+      state,
+      plots.slice(y * columns, (y + 1) * columns),
+      { width, height: partOf(height, rows, y) },
+      glyphs,
+      y === 0,
     ),
   ).flat();
+}
+
+/** Draws framed plots side by side. The first one explains the marks of the time axis. */
+export function drawPlotRow(
+  state: State,
+  plots: readonly Plot[],
+  { width, height }: Area,
+  glyphs: Glyphs,
+  hasLegend = true,
+): readonly Row[] {
+  const drawPanel = (plot: Plot, x: number): readonly Row[] => {
+    const wide = partOf(width, plots.length, x);
+    const scaled = { ...plot, least: plot.high ?? plot.least };
+    const inner = renderPlot(state, scaled, wide - 2, height - 1, glyphs);
+    const marks = hasLegend && x === 0 && height > SMALL_PLOT_ROWS ? drawMarksLegend(glyphs) : [];
+    const note = plot === REACTION_TIME ? [dim(REACTION_TIME.about)] : marks;
+    const bottom = drawBox({ width: wide, height: 2, title: [], note }, [], glyphs).slice(1);
+    return [...framePanel(inner, wide, height, glyphs).slice(0, -1), ...bottom];
+  };
+  return beside(plots.map(drawPanel));
 }
 
 /**

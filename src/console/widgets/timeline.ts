@@ -1,4 +1,4 @@
-/** Draws writes, leaders and faults on one time axis, one column for each half second. */
+/** Draws writes, reads, leaders and faults on one time axis, one column for each half second. */
 
 import {
   isSingleWidthText,
@@ -8,6 +8,7 @@ import {
 import { shortenName } from '../../base/text/short-names.ts';
 import { dim, type Row, type Span, type Style, span } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
+import type { ReadSample } from '../state/metrics.ts';
 import { formatOutageLength, listOutages, type Phase } from '../state/phases.ts';
 import { drawBarCell, findUsualPeak } from './bars.ts';
 import { blanks, firstFitting, type Label, placeLabels, shapesOf, solid } from './box.ts';
@@ -21,6 +22,8 @@ export interface Timeline {
   readonly slowSeconds?: ReadonlySet<number>;
   /** When writes of the traffic were refused, or got no answer so that their outcome is unknown. */
   readonly failures: readonly (readonly [wall: number, outcome: 'refused' | 'unknown'])[];
+  /** The reads of programs, by the second since 1970. Without it, they have no row. */
+  readonly reads?: ReadonlyMap<number, ReadSample> | undefined;
   /** The right end, and the moment that time travel shows, in milliseconds since 1970. */
   readonly end: number;
   readonly cursor: number | null;
@@ -32,6 +35,15 @@ interface Column {
   readonly phases: readonly Phase[];
 }
 
+/** The bars of one kind of call. */
+interface Series {
+  /** Calls per second, by the second since 1970. */
+  readonly rates: ReadonlyMap<number, number>;
+  readonly isSlow: (second: number) => boolean;
+  /** A failure is drawn instead of the bar. */
+  readonly failureIn: (column: Column) => 'refused' | 'unknown' | undefined;
+}
+
 const LABEL_CELLS = 8;
 const COLUMN_MS = 500;
 /** A steady rate leaves this much room above its bars, and a single write stays small. */
@@ -41,8 +53,8 @@ const LEAST_PEAK = 8;
 const FIGURE_DELAY_MS = 6_000;
 
 /**
- * Two rows show writes and leaders, the third faults, the fourth the axis. Further rows make the
- * bars taller.
+ * Writes, reads if there are any, leaders, faults and the axis get one row each, in this order.
+ * Further rows make the bars taller.
  */
 export function drawTimeline(
   timeline: Timeline,
@@ -82,10 +94,17 @@ export function drawTimeline(
   });
 
   const x = cursor === null ? null : Math.floor((cursor - start) / COLUMN_MS);
+  const drawLabelled = (label: string, series: Series, high: number) =>
+    drawSeries(series, end, columns, Math.max(1, high), x, glyphs).map(
+      (row, y, all) => [y === all.length - 1 ? label : '', row] as const,
+    );
+
+  const { reads } = timeline;
+  const barRows = height - 3;
+  const readRows = reads === undefined ? 0 : barRows >> 1;
   const rows: readonly (readonly [string, Row])[] = [
-    ...drawWrites(timeline, columns, Math.max(1, height - 3), x, glyphs).map(
-      (row, y, all) => [y === all.length - 1 ? 'writes' : '', row] as const,
-    ),
+    ...drawLabelled('writes', toWriteSeries(timeline), barRows - Math.max(0, readRows)),
+    ...(reads === undefined ? [] : drawLabelled('reads', toReadSeries(reads), readRows)),
     ['leader', drawLeaders(columns, glyphs)],
     ['faults', drawFaults(columns, glyphs)],
     ['', drawAxis(timeline, columns, x, glyphs)],
@@ -112,8 +131,36 @@ function runsOf<T>(
 
 const isStopped = ({ phases }: Column): boolean => phases.some((phase) => phase.reason !== null);
 
-function drawWrites(
-  { writes, slowSeconds, failures, end, cursor: shownAt }: Timeline,
+function toWriteSeries({ writes, slowSeconds, failures, cursor }: Timeline): Series {
+  const known = failures.filter(([wall]) => wall <= (cursor ?? wall));
+  const outcomes = new Map(
+    known.map(([wall, outcome]) => [Math.floor(wall / COLUMN_MS) * COLUMN_MS, outcome]),
+  );
+  return {
+    rates: writes,
+    isSlow: (second) => slowSeconds?.has(second) ?? false,
+    failureIn: (column) => outcomes.get(column.from) ?? (isStopped(column) ? 'refused' : undefined),
+  };
+}
+
+function toReadSeries(reads: ReadonlyMap<number, ReadSample>): Series {
+  // Clients hold their reads back while there is no leader, so no node sees those fail.
+  const hasFailures = ({ from, phases }: Column): boolean => {
+    const { perSecond = 0, failedPerSecond = 0 } = reads.get(Math.floor(from / 1_000)) ?? {};
+    const isHeldBack =
+      perSecond === 0 && phases.some(({ leader, reason }) => leader === null && reason !== null);
+    return isHeldBack || (phases.length > 0 && failedPerSecond > 0);
+  };
+  return {
+    rates: new Map([...reads].map(([second, { perSecond }]) => [second, perSecond])),
+    isSlow: (second) => reads.get(second)?.areSlow ?? false,
+    failureIn: (column) => (hasFailures(column) ? 'refused' : undefined),
+  };
+}
+
+function drawSeries(
+  { rates, isSlow, failureIn }: Series,
+  end: number,
   columns: readonly Column[],
   height: number,
   cursor: number | null,
@@ -121,30 +168,26 @@ function drawWrites(
 ): readonly Row[] {
   // The present second has no figure yet.
   const secondOf = ({ from }: Column): number => Math.floor(Math.min(from, end - 1_000) / 1_000);
-  const rateOf = (column: Column): number => writes.get(secondOf(column)) ?? 0;
-  const styleOf = (column: Column): Style => (slowSeconds?.has(secondOf(column)) ? 'warn' : 'good');
-  const known = failures.filter(([wall]) => wall <= (shownAt ?? wall));
-  const outcomes = new Map(
-    known.map(([wall, outcome]) => [Math.floor(wall / COLUMN_MS) * COLUMN_MS, outcome]),
-  );
+  const rateOf = (column: Column): number => rates.get(secondOf(column)) ?? 0;
+  const styleOf = (column: Column): Style => (isSlow(secondOf(column)) ? 'warn' : 'good');
 
-  const newest = Math.max(...writes.keys());
+  const newest = Math.max(...rates.keys());
   // The seconds after the newest figure will still get theirs, unless the figures have ceased.
   const missedBefore =
-    writes.size > 0 && end - newest * 1_000 > FIGURE_DELAY_MS
+    rates.size > 0 && end - newest * 1_000 > FIGURE_DELAY_MS
       ? Number.POSITIVE_INFINITY
       : newest * 1_000;
 
-  // A dot says that nothing was written, so a second that the console has missed stays blank.
+  // A dot says that there was no call, so a second that the console has missed stays blank.
   const isMissed = ({ from, phases }: Column): boolean =>
-    phases.length === 0 || (from < missedBefore && !writes.has(Math.floor(from / 1_000)));
-  const rates = columns.filter(({ from }) => from % 1_000 === 0 && from < end - 1_000).map(rateOf);
-  const peak = HEADROOM * Math.max(LEAST_PEAK, findUsualPeak(rates));
+    phases.length === 0 || (from < missedBefore && !rates.has(Math.floor(from / 1_000)));
+  const shown = columns.filter(({ from }) => from % 1_000 === 0 && from < end - 1_000).map(rateOf);
+  const peak = HEADROOM * Math.max(LEAST_PEAK, findUsualPeak(shown));
   const cell = (column: Column, x: number, y: number): readonly [string, Style] => {
     if (x === cursor) return [y === 0 ? shapesOf(glyphs).down : glyphs.vertical, 'key'];
-    const failure = outcomes.get(column.from);
+    const failure = failureIn(column);
     if (failure === 'unknown') return [y > 0 ? ' ' : shapesOf(glyphs).unsure, 'warn'];
-    if (failure === 'refused' || isStopped(column)) {
+    if (failure === 'refused') {
       return [y > 0 ? ' ' : shapesOf(glyphs).gap, 'bad'];
     }
     const count = column.phases.length === 0 ? 0 : rateOf(column);

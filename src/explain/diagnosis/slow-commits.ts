@@ -1,7 +1,8 @@
 /**
- * Finds that commits are slow because every majority has a slow disk or a slow link. Commits that
- * are slow without such a cause wait for other writes, which is load and not a problem.
+ * Finds that commits or reads are slow because every majority has a slow disk or a slow link. Calls
+ * that are slow without such a cause wait for other calls, which is load and not a problem.
  */
+
 import type { NodeId } from '../../base/brand.ts';
 import { majority } from '../../base/majority.ts';
 import { formatRoundedTime } from '../../base/text/measured-time.ts';
@@ -12,10 +13,11 @@ import { listVoters } from '../connectivity.ts';
 import type { Finding } from '../finding.ts';
 import { listLinkFaults, meanDelayMs } from '../link-rule.ts';
 import { findLeaderNode } from '../log-cells.ts';
+import { readTimeOf } from '../reads.ts';
 import { onMachines } from './remedies.ts';
 import { isReporting, MAX_WAIT_MS } from './reports.ts';
 
-const SLOW_COMMIT_MS = 200;
+const SLOW_CALL_MS = 200;
 const SLOW_SYNC_MS = 50;
 /** Nodes in distant regions have shorter round trips. */
 const SLOW_ROUND_TRIP_MS = 200;
@@ -36,12 +38,24 @@ interface SlowPart {
 export const commitTimeOf = (cluster: ClusterStatus): number | null =>
   findLeaderNode(cluster)?.status?.commitTimeMs ?? null;
 
+export const areCommitsSlow = (cluster: ClusterStatus): boolean =>
+  listCommitCauses(cluster).length > 0;
+
+export const areReadsSlow = (cluster: ClusterStatus): boolean => listReadCauses(cluster).length > 0;
+
 export function findSlowCommits(cluster: ClusterStatus): readonly Finding[] {
-  const parts = listCauses(cluster);
+  const ofCommits = listCommitCauses(cluster);
+  const ofReads = listReadCauses(cluster);
+  const parts = [
+    ...new Map([...ofCommits, ...ofReads].map((part) => [part.evidence, part])).values(),
+  ];
   const { leader } = cluster;
   if (leader === null || parts.length === 0) return [];
 
-  const time = formatRoundedTime(commitTimeOf(cluster) ?? 0);
+  const times = describeTimes(
+    ofCommits.length > 0 ? commitTimeOf(cluster) : null,
+    ofReads.length > 0 ? readTimeOf(cluster) : null,
+  );
   const faults = cluster.faults.filter((fault) =>
     parts.some((part) => part.faults.includes(fault)),
   );
@@ -50,7 +64,7 @@ export function findSlowCommits(cluster: ClusterStatus): readonly Finding[] {
       kind: 'slow-commits',
       severity: 'warn',
       nodes: listNodes(parts),
-      text: `A commit takes ${time}: ${describeCause(parts, leader)}.`,
+      text: `${times}: ${describeCause(parts, leader)}.`,
       evidence: parts.map(({ evidence }) => evidence),
       remedy: adviseOn(cluster, parts, leader),
       ...(faults.length > 0 && { faults }),
@@ -62,20 +76,40 @@ const listNodes = (parts: readonly SlowPart[]): readonly NodeId[] => [
   ...new Set(parts.map(({ node }) => node)),
 ];
 
-/** Empty unless commits are slow, and every majority has one of these parts. */
-function listCauses(cluster: ClusterStatus): readonly SlowPart[] {
+/** Null stands for calls that are not slow. */
+function describeTimes(commitMs: number | null, readMs: number | null): string {
+  const read = formatRoundedTime(readMs ?? 0);
+  if (commitMs === null) return `A read takes ${read}`;
+  const commit = `A commit takes ${formatRoundedTime(commitMs)}`;
+  return readMs === null ? commit : `${commit}, and a read ${read}`;
+}
+
+/** The voters from which a leader forms its majorities. */
+interface Quorum {
+  readonly leader: MemberStatus;
+  readonly reachable: readonly NodeId[];
+  /** A majority can do without this many of them. */
+  readonly spareCount: number;
+}
+
+/** Null during an outage, which is another finding. */
+function findQuorum(cluster: ClusterStatus): Quorum | null {
   const leader = findLeaderNode(cluster)?.status;
-  const commitMs = leader?.commitTimeMs ?? 0;
-  // After a longer wait, the finding is an outage.
-  if (leader == null || commitMs < SLOW_COMMIT_MS || (leader.commitWaitMs ?? 0) >= MAX_WAIT_MS) {
-    return [];
-  }
+  if (leader == null || (leader.commitWaitMs ?? 0) >= MAX_WAIT_MS) return null;
 
   const voters = listVoters(cluster);
   const reachable = voters.filter((id) => isReachable(cluster, leader, id));
   const spareCount = reachable.length - majority(voters.length);
-  if (spareCount < 0) return [];
+  return spareCount < 0 ? null : { leader, reachable, spareCount };
+}
 
+/** Empty unless commits are slow, and every majority has one of these parts. */
+function listCommitCauses(cluster: ClusterStatus): readonly SlowPart[] {
+  const commitMs = commitTimeOf(cluster) ?? 0;
+  const quorum = commitMs < SLOW_CALL_MS ? null : findQuorum(cluster);
+  if (quorum === null) return [];
+
+  const { leader, reachable, spareCount } = quorum;
   const leastMs = MIN_SHARE * commitMs;
   const disks = reachable.flatMap((id) => findSlowDisk(cluster, id, leastMs));
   const links = reachable.flatMap((id) => findSlowLink(cluster, leader, id, leastMs));
@@ -87,6 +121,26 @@ function listCauses(cluster: ClusterStatus): readonly SlowPart[] {
   return (
     [...alone, [...disks, ...links]].find((parts) => listNodes(parts).length > spareCount) ?? []
   );
+}
+
+/**
+ * Empty unless reads are slow. A read waits for no disk, but for the links of a majority, and at a
+ * follower for that node's own link to the leader.
+ */
+function listReadCauses(cluster: ClusterStatus): readonly SlowPart[] {
+  const readMs = readTimeOf(cluster) ?? 0;
+  const quorum = readMs < SLOW_CALL_MS ? null : findQuorum(cluster);
+  if (quorum === null) return [];
+
+  const findLink = (id: NodeId): readonly SlowPart[] =>
+    findSlowLink(cluster, quorum.leader, id, MIN_SHARE * readMs);
+  const links = quorum.reachable.flatMap(findLink);
+  if (links.length > quorum.spareCount) return links;
+
+  return cluster.nodes
+    .filter(isReporting)
+    .filter(({ status }) => (status.reads?.timeMs ?? 0) >= SLOW_CALL_MS)
+    .flatMap(({ id }) => findLink(id));
 }
 
 function isReachable({ nodes }: ClusterStatus, leader: MemberStatus, id: NodeId): boolean {
@@ -195,7 +249,7 @@ export function joinSlowDisks(
   findings: readonly Finding[],
 ): readonly Finding[] {
   const named: readonly string[] = listNodes(
-    listCauses(cluster).filter(({ type }) => type === 'disk'),
+    listCommitCauses(cluster).filter(({ type }) => type === 'disk'),
   );
   const disks = findings.filter(
     ({ kind, nodes }) => kind === 'slow-disk' && !nodes.some((id) => named.includes(id)),

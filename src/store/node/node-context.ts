@@ -102,6 +102,6 @@ export function createNodeContext(
     overloads,
     views: new ViewTable(id),
     trace: new TracePublisher(id, host.traceClock),
-    metrics: new LazyMetrics(readStatus),
+    metrics: new LazyMetrics(readStatus, host.clock),
   };
 }

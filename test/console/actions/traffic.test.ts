@@ -1,8 +1,10 @@
 import { expect, it, onTestFinished } from 'vitest';
+import type { State } from '../../../src/console/state/state.ts';
 import { ConsoleSession } from '../../support/console-session.ts';
+import { fakeClusterStatus } from '../../support/fake-picture.ts';
 
-function openWith(key: string): ConsoleSession {
-  const session = new ConsoleSession();
+function openWith(key: string, changes: Partial<State> = {}): ConsoleSession {
+  const session = new ConsoleSession(changes);
   session.store.put({ key, value: '1' });
   onTestFinished(async () => void (await session.press(':traffic off', 'enter')));
   return session;
@@ -29,4 +31,16 @@ it('asks if the store cannot be read', async () => {
     throw new Error('no answer');
   };
   expect(await session.press('t')).toContain('y/N');
+});
+
+it.each([
+  ['starts at once in the cluster that this console has created', '/demo', true],
+  ['asks in a cluster that another console has created', '/other', false],
+])('%s, although it holds a key', async (_, createdDir, isRunning) => {
+  const session = openWith('color', {
+    createdDir,
+    status: { ...fakeClusterStatus(3), dir: '/demo' },
+  });
+  await session.press('t');
+  expect(session.state.traffic.isRunning).toBe(isRunning);
 });

@@ -113,13 +113,19 @@ it.each([
   expect(await new ConsoleSession().press(`:${line}`, 'enter')).toContain(answer);
 });
 
-it.each(['2', 'tab', '?', 'enter'])('drops a success after %s, but keeps an error', async (key) => {
+it.each([
+  ['2', false],
+  ['tab', false],
+  ['?', true],
+  ['enter', true],
+])('drops a success after %s, and keeps an error only beside a page', async (key, keepsError) => {
   const success = new ConsoleSession();
   const error = new ConsoleSession();
   expect(await success.press(':put color blue', 'enter', 'down')).toContain('› put color blue');
   expect(await success.press(key)).not.toContain('› put');
   expect(await success.press('escape', '8')).toMatch(/put color blue.*\n.*OK/);
-  expect(await error.press(':get a --rev 999', 'enter', key)).toContain('› get a');
+  const screen = await error.press(':get a --rev 999', 'enter', key);
+  expect(screen.includes('› get a')).toBe(keepsError);
 });
 
 it('drops a success after a click on a tab', async () => {
@@ -128,12 +134,10 @@ it('drops a success after a click on a tab', async () => {
   expect(await session.click('2 Log')).not.toContain('› put');
 });
 
-it('keeps an answer that arrives after a change of the view, and an unknown outcome', async () => {
+it('keeps an answer that arrives after a change of the view', async () => {
   const cluster = await open();
   await cluster.press(':put a 1', 'enter', '2');
   expect(await cluster.pass(500)).toMatch(/› put a 1 +OK/);
-  await ask(cluster, 'at leader --isolate put x lost --deadline 1s', 1_500);
-  expect(await cluster.press('3')).toContain('(unknown)');
 });
 
 it('names the command of an answer that comes after the next command was typed', async () => {

@@ -172,3 +172,22 @@ describe('an election', () => {
     ]);
   });
 });
+
+describe('nodes that join a leader', () => {
+  const joins = (ms: number, node: string): ClusterEvent[] => {
+    const role = { type: 'role', role: 'follower', term: asTerm(3), reason: '' } as const;
+    const cause = { kind: 'newer-term', peer: asNodeId('n3'), term: 3 } as const;
+    return [
+      at(ms, node, 'enters term 3', { raft: { ...role, leader: null, cause } }),
+      at(ms + 1, node, 'follows n3 in term 3', { raft: { ...role, leader: asNodeId('n3') } }),
+    ];
+  };
+
+  it('share one row if they do so together', () => {
+    const rows = foldEvents([...joins(0, 'n5'), ...joins(20, 'n1'), ...joins(9_000, 'n2')]);
+    expect(rows.map(({ node, text, steps }) => [node, text, steps?.length])).toEqual([
+      [null, 'n1 and n5 follow n3 in term 3', 4],
+      ['n2', 'follows n3 in term 3', 2],
+    ]);
+  });
+});

@@ -97,12 +97,12 @@ it('tells a screen reader once which values differ', async () => {
   expect(said).toEqual(['The key color is "blue" on n1, but "red" on n3.']);
 });
 
-it('gives rows to the plots only while a delay is high', async () => {
+it('gives rows to the plots only once they have data', async () => {
   const cluster = await open();
   await cluster.session.send({ type: 'resize', size: { columns: 170, rows: 52 } });
-  expect(cluster.session.text).toMatch(/DISK SYNC.*\n[│ ▁a-z]+\n╰/);
+  expect(cluster.session.text).not.toContain('DISK SYNC');
   await play(cluster, 'disk n2 --slow 80ms', 'put color blue');
-  expect(await cluster.pass(4_000)).toMatch(/DISK SYNC.*\n.*\n╰/);
+  await cluster.pass(4_000);
   for (let second = 0; second < 4; second += 1) {
     await play(cluster, 'put color red');
     await cluster.pass(1_000);

@@ -7,6 +7,7 @@ import {
   clusterStatusJson,
   formatClusterStatus,
 } from '../../../src/commands/status-report.ts';
+import { describeFinding } from '../../../src/explain/finding.ts';
 import type { MemberStatus } from '../../../src/protocol/status/status.ts';
 import { FAKE_NOW, fakeClusterStatus, fakeFault, withNode } from '../../support/fake-picture.ts';
 import { examine } from '../../support/findings.ts';
@@ -107,6 +108,53 @@ describe('slow commits', () => {
   });
 });
 
+describe('slow reads', () => {
+  const readingIn = (timeMs: number, at = 'n1', status = committingIn(null)): ClusterStatus => {
+    const idle = { count: 0, failedCount: 0, perSecond: 0, failedPerSecond: 0, timeMs: null };
+    const reads = { ...idle, count: 40, perSecond: 10, timeMs };
+    return change(change(status, 'n1,n2,n3', { reads: idle }), at, { reads });
+  };
+
+  it.each([
+    ["A read takes 424 ms: the leader's links are slow.", withRoundTrips(readingIn(424), 400, 400)],
+    [
+      'A read takes 424 ms: it waits for the slow link to n3.',
+      withRoundTrips(readingIn(424, 'n3'), 1, 400),
+    ],
+    [
+      "A commit takes 909 ms, and a read 424 ms: the leader's links are slow.",
+      withRoundTrips(readingIn(424, 'n1', SLOW), 400, 400),
+    ],
+  ])('are a warning, with which why begins: %s', (text, status) => {
+    expect(slowCommits(status)).toMatchObject([{ severity: 'warn', text }]);
+    expect(why(status)[0]).toBe(text);
+  });
+
+  it('are in the first line of status, and in its JSON', () => {
+    expect(formatClusterStatus(readingIn(424))[0]).toMatch(/ {2}10 reads\/s in 424 ms$/);
+    expect(clusterStatusJson(readingIn(424))['reads']).toEqual({
+      perSecond: 10,
+      failedPerSecond: 0,
+      timeMs: 424,
+    });
+    expect(clusterStatusJson(SLOW)['reads']).toBeNull();
+  });
+
+  it.each([
+    ['load', readingIn(424)],
+    ['slow disks, for which no read waits', withSyncs(readingIn(424), 'n1,n2,n3', 600)],
+    ['the slow link of a follower that serves none', withRoundTrips(readingIn(424), 1, 400)],
+    ['nodes that are 80 ms apart', withRoundTrips(readingIn(300), 160, 160)],
+    ['stale reads beside slow links', withRoundTrips(readingIn(1), 400, 400)],
+    [
+      'a cluster in which a node does not count them',
+      change(withRoundTrips(readingIn(424), 400, 400), 'n3', { reads: undefined }),
+    ],
+  ])('are not reported for %s', (_, status) => {
+    expect(slowCommits(status)).toEqual([]);
+  });
+});
+
 describe('status', () => {
   it('shows the commit time and its finding, and still succeeds', () => {
     const lines = formatClusterStatus(SLOW_DISKS);
@@ -135,8 +183,20 @@ describe('why', () => {
       leader: null,
     });
     const lines = why(withFaults(leaderless, 'link n1,n2,n3 n1,n2,n3 --delay 2s'));
-    expect(lines[0]).toContain('There is no leader');
+    expect(lines[0]).toBe(
+      describeFinding(
+        examine(withFaults(leaderless, 'link n1,n2,n3 n1,n2,n3 --delay 2s'))[0] ??
+          expect.unreachable(),
+      ),
+    );
     expect(lines).toContain('Fault 1 is active: link n1,n2,n3 n1,n2,n3 --delay 2s.');
+  });
+
+  it('tells of the election only if there is no problem', () => {
+    const election = 'Its election is not among the recorded events.';
+    expect(why(committingIn(4))).toContain(election);
+    expect(why(SLOW_DISKS)).not.toContain(election);
+    expect(why(withFaults(committingIn(4), 'link n1 n2 --delay 9ms'))).not.toContain(election);
   });
 
   it('does not count a follower whose answers are lost', () => {
@@ -152,7 +212,7 @@ describe('why', () => {
     [undefined, []],
   ])('names a fault that causes no problem, with the commit time %s', (ms, cost) => {
     const status = withFaults(committingIn(ms), 'link n1 n2 --delay 900ms');
-    expect(why(status).slice(why(committingIn(ms)).length)).toEqual([
+    expect(why(status).slice(0, -2)).toEqual([
       'Fault 1 is active: link n1 n2 --delay 900ms.',
       ...cost,
     ]);

@@ -13,6 +13,7 @@ import type { Glyphs } from '../../drawing/theme.ts';
 import { keyName } from '../../input/key-input.ts';
 import type { EventRow } from '../../state/event-runs.ts';
 import { visibleEvents } from '../../state/events.ts';
+import { UNTESTED } from '../../state/outcome.ts';
 import type { Overlay } from '../../state/pane.ts';
 import { outcomeOfFault } from '../../state/prediction-reports.ts';
 import { closed, type State, withOverlay } from '../../state/state.ts';
@@ -97,7 +98,7 @@ function eventRows(
 
   return [
     ...rows.slice(0, Math.max(0, height - visible.size - 1)),
-    panelTitle('VOTES', width, glyphs, textRow(remark, 'dim')),
+    panelTitle(event.steps.some(isVote) ? 'VOTES' : 'STEPS', width, glyphs, textRow(remark, 'dim')),
     ...event.steps
       .filter((step) => visible.has(step))
       .flatMap((step) =>
@@ -110,7 +111,11 @@ function describePrediction(state: State, fault: number | null): readonly string
   if (outcome === null) return [];
   const { predicted, observed, wrong, verdict } = outcome;
   const mismatch = wrong.length === 0 ? '' : `Not as predicted: ${wrong.join(', ')}.`;
-  const end = verdict === 'kept' ? 'As predicted.' : mismatch;
+  const ends: Partial<Record<typeof verdict, string>> = {
+    kept: 'As predicted.',
+    untested: UNTESTED,
+  };
+  const end = ends[verdict] ?? mismatch;
   return [`Predicted: ${predicted}.`, observed === '' ? '' : `Observed: ${observed}.`, end].filter(
     (line) => line !== '',
   );

@@ -9,10 +9,12 @@ import { formatAge } from '../../../base/text/measured-time.ts';
 import { formatPastTime } from '../../../base/text/wording.ts';
 import type { ActiveFault } from '../../../cluster/driver.ts';
 import { findStall, listBriefFaults } from '../../../explain/recent-faults.ts';
+import { canChange } from '../../actions/keys.ts';
+import { findOfferedKey } from '../../actions/offers.ts';
 import { panelTitle } from '../../drawing/panel.ts';
 import { dim, type Row, rowWidth, type Span, span, textRow } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
-import type { ObservationEnd, PredictionOutcome } from '../../state/outcome.ts';
+import { type ObservationEnd, type PredictionOutcome, UNTESTED } from '../../state/outcome.ts';
 import { outcomeOfFault } from '../../state/prediction-reports.ts';
 import type { State } from '../../state/state.ts';
 
@@ -39,6 +41,8 @@ export function renderVerdict(state: State, fault: Pick<ActiveFault, 'id'>, glyp
       return span(`${glyphs.holds} as predicted`, 'good');
     case 'broken':
       return span(`${glyphs.broken} not as predicted`, 'bad');
+    case 'untested':
+      return dim('not tested');
     case 'open':
     case 'cut short':
       return outcome.endedBy === null
@@ -68,7 +72,20 @@ export function renderPrediction(
       textRow(' No prediction: the fault is older than this console, or --only was in use.', 'dim'),
     ];
   }
-  return [title, ...command, ...outcomeRows(outcome, width, glyphs)];
+
+  const advice =
+    outcome.verdict === 'untested'
+      ? labelledRows('not tested', adviseTraffic(state, outcome), 'warn', width, glyphs)
+      : [];
+  return [title, ...command, ...outcomeRows(outcome, width, glyphs), ...advice];
+}
+
+function adviseTraffic(state: State, { endedBy }: PredictionOutcome): string {
+  const key =
+    canChange(state) && !state.traffic.isRunning ? findOfferedKey(state, 'traffic') : null;
+  if (key === null) return UNTESTED;
+  const again = endedBy === null ? '' : ', and inject the fault again';
+  return `${UNTESTED} Press ${key} for traffic${again}.`;
 }
 
 function labelledRows(

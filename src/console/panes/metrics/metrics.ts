@@ -66,7 +66,7 @@ export function renderMetricsView(
     return sideBySide(panels, glyphs);
   };
 
-  const main = listClusterPlots(state.metrics);
+  const main = listClusterPlots(state.metrics, state.wall);
   return [
     ...drawBand(
       main.length > fitting ? main.slice(-fitting) : [...main, UNCOMMITTED].slice(0, fitting),

@@ -11,7 +11,7 @@ import {
 import { ExpiryBatcher } from '../../replica/expiry-batcher.ts';
 
 const STATUS_EVERY_MS = 100;
-/** The minimum interval between statuses if only log indexes have changed, as under load. */
+/** The minimum interval between statuses if only indexes and counters change, as under load. */
 const RUNNING_EVERY_MS = 200;
 /**
  * The same under heavy load. The status is then sent when the wall clock passes a multiple of this
@@ -234,6 +234,7 @@ function fingerprintOf(status: MemberStatus): Fingerprint {
       [lastIndex, commitIndex, appliedIndex, durableIndex, keys, revision],
       peers.map((peer) => [peer.matchIndex, peer.nextIndex]),
       queues,
+      status.reads?.count,
     ]),
   };
 }

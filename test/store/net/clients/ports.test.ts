@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { WebSocket } from 'ws';
 import { LIMITS } from '../../../../src/base/limits.ts';
+import { REVISION_QUERY } from '../../../../src/protocol/calls/revision-query.ts';
 import {
   CLIENT_NAME_HEADER,
   OPERATOR_HEADER,
@@ -326,5 +327,51 @@ it('counts a call of etcd that is refused before it runs as one call and one err
   expect(clients.find(({ name }: { name: string }) => name === 'refused')).toMatchObject({
     calls: 6,
     errors: 6,
+  });
+});
+
+describe('the figures of reads', () => {
+  const readCounts = async (): Promise<readonly number[]> => {
+    const all = await Promise.all([0, 1].map((at) => nodes.own(at, 'node.status', {})));
+    return all.flatMap((status) => [Object(status).reads.count, Object(status).reads.failedCount]);
+  };
+
+  /** The new reads and failures of the leader, and then those of the follower. */
+  async function countDuring(calls: () => Promise<unknown>): Promise<readonly number[]> {
+    const before = await readCounts();
+    await calls();
+    return (await readCounts()).map((count, at) => count - (before[at] ?? 0));
+  }
+
+  it('count each read once, at the node that a program has asked, on both ports', async () => {
+    const socket = await connect(1, {});
+    const etcd = grpc(1, 'reader');
+    const counts = await countDuring(async () => {
+      await socket.request('kv.get', { key: 'k' });
+      // The follower forwards this one.
+      await socket.request('kv.range', { prefix: 'k', consistency: 'lease' });
+      await socket.request('kv.txn', { success: [{ type: 'range', key: 'k' }] });
+      await expect(socket.request('kv.get', { key: 'k', revision: 1e9 })).rejects.toThrow();
+      await etcd.call('Range', { key: bytes('k') });
+      await etcd.call('Txn', { success: [{ request_range: { key: bytes('k') } }] });
+    });
+    expect(counts).toEqual([0, 0, 6, 1]);
+  });
+
+  it('leave out writes, watches, redirects and the calls of the console', async () => {
+    const socket = await connect(1, {});
+    const consoles = [
+      await connect(1, { [OPERATOR_HEADER]: tokenOf('admin') }),
+      await connect(1, { [OPERATOR_HEADER]: tokenOf('client') }),
+    ];
+    const counts = await countDuring(async () => {
+      await socket.request('kv.txn', { success: [{ type: 'put', key: 'k', value: 'v' }] });
+      await grpc(1, 'reader').call('Txn', { success: [{ request_put: { key: bytes('k') } }] });
+      await socket.request('kv.watch', { key: 'k' });
+      await socket.request('kv.range', REVISION_QUERY);
+      await expect(socket.request('kv.get', { key: 'k', forward: false })).rejects.toThrow();
+      for (const each of consoles) await each.request('kv.get', { key: 'k' });
+    });
+    expect(counts).toEqual([0, 0, 0, 0]);
   });
 });
