@@ -18,12 +18,13 @@ import {
   listLocalNames,
   listRemoteClusters,
   listRemoteNames,
+  type RemoteCluster,
   type RemoteEntry,
 } from '../commands/terminal/remote-clusters.ts';
 import { type Environment, readUserSettings } from '../commands/terminal/settings-file.ts';
 import { isClusterName, isPath } from '../hosting/local/folder/home.ts';
 import { DEFAULT_CLUSTER_NAME } from '../hosting/local/processes/find-cluster.ts';
-import { readSettingValues, writeSetting } from './settings-store.ts';
+import { readSettingValues, updateSetting } from './settings-store.ts';
 
 type Invocation = CliCommandInvocation<'cluster'>;
 type Access = Omit<RemoteEntry, 'id' | 'ownName'>;
@@ -55,7 +56,8 @@ async function add(invocation: Invocation, name: string): Promise<void> {
 
   const entry = { id, ownName, ...access };
   const former = listRemoteClusters(io.env).find((each) => each.name === name);
-  storeEntry(io.env, name, entry);
+  if (former !== undefined) refuseLossOfProtection(io.env, former, entry);
+  await storeEntry(io.env, name, entry);
 
   const lines = [
     `${name} is ${describeIdentity(ownName, id)}, at ${addressesOf(entry).join(', ')}`,
@@ -84,7 +86,7 @@ async function forget({ io, globals, args }: Invocation, name: string): Promise<
     });
   }
 
-  storeEntry(io.env, name, null);
+  await storeEntry(io.env, name, null);
   const { cluster, readOnly } = readUserSettings(io.env);
   const lines = [
     `forgot ${name}; the cluster itself is unchanged`,
@@ -100,12 +102,26 @@ async function forget({ io, globals, args }: Invocation, name: string): Promise<
   await printLinesOrJson(io, globals, lines, { forgotten: name });
 }
 
+/** A cluster that has moved keeps its id, and a restored one keeps its addresses. */
+function refuseLossOfProtection(env: Environment, former: RemoteCluster, entry: RemoteEntry): void {
+  const keepsAddress = addressesOf(entry).some((each) => addressesOf(former).includes(each));
+  const { name } = former;
+  if (former.id === entry.id || keepsAddress || !readUserSettings(env).readOnly?.(name)) return;
+
+  throw new UsageError(
+    `${name} is read-only, and the cluster at ${addressesOf(former).join(', ')} would lose that protection`,
+    { next: `choose another name, or first run ${formatLine('argv', 'cluster forget', [name])}` },
+  );
+}
+
 /** Null removes the entry. */
-function storeEntry(env: Environment, name: string, entry: RemoteEntry | null): void {
-  const entries = new Map(readUserSettings(env).remotes);
-  if (entry === null) entries.delete(name);
-  else entries.set(name, entry);
-  writeSetting(env, 'clusters', entries.size === 0 ? null : Object.fromEntries(entries));
+function storeEntry(env: Environment, name: string, entry: RemoteEntry | null): Promise<void> {
+  return updateSetting(env, 'clusters', () => {
+    const entries = new Map(readUserSettings(env).remotes);
+    if (entry === null) entries.delete(name);
+    else entries.set(name, entry);
+    return entries.size === 0 ? null : Object.fromEntries(entries);
+  });
 }
 
 async function checkName(name: string, home: string | null): Promise<void> {

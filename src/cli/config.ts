@@ -53,13 +53,17 @@ export async function runConfigCommand(invocation: CliCommandInvocation): Promis
     }
     case 'set': {
       const notes = isKeyName(name)
-        ? setKeys(io.env, values, actionOf(name), value)
+        ? await setKeys(io.env, values, actionOf(name), value)
         : await set(invocation, values, settingName(name), value);
       for (const note of notes) io.err.write(`${escapeForTerminal(note)}\n`);
       return 0;
     }
     case 'unset':
-      writeSetting(io.env, isKeyName(name) ? `keys.${actionOf(name)}` : settingName(name), null);
+      await writeSetting(
+        io.env,
+        isKeyName(name) ? `keys.${actionOf(name)}` : settingName(name),
+        null,
+      );
       return 0;
     default:
       throw new UsageError(`unknown action "${action}" for config`, {
@@ -132,12 +136,12 @@ function actionOf(name: string): string {
 }
 
 /** Binds keys to a console action. Returns a note for each action that has lost its default key. */
-function setKeys(
+async function setKeys(
   env: Environment,
   values: SettingValues,
   action: string,
   text: string | undefined,
-): readonly string[] {
+): Promise<readonly string[]> {
   if (text === undefined) {
     throw new UsageError(`config set keys.${action} needs keys`, {
       next: 'z, Ctrl-X, or several with commas; none',
@@ -146,7 +150,7 @@ function setKeys(
 
   try {
     const notes = checkChoice(chosenKeys(values), action, text);
-    writeSetting(env, `keys.${action}`, text);
+    await writeSetting(env, `keys.${action}`, text);
     return notes;
   } catch (error) {
     if (error instanceof KeyBindingError) throw new UsageError(error.message, { next: error.next });
@@ -174,7 +178,7 @@ async function set(
 
   await refuseMistakenSetting(invocation, name, value, String(before[name] ?? ''));
   try {
-    writeSetting(invocation.io.env, name, wantsSwitch ? value === 'true' : value);
+    await writeSetting(invocation.io.env, name, wantsSwitch ? value === 'true' : value);
   } catch (error) {
     if (error instanceof ClusterError || error instanceof UsageError) throw error;
     const schema = USER_SETTING_SCHEMAS[name];

@@ -1,5 +1,6 @@
 /** Checks and writes the file of the user's preferences. */
 
+import { mkdirSync } from 'node:fs';
 import Conf from 'conf';
 import { ClusterError, errorMessageOf, systemErrorCodeOf } from '../base/cluster-error.ts';
 import { UsageError } from '../base/usage-error.ts';
@@ -14,6 +15,7 @@ import {
   userSettingsPath,
 } from '../commands/terminal/settings-file.ts';
 import { describeWriteError } from '../commands/typed-path.ts';
+import { withClusterFolderLock } from '../hosting/local/folder/control-lock.ts';
 
 export type SettingValues = Record<string, unknown>;
 
@@ -41,15 +43,25 @@ function openStore(env: Environment): Conf<SettingValues> {
   });
 }
 
+type SettingValue = string | boolean | object | null;
+
 /** Null removes the setting. An invalid value throws the error of `conf`. */
-export function writeSetting(
+export const writeSetting = (env: Environment, name: string, value: SettingValue): Promise<void> =>
+  updateSetting(env, name, () => value);
+
+/** Each write replaces the whole file, so no other command writes it until this one is done. */
+export async function updateSetting(
   env: Environment,
   name: string,
-  value: string | boolean | object | null,
-): void {
+  computeValue: () => SettingValue,
+): Promise<void> {
   try {
-    if (value === null) openStore(env).delete(name);
-    else openStore(env).set(name, value);
+    mkdirSync(userConfigDir(env), { recursive: true });
+    await withClusterFolderLock(userConfigDir(env), async () => {
+      const value = computeValue();
+      if (value === null) openStore(env).delete(name);
+      else openStore(env).set(name, value);
+    });
   } catch (error) {
     const code = systemErrorCodeOf(error);
     if (!code) throw error;

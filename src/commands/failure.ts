@@ -47,7 +47,8 @@ const ADVICE_BY_REASON: Readonly<Record<string, string | null>> = {
   'over-limit': 'delete keys, or raise the quota or the memory of the nodes; doctor says how',
   'changed-while-read': 'try again, select fewer keys, or give the nodes a longer history',
   'database-quota': 'compact, defragment all, then disarm; doctor says which member is full',
-  'etcd-login': 'give a user of etcd and its password: --user NAME --password-file FILE',
+  'etcd-login':
+    'give a user of etcd and its password: --user NAME --password-file FILE; a named cluster takes them in cluster add',
   'etcd-permission':
     'name a key or a prefix that the roles of this user cover, or use another --user; maintenance needs the role root',
   'limited-token': 'stay within the rules of this token, or use another one',

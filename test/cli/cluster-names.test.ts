@@ -2,11 +2,12 @@
 
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, relative } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { RaftKvClient } from '../../src/cli/client-library.ts';
 import type { CliDriverOptions, ClusterTarget } from '../../src/commands/terminal/io.ts';
 import { readOnlyReasonOf } from '../../src/commands/terminal/write-access.ts';
+import { withClusterFolderLock } from '../../src/hosting/local/folder/control-lock.ts';
 import { createClusterFolder } from '../../src/hosting/local/launch/lifecycle.ts';
 import { deriveEtcdId } from '../../src/protocol/etcd/derived-id.ts';
 import { fakeCluster } from '../commands/fake-cluster.ts';
@@ -106,6 +107,31 @@ it('refuses a name at which another cluster answers, until the advised line has 
     'It replaces kv',
   );
   expect((await run('get other --cluster prod')).exit).toBe(3);
+});
+
+it('does not give a read-only name to another cluster', async () => {
+  await run(`cluster add prod ${prod.dir}`);
+  await run('config read-only prod');
+  expect(await run(`cluster add prod ${staging.dir}`)).toMatchObject(
+    refusal(2, 'would lose that protection'),
+  );
+  expect((await run(`cluster add prod ${prod.addressFlags}`)).exit).toBe(0);
+});
+
+it('keeps what another command has stored while it waited for the preferences', async () => {
+  await run(`cluster add prod ${prod.dir}`);
+  const { promise: held, resolve: release } = Promise.withResolvers<void>();
+  const holding = withClusterFolderLock(dirname(settingsFile()), () => held);
+  const adding = run(`cluster add staging ${staging.dir}`);
+
+  // These commands need longer than the one that waits.
+  for (const _ of [1, 2, 3]) await run('get a --cluster prod');
+  expect(Object.keys(readSettings().clusters)).toEqual(['prod']);
+  changeEntry('prod', { ownName: 'other' });
+  release();
+  await Promise.all([holding, adding]);
+
+  expect(readSettings().clusters).toMatchObject({ prod: { ownName: 'other' }, staging: {} });
 });
 
 it('refuses a name that is both local and remote', async () => {

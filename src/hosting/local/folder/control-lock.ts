@@ -35,7 +35,7 @@ async function acquire(dir: string): Promise<DirectoryLock> {
       if (!(error instanceof DirectoryLockHeldError)) throw error;
       if (performance.now() > deadline) {
         throw new ClusterError(
-          `Another program has been changing the cluster in ${dir} for 10 s: ${error.message}`,
+          `Another program has been changing ${dir} for 10 s: ${error.message}`,
         );
       }
       await sleep(RETRY_MS);
