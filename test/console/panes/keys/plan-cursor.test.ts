@@ -8,9 +8,9 @@ const PROD = { 'app/host': 'db.prod', 'app/old': 'x', 'app/pool': '10', 'app/sam
 const STAGING = { 'app/host': 'db.staging', 'app/new': 'on', 'app/pool': '20', 'app/same': '1' };
 const COPY = 'copy app/ app/ --prefix --from-cluster staging';
 
-async function openPlan(staging: Record<string, string> = STAGING, flags = '') {
+async function openPlan(staging: Record<string, string> = STAGING, flags = '', state = {}) {
   const two = await createTwoClusters({ prod: PROD, staging });
-  const session = new ConsoleSession({}, two.prod, undefined, two.clusters);
+  const session = new ConsoleSession(state, two.prod, undefined, two.clusters);
   await session.press(':', COPY + flags, 'enter');
   return { ...two, session };
 }
@@ -32,6 +32,16 @@ it('leaves a row out of a typed copy, records the line, and undoes it', async ()
   ]);
 
   await session.press('4', 'U', 'enter');
+  expect(await readProd()).toEqual(PROD);
+});
+
+it('takes the command that the report of a copy advises', async () => {
+  const { session, readProd } = await openPlan(STAGING, '', { size: { columns: 70, rows: 24 } });
+  expect(await session.press('space', 'O')).toContain(':revert undoes it');
+  expect(session.state.overlay).toMatchObject({ stage: 'report' });
+
+  await session.press(':', 'revert', 'enter', 'enter');
+
   expect(await readProd()).toEqual(PROD);
 });
 
