@@ -6,9 +6,12 @@ import { RpcError } from '../base/errors.ts';
 import { formatWithOffset, type PastTime, parsePastTime } from '../base/text/past-time.ts';
 import { UsageError } from '../base/usage-error.ts';
 import type { ReadOptions } from '../client/kv-client.ts';
-import type { RpcMethodResult } from '../protocol/calls/methods.ts';
+import type { RpcMethodParams, RpcMethodResult } from '../protocol/calls/methods.ts';
 import type { CommandContext, CommandResult } from './command.ts';
 import type { Flag } from './flag.ts';
+
+/** The clocks of healthy machines differ by less than this. */
+const MAX_SKEW_MS = 5_000;
 
 export interface TypedTime {
   /** The flag, such as `--rev`. */
@@ -45,11 +48,12 @@ export const isTime = (past: Past | null): past is TypedTime =>
 
 /** The revisions on both sides of a time. With `isBefore`, a change at that very time comes after. */
 export async function lookUpTime(
-  { driver, wall = Date.now() }: CommandContext,
+  context: CommandContext,
   { label, text, at }: TypedTime,
   options: ReadOptions,
   isBefore = false,
 ): Promise<Lookup> {
+  const { wall = Date.now() } = context;
   const time = at(wall);
   if (time > wall) {
     throw new UsageError(`${label} ${text} is in the future: it is now ${formatWithOffset(wall)}`, {
@@ -59,6 +63,24 @@ export async function lookUpTime(
 
   const { consistency = 'linearizable' } = options;
   const params = { time: Math.max(0, Math.floor(time) - Number(isBefore)), consistency };
+  const found = await askNode(context, params, label, options);
+
+  // Such a change, and all after it, may have been made before the time that was typed.
+  if (found.next !== null && found.next.time > (context.wall ?? Date.now()) + MAX_SKEW_MS) {
+    throw new UsageError(
+      `${label} cannot take this time, because a clock is wrong: ${formatDatedRevision(found.next)}, is dated in the future`,
+      { next: 'give a revision; history shows the revision of each change' },
+    );
+  }
+  return found;
+}
+
+async function askNode(
+  { driver }: CommandContext,
+  params: Omit<RpcMethodParams<'kv.revisionAt'>, 'forward'>,
+  label: string,
+  options: ReadOptions,
+): Promise<Lookup> {
   try {
     return await driver.kv.call('kv.revisionAt', params, options);
   } catch (error) {

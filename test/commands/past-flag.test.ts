@@ -105,6 +105,23 @@ it("dates a change after the leader's clock went back like the change before it"
   expect((await type('get a/y --rev 400ms')).text).toBe('"later"');
 });
 
+it('refuses a time if the next change is dated in the future', async () => {
+  const { env, type } = await open();
+  await type('fault clock leader --jump 1h');
+  await type('put a/y early');
+  await type('heal');
+  await type('put a/z kept');
+  await env.pass(3_000);
+
+  for (const line of ['revert --prefix a/ --to 1s', 'get a/y --rev 1s', 'history a/y --since 1s']) {
+    expect(await type(line)).toMatchObject({
+      exit: 2,
+      text: expect.stringContaining('a clock is wrong'),
+    });
+  }
+  expect((await type('get a/z')).text).toBe('"kept"');
+});
+
 it('says what to do if the node does not know the call', async () => {
   const { env, type } = await open();
   const refuse = () => Promise.reject(new RpcError('METHOD_NOT_FOUND'));
