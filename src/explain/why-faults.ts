@@ -31,5 +31,5 @@ function describeCommitTime(cluster: ClusterStatus): readonly string[] {
 
 export function describeReads(cluster: ClusterStatus): readonly string[] {
   const reads = recentReadsOf(cluster);
-  return reads === null ? [] : [`Programs make ${formatReads(reads)}.`];
+  return reads === null ? [] : [`The nodes answer ${formatReads(reads)}.`];
 }
