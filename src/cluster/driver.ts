@@ -75,6 +75,8 @@ export interface SnapshotPart {
 export interface UsageOptions {
   /** Whether the caller needs sizes even if the engine must read all values for them. */
   readonly needsBytes?: boolean;
+  /** Whether every prefix gets a row, however many there are. */
+  readonly isWhole?: boolean;
   /** The characters that end a prefix, where the engine has a choice. */
   readonly separators?: string;
   readonly signal?: AbortSignal;

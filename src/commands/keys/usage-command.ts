@@ -28,12 +28,16 @@ export const PREFIX_USAGE_COMMAND = defineCommand({
   ],
   examples: ['usage', 'usage user:'],
   effect: 'reads',
-  run: async ({ driver, signal, wall }, args) => {
+  run: async ({ driver, isInteractive = false, signal, wall }, args) => {
     if (driver.usage === undefined) {
       throw new UsageError('usage needs a running cluster', { next: 'attach to one' });
     }
     const prefix = args.values.get('prefix') ?? '';
-    const report = await driver.usage(prefix, { needsBytes: true, signal });
+    const report = await driver.usage(prefix, {
+      needsBytes: true,
+      isWhole: !isInteractive,
+      signal,
+    });
     return noteReadablePart(driver, prefix, {
       lines: await formatUsage(report, prefix, wall ?? Date.now()),
       json: { prefix, ...report },
@@ -57,7 +61,7 @@ async function formatUsage(
 
   const total = rows.reduce((sum, { bytes }) => sum + (bytes ?? 0), 0);
   const cells = rows.map(({ bytes, keys: count, prefix: name, writers, writes }) => [
-    // A report has a limited number of rows, and counts the remaining keys under its own prefix.
+    // A report for a screen has a limited number of rows, and counts the remaining keys under its own prefix.
     name === prefix && count > 1 ? '(all others)' : quoteConsoleShellWord(name),
     formatWithCommas(count),
     bytes === null ? '-' : formatByteSize(bytes),

@@ -169,10 +169,10 @@ export class EtcdDriver implements ClusterDriver {
 
   readonly usage = (
     prefix: string,
-    { needsBytes, signal }: UsageOptions = {},
+    { needsBytes, ...options }: UsageOptions = {},
   ): Promise<KeyStorageUsageByPrefix> =>
     needsBytes === true
-      ? measureEtcdKeyTreeLevel(this.kv, prefix, signal)
+      ? measureEtcdKeyTreeLevel(this.kv, prefix, options)
       : readEtcdKeyTreeLevel(this.kv, prefix);
 
   readonly replay: Replay = (query, options, onChange) =>

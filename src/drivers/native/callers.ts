@@ -2,7 +2,9 @@
  * Collects what the nodes know about their clients. Each node knows only those that are connected
  * to it.
  */
+
 import type { NodeId } from '../../base/brand.ts';
+import { defined } from '../../base/defined.ts';
 import { RpcError } from '../../base/errors.ts';
 import { didYouMean } from '../../base/text/suggest.ts';
 import type { ClusterClient } from '../../client/cluster-client.ts';
@@ -12,7 +14,10 @@ import type {
   KeyStorageUsageByPrefix,
   ListedClient,
   ObservedNode,
+  UsageOptions,
 } from '../../cluster/driver.ts';
+import type { PrefixUsageAnswer } from '../../protocol/calls/answers.ts';
+import type { RpcMethodParams } from '../../protocol/calls/methods.ts';
 
 const ASK = { deadlineMs: 2_000, retry: false };
 
@@ -67,17 +72,41 @@ function byName({ name: one }: ListedClient, { name: other }: ListedClient): num
     : one.localeCompare(other, 'en');
 }
 
+/** A node of 0.15.0 has no pages, so its report may end with a row for all further keys. */
+export async function readUsage(
+  client: ClusterClient,
+  status: ClusterStatus,
+  leader: NodeId,
+  prefix: string,
+  { isWhole = false, separators, signal }: UsageOptions = {},
+): Promise<KeyStorageUsageByPrefix> {
+  const read = (start?: string): Promise<PrefixUsageAnswer> =>
+    readUsagePage(client, status, leader, { prefix, ...defined({ separators, start }) }, signal);
+  const { next, ...report } = await read();
+  if (next === undefined || !isWhole) return report;
+
+  const rows: PrefixUsageAnswer['rows'][number][] = [];
+  for (let start: string | undefined = prefix; start !== undefined;) {
+    const page: PrefixUsageAnswer = await read(start);
+    rows.push(...page.rows);
+    start = page.next;
+  }
+
+  rows.sort((one, other) => other.bytes - one.bytes);
+  return { ...report, rows, keys: rows.reduce((sum, { keys }) => sum + keys, 0) };
+}
+
 /**
  * Asks the leader. The followers name the clients of etcd's API whose writes they have forwarded.
  */
-export async function readUsage(
+async function readUsagePage(
   client: ClusterClient,
   { nodes }: ClusterStatus,
   leader: NodeId,
-  prefix: string,
-  separators?: string,
-): Promise<KeyStorageUsageByPrefix> {
-  const report = await client.usage(leader, prefix, { separators });
+  query: RpcMethodParams<'kv.usage'>,
+  signal: AbortSignal | undefined,
+): Promise<PrefixUsageAnswer> {
+  const report = await client.call('kv.usage', query, { node: leader, ...defined({ signal }) });
   if (!report.rows.some(({ writers }) => writers.some(isUnnamed))) return report;
 
   const followers = nodes.filter(
@@ -85,7 +114,9 @@ export async function readUsage(
   );
 
   const answers = await Promise.all(
-    followers.map(({ id }) => client.usage(id, prefix, { ...ASK, separators }).catch(() => null)),
+    followers.map(({ id }) =>
+      client.call('kv.usage', query, { ...ASK, node: id }).catch(() => null),
+    ),
   );
 
   const rows = Map.groupBy(

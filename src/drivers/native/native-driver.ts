@@ -260,11 +260,12 @@ export class NativeDriver implements ClusterDriver {
 
   readonly usage = async (
     prefix: string,
-    { separators }: UsageOptions = {},
+    options: UsageOptions = {},
   ): Promise<KeyStorageUsageByPrefix> => {
     const leader = await this.#findLeader();
+    const { separators } = options;
     return readReadableUsage(this.status().limitedToken, { parent: prefix, separators }, (part) =>
-      readUsage(this.#client, this.status(), leader, part, separators),
+      readUsage(this.#client, this.status(), leader, part, options),
     );
   };
 

@@ -3,6 +3,8 @@
  */
 import { z } from 'zod';
 import {
+  finiteNumberSchema,
+  keyRangeBoundSchema,
   kvKeySchema,
   logIndexSchema,
   nonNegativeIntSchema,
@@ -141,7 +143,7 @@ export const watchEventSchema = lazyValue(() =>
   }),
 );
 
-export const prefixUsageSchema = lazyValue(() =>
+const prefixUsageSchema = lazyValue(() =>
   z.object({
     prefix: z.string().describe('A prefix that ends with a separator, or a whole key.'),
     keys: nonNegativeIntSchema,
@@ -154,5 +156,19 @@ export const prefixUsageSchema = lazyValue(() =>
         writes: nonNegativeIntSchema,
       }),
     ),
+  }),
+);
+
+export const prefixUsageReportSchema = lazyValue(() =>
+  z.object({
+    keys: nonNegativeIntSchema,
+    rows: z.array(prefixUsageSchema()).max(LIMITS.rangeRows).describe('The largest first.'),
+    recentWrites: nonNegativeIntSchema.describe('How many of the newest writes were counted.'),
+    since: finiteNumberSchema
+      .nullable()
+      .describe('When the oldest of them was made, in milliseconds since 1970.'),
+    next: keyRangeBoundSchema
+      .optional()
+      .describe('The first prefix without a row of its own, if there is one.'),
   }),
 );

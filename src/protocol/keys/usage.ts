@@ -28,6 +28,13 @@ export interface PrefixUsage {
   }[];
 }
 
+export interface PrefixUsageQuery {
+  readonly prefix: string;
+  readonly separators: string;
+  /** Asks for the page of rows from this name on. */
+  readonly start?: string | undefined;
+}
+
 export interface PrefixUsageReport {
   /** Storage use and recent writes of each key prefix, the largest in bytes first. */
   readonly rows: readonly PrefixUsage[];
@@ -38,6 +45,8 @@ export interface PrefixUsageReport {
    */
   readonly recentWrites: number;
   readonly since: number | null;
+  /** The first prefix that has no row of its own. It is absent if all have one. */
+  readonly next?: string | undefined;
 }
 
 /**

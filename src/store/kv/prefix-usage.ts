@@ -7,6 +7,7 @@ import { byteTextLength } from '../../base/byte-text.ts';
 import { compareKeys, prefixRangeEnd } from '../../protocol/keys/key-order.ts';
 import {
   type PrefixUsage,
+  type PrefixUsageQuery,
   type PrefixUsageReport,
   prefixFinder,
 } from '../../protocol/keys/usage.ts';
@@ -15,8 +16,8 @@ import type { ReadonlyRevisionHistory } from './history.ts';
 import type { KeyRankIndex } from './versions.ts';
 
 /**
- * Maximum number of prefixes in a usage report. All further keys form a last row with the report's
- * own prefix.
+ * Maximum number of prefixes in a usage report. Unless the report is a page, all further keys form
+ * a last row with the report's own prefix.
  */
 export const MAX_PREFIXES = 256;
 /**
@@ -32,8 +33,7 @@ export type WriterLookup = (revision: number) => string | null;
 export function measurePrefixUsage(
   keys: KeyRankIndex,
   history: ReadonlyRevisionHistory,
-  parent: string,
-  separators: string,
+  { prefix: parent, separators, start }: PrefixUsageQuery,
   writerOf: WriterLookup = () => null,
 ): PrefixUsageReport {
   const end = prefixRangeEnd(parent);
@@ -61,7 +61,7 @@ export function measurePrefixUsage(
     });
   };
 
-  let from = first;
+  let from = Math.max(first, keys.rank(start ?? parent));
   while (from < last && rows.length < MAX_PREFIXES) {
     const prefix = prefixOf(keys.at(from).key);
     const behind = prefixRangeEnd(prefix);
@@ -71,9 +71,11 @@ export function measurePrefixUsage(
     from = to;
   }
 
-  if (from < last) add(parent, from, last);
+  const next = from < last ? prefixOf(keys.at(from).key) : undefined;
+  if (next !== undefined && start === undefined) add(parent, from, last);
   rows.sort((one, other) => other.bytes - one.bytes || compareKeys(one.prefix, other.prefix));
-  return { rows, keys: last - first, recentWrites: writes.looked, since: writes.since };
+  const report = { rows, keys: last - first, recentWrites: writes.looked, since: writes.since };
+  return next === undefined ? report : { ...report, next };
 }
 
 function estimateBytes(keys: KeyRankIndex, from: number, to: number): number {

@@ -142,7 +142,7 @@ describe.each([
       ],
     });
 
-    machine.prefixUsage('', '/');
+    machine.prefixUsage({ prefix: '', separators: '/' });
     expect([machine.size, machine.rangeAt(keys, asRevision(1)).kvs.length]).toEqual([0, 2]);
     expect(decode).not.toHaveBeenCalled();
     expect(stored).toBeInstanceOf(ValueBytes);

@@ -40,22 +40,26 @@ describe('the usage of prefixes', () => {
     ]);
 
     expect(
-      machine.prefixUsage('', '/:').rows.map(({ bytes, keys, prefix }) => [prefix, keys, bytes]),
+      machine
+        .prefixUsage({ prefix: '', separators: '/:' })
+        .rows.map(({ bytes, keys, prefix }) => [prefix, keys, bytes]),
     ).toEqual([
       ['photo/', 1, 1_007],
       ['user:', 2, 23],
       ['config', 1, 7],
     ]);
 
-    expect(machine.prefixUsage('user:', '/:').rows.map(({ prefix }) => prefix)).toEqual([
-      'user:2:',
-      'user:1',
-    ]);
+    expect(
+      machine.prefixUsage({ prefix: 'user:', separators: '/:' }).rows.map(({ prefix }) => prefix),
+    ).toEqual(['user:2:', 'user:1']);
   });
 
   it('names the sessions that write, the busiest first', () => {
     const writes = Array.from({ length: 9 }, (_, i) => [`a:${i}`, 'v', i < 6 ? 1 : 2] as const);
-    const { recentWrites, rows } = storeOf([...writes, ['b:1', 'v']]).prefixUsage('', ':');
+    const { recentWrites, rows } = storeOf([...writes, ['b:1', 'v']]).prefixUsage({
+      prefix: '',
+      separators: ':',
+    });
     expect(recentWrites).toBe(10);
     const a = rows.find(({ prefix }) => prefix === 'a:');
     expect(a?.writers).toEqual([
@@ -71,7 +75,7 @@ describe('the usage of prefixes', () => {
     const machine = storeOf(
       Array.from({ length: 3_000 }, (_, i) => [`k${i}${i % 3 === 0 ? ':' : ''}`, 'v'] as const),
     );
-    const { keys, rows } = machine.prefixUsage('', ':');
+    const { keys, rows } = machine.prefixUsage({ prefix: '', separators: ':' });
     expect(keys).toBe(3_000);
     expect(rows.reduce((sum, row) => sum + row.keys, 0)).toBe(3_000);
     expect(rows.length).toBeLessThanOrEqual(257);

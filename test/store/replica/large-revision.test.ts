@@ -99,7 +99,7 @@ describe.each<[string, KvCommand]>([
     ['getAt', (machine) => machine.getAt('0', machine.revision)?.value, 'v'],
     ['rangeAt', (machine) => machine.rangeAt(ALL, machine.revision).count, KEYS],
     ['view', (machine) => machine.view(ALL, machine.revision).page('').kvs.length, KEYS],
-    ['prefixUsage', (machine) => machine.prefixUsage('', '/').keys, 0],
+    ['prefixUsage', (machine) => machine.prefixUsage({ prefix: '', separators: '/' }).keys, 0],
     [
       'readTransaction',
       (machine) => machine.readTransaction(TRANSACTION),

@@ -5,7 +5,7 @@
 import { storedByteLength } from '../../../base/text/stored-value.ts';
 import type { KvClient } from '../../../client/kv-client.ts';
 import { readRangePages } from '../../../client/reading/range-reader.ts';
-import type { KeyStorageUsageByPrefix } from '../../../cluster/driver.ts';
+import type { KeyStorageUsageByPrefix, UsageOptions } from '../../../cluster/driver.ts';
 import { prefixRangeEnd, smallestKeyAfter } from '../../../protocol/keys/key-order.ts';
 import { prefixFinder } from '../../../protocol/keys/usage.ts';
 
@@ -65,7 +65,7 @@ export async function readEtcdKeyTreeLevel(
 export async function measureEtcdKeyTreeLevel(
   kv: Pick<KvClient, 'range' | 'call'>,
   parent: string,
-  signal?: AbortSignal,
+  { isWhole = false, signal }: UsageOptions = {},
 ): Promise<KeyStorageUsageByPrefix> {
   const prefixOf = prefixFinder(parent, SEPARATORS);
   const rows: { readonly prefix: string; keys: number; bytes: number }[] = [];
@@ -86,7 +86,8 @@ export async function measureEtcdKeyTreeLevel(
     }
   }
 
-  const rest = rows.sort((one, other) => other.bytes - one.bytes).splice(MAX_PREFIXES);
+  rows.sort((one, other) => other.bytes - one.bytes);
+  const rest = isWhole ? [] : rows.splice(MAX_PREFIXES);
   const sum = (field: 'keys' | 'bytes'): number =>
     rest.reduce((total, row) => total + row[field], 0);
   return reportOf(

@@ -11,7 +11,7 @@ it('shows the usage of each folder in the list, and of the rows of a folder that
   }
 
   const usage: ClusterDriver['usage'] = async (prefix, options) => {
-    const report = store.machine.prefixUsage(prefix, options?.separators ?? '/:.');
+    const report = store.machine.prefixUsage({ prefix, separators: options?.separators ?? '/:.' });
     return { ...report, rows: report.rows.map((row) => ({ ...row, writers: [] })) };
   };
 

@@ -69,6 +69,11 @@ it.each([readEtcdKeyTreeLevel, measureEtcdKeyTreeLevel])(
   },
 );
 
+it('gives every prefix a row in a whole report', async () => {
+  const kv = storeOf(Array.from({ length: 150 }, (_, i) => `p${i}/k`));
+  expect((await measureEtcdKeyTreeLevel(kv, '', { isWhole: true })).rows).toHaveLength(150);
+});
+
 it('measures keys and values in bytes, the largest prefix first', async () => {
   const kv = storeOf(['a/1', 'a/2']);
   kv.set('b/1', 'é'.repeat(10));
