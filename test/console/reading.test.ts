@@ -334,9 +334,10 @@ describe('the changes', () => {
   });
 
   it.each([
-    ['trailing spaces', 'a\nb', 'a  \nb', /- a .*\n.\+ a·· /],
-    ['a tab', '        a', '\ta', /- {9}a .*\n.\+ → {7}a /],
-    ['a no-break space', 'a b', 'a\u00a0b', /- a b .*\n.\+ a·b /],
+    ['trailing spaces', 'a\nb', 'a  \nb', /- a .*\n.\+ a\\x20\\x20 /],
+    ['a tab', '        a', '\ta', /- {9}a .*\n.\+ \\ta /],
+    ['a no-break space', 'a b', 'a\u00a0b', /- a b .*\n.\+ a\\xa0b /],
+    ['the blanks of a new line', 'x\ny', 'x\n\ta\u00a0b  \ny', /\+ → {7}a·b·· /],
     ['line ends', 'a\nb', 'a\r\nb', /- a .*\n.\+ a\\r /],
     ['the last line end', 'a', 'a\n', /\+ \(a line end after the last line\)/],
     ['the spacing of JSON', '{"a":1}', '{"a": 1}', /only in spacing.*\n.- \{"a":1.*\n.\+ \{"a": 1/],
@@ -398,7 +399,7 @@ describe('an open key', () => {
   });
 
   it('marks white space with plain characters in ASCII', async () => {
-    const { state } = await open(['a', '\ta '], OPEN_KEY);
+    const { state } = await open(['x\ny', 'x\n\ta \ny'], OPEN_KEY);
     const spans = renderFrame(state, ASCII_GLYPHS).rows.flat();
     expect(spans.map(({ text }) => text)).toContain('>       a-');
   });

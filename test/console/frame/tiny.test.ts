@@ -48,7 +48,7 @@ describe('a terminal smaller than 40x10', () => {
       type: 'resize',
       size: TINY,
     }).state;
-    expect(shown(question)).toMatch(/^y\/N kill/);
+    expect(shown(question)).toMatch(/^y\/N demo: kill/);
     expect(press(question, ['n']).state.overlay).toBeNull();
     const menu = send(press(before, ['f']).state, { type: 'resize', size: TINY }).state;
     expect(press(menu, ['k']).effects).toEqual([]);
