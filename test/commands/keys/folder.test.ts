@@ -81,7 +81,7 @@ it.each([
   expect([exit, advised]).toEqual([2, 'revert --prefix config/ --to 4']);
   expect(text).toMatch(/rev 5 .* del config\/port\n.*rev 4 .* put config\/host "bad"\n/);
   expect(text).toMatch(
-    line.includes('--prefix') ? /--to REVISION(.|\n)*subtract 1/ : /not a key(.|\n)*subtract 1/,
+    line.includes('--prefix') ? /--to REVISION(.|\n)*give a time/ : /not a key(.|\n)*give a time/,
   );
   expect(await stored()).toBe('config/host=bad other=1');
   await type(advised);

@@ -460,6 +460,7 @@ function createCalls(seed: number) {
     'kv.watch': { ...range(), fromRevision: 1, prevKv: true },
     'kv.unwatch': { watch: 1 },
     'kv.usage': prefix(),
+    'kv.revisionAt': { time: Date.now() },
     'kv.put': put(),
     'kv.delete': { key: key() },
     'kv.cas': {
