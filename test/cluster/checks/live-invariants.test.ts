@@ -486,6 +486,6 @@ describe('live invariants on a simulated cluster', () => {
       }
       for (const [id, checked] of counts) expect(checked, id).toBeGreaterThan(10);
     },
-    SEEDS * 12_000,
+    SEEDS * 40_000,
   );
 });
