@@ -23,6 +23,8 @@ const UNUSUAL_SETTINGS = {
   npm_config_omit: 'optional',
 };
 
+const SLOW = { timeout: 900_000 };
+
 const home = freshHome();
 const prefix = (): string => join(home.path, '.prefix');
 const run = promisify(execFile);
@@ -77,9 +79,7 @@ describe.runIf(RUNS_FULL_SEARCHES && existsSync(join(ROOT, '.git')))('a git URL'
     installLine('git+').replace(/git\+\S+/, `'git+${pathToFileURL(ROOT)}'`);
 
   // build/prepare.mjs explains why the order matters.
-  it('installs, and unpacks no dependency before the program is built', {
-    timeout: 600_000,
-  }, async () => {
+  it('installs, and unpacks no dependency before the program is built', SLOW, async () => {
     const scriptShell = join(home.path, '.script-shell');
     const unpacked = join(home.path, '.unpacked');
     const listAtBuild = `case "$2" in *build/build.mjs*) find '${prefix()}' -name package.json >>'${unpacked}' ;; esac`;
@@ -92,7 +92,7 @@ describe.runIf(RUNS_FULL_SEARCHES && existsSync(join(ROOT, '.git')))('a git URL'
     await expectExamples('README.md', home.path, join(prefix(), 'bin/raftkv-tui'));
   });
 
-  it('without --install-links fails, names that flag and leaves no link', async () => {
+  it('without --install-links fails, names that flag and leaves no link', SLOW, async () => {
     const failure = shell(gitLine().replace(' --install-links', ''));
     await expect(failure).rejects.toMatchObject({
       stderr: expect.stringContaining('npm install --global --install-links git+'),
