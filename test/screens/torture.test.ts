@@ -46,6 +46,7 @@ describe('torture in the console', () => {
     'shows the progress above the checks, and then the verdict',
     async () => {
       const shown = torture('--seconds', '15', '--faults', 'kill-leader,transfer');
+      await shown.until((text) => text.includes('TORTURE epoch'), PATIENCE_MS);
       await shown.until((text) => /TORTURE epoch \d+: fault/.test(text) && text.includes('CHECKS'));
       await shown.until(
         (text) => /leader changes [1-9]/.test(text) && text.includes('✓ election safety'),
