@@ -109,6 +109,7 @@ describe('a cluster on the command line', () => {
       leader: expect.stringMatching(/^n\d$/),
       term: expect.any(Number),
       commitTimeMs: null,
+      reads: null,
       nodes: [NODE_SHAPE, NODE_SHAPE],
       faults: [],
       troubles: [],
