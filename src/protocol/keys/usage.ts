@@ -54,12 +54,10 @@ export interface PrefixUsageReport {
  * for `user:7:name` below the empty prefix. It is the whole key if no separator follows.
  */
 export function prefixFinder(parent: string, separators: string): (key: string) => string {
-  const escaped = separators
-    .split('')
-    .map((unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
-  const separator = new RegExp(`[${escaped.join('')}]`);
+  const escaped = [...separators].map((each) => `\\u{${each.codePointAt(0)?.toString(16)}}`);
+  const upToSeparator = new RegExp(`^.*?[${escaped.join('')}]`, 'su');
   return (key) => {
-    const at = key.slice(parent.length).search(separator);
-    return at < 0 ? key : key.slice(0, parent.length + at + 1);
+    const level = upToSeparator.exec(key.slice(parent.length))?.[0];
+    return level === undefined ? key : key.slice(0, parent.length + level.length);
   };
 }

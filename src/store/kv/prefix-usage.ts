@@ -65,7 +65,7 @@ export function measurePrefixUsage(
   while (from < last && rows.length < MAX_PREFIXES) {
     const prefix = prefixOf(keys.at(from).key);
     const behind = prefixRangeEnd(prefix);
-    const isKey = !separators.includes(prefix.at(-1) ?? '') || prefix === parent;
+    const isKey = prefix === parent || ![...separators].some((each) => prefix.endsWith(each));
     const to = isKey ? from + 1 : Math.min(last, behind === null ? last : keys.rank(behind));
     add(prefix, from, to);
     from = to;

@@ -54,6 +54,22 @@ describe('the usage of prefixes', () => {
     ).toEqual(['user:2:', 'user:1']);
   });
 
+  it('takes a separator beyond the basic plane as one character', () => {
+    // These characters have the same first half in UTF-16.
+    const machine = storeOf([
+      ['a😀1', 'x'],
+      ['a😀2', 'x'],
+      ['b😁1', 'x'],
+    ]);
+
+    const { rows } = machine.prefixUsage({ prefix: '', separators: '😀😂' });
+
+    expect(rows.map(({ keys, prefix }) => [prefix, keys])).toEqual([
+      ['a😀', 2],
+      ['b😁1', 1],
+    ]);
+  });
+
   it('names the sessions that write, the busiest first', () => {
     const writes = Array.from({ length: 9 }, (_, i) => [`a:${i}`, 'v', i < 6 ? 1 : 2] as const);
     const { recentWrites, rows } = storeOf([...writes, ['b:1', 'v']]).prefixUsage({
