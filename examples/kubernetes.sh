@@ -10,8 +10,8 @@ trap 'kill -9 $(jobs -p) 2>/dev/null || true; wait 2>/dev/null; raftkv-tui stop;
 raftkv-tui start 3 --etcd-api --detach --quiet >/dev/null
 eval "$(raftkv-tui env)"
 
-token=$(openssl rand -hex 16)
-echo "$token,admin,1,system:masters" >"$dir/tokens"
+openssl rand -hex 16 >"$dir/token"
+echo "$(cat "$dir/token"),admin,1,system:masters" >"$dir/tokens"
 openssl genrsa -out "$dir/accounts.key" 2048 2>/dev/null
 kube-apiserver --etcd-servers "https://${ETCDCTL_ENDPOINTS//,/,https://}" \
   --etcd-cafile "$ETCDCTL_CACERT" --etcd-certfile "$ETCDCTL_CERT" --etcd-keyfile "$ETCDCTL_KEY" \
@@ -22,7 +22,7 @@ kube-apiserver --etcd-servers "https://${ETCDCTL_ENDPOINTS//,/,https://}" \
 server=$!
 {
   kubectl config set-cluster demo --server "https://127.0.0.1:$port" --certificate-authority "$dir/apiserver.crt"
-  kubectl config set-credentials admin --token "$token"
+  kubectl config set users.admin.tokenFile "$dir/token"
   kubectl config set-context demo --cluster demo --user admin
   kubectl config use-context demo
 } >/dev/null

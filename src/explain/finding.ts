@@ -74,7 +74,7 @@ export const FINDING_MEANINGS = {
   clock: "A node's clock differs from this machine's by a second or more.",
   'old-disk': 'A node has replaced its outdated data.',
   'old-machine':
-    'A former member [runs with its old data](operations.md#old-folders-and-old-machines).',
+    'A former member [runs with its old data](../operate/disks.md#old-folders-and-old-machines).',
   'etcd-port':
     "`doctor` reaches a node, but not its port for etcd's API. A firewall may be meant to block it, so this is only a warning.",
   'etcd-client':

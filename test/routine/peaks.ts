@@ -10,7 +10,7 @@ const SAMPLE_MS = 250;
 
 type Resource = 'memory' | 'log' | 'disk';
 
-/** The bounds of "Memory and disk" in docs/reference/operations.md. */
+/** The bounds of docs/operate/capacity.md. */
 const boundsFor = (quotaBytes: number): Readonly<Record<Resource, number>> => ({
   memory: memoryBytesFor(quotaBytes),
   log: 1.5 * quotaBytes + 0.5e9,

@@ -1,4 +1,4 @@
-/** The memory and disk that a node needs for a quota. docs/reference/operations.md explains them. */
+/** The memory and disk that a node needs for a quota. docs/operate/capacity.md explains them. */
 
 export const memoryBytesFor = (quotaBytes: number): number => 3 * quotaBytes + 256 * 2 ** 20;
 
