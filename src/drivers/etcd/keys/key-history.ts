@@ -21,8 +21,8 @@ const MAX_VERSIONS = 20;
  */
 const REMEMBERED_VERSIONS = 500;
 /**
- * Revisions before a key's creation that are searched for its last deletion. etcd reads all of
- * them.
+ * Revisions that are searched first for a key's last deletion. etcd reads all of them, so only a
+ * question about a key that is missing makes it read the older ones too.
  */
 const DELETION_SEARCH_REVISIONS = 1_000;
 
@@ -58,7 +58,11 @@ export class EtcdKeyHistory {
     const versions: KeyVersionWithOptionalOrigin[] = [];
     let next: Predecessor =
       kv === null
-        ? await this.#lastDeletion(key, asRevision(revision), options)
+        ? await this.#deletionOfMissingKey(
+            key,
+            asRevision(before === undefined ? revision : before - 1),
+            options,
+          )
         : { version: putOf(kv) };
 
     while (next.version !== null && versions.length < max) {
@@ -110,6 +114,16 @@ export class EtcdKeyHistory {
       if (!(error instanceof RpcError) || error.kind !== 'COMPACTED') throw error;
       return { version: null, compactedBelow: version.revision };
     }
+  }
+
+  async #deletionOfMissingKey(
+    key: string,
+    last: Revision,
+    options: ReadOptions,
+  ): Promise<Predecessor> {
+    const recent = await this.#lastDeletion(key, last, options);
+    const hasSearchedAll = recent.version !== null || recent.compactedBelow === 0;
+    return hasSearchedAll ? recent : this.#lastDeletion(key, last, options, 1);
   }
 
   /**
