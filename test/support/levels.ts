@@ -3,9 +3,10 @@ import { RUNS_FULL_SEARCHES } from './search-size.ts';
 
 /**
  * `npm test` builds first and sets TEST_BUNDLES. A run of chosen files through `npx vitest` leaves
- * out none of them.
+ * out none of them, and neither does a run on the bundles with EVERY_FILE=1.
  */
-export const IS_SHORT_RUN = process.env['TEST_BUNDLES'] === '1' && !RUNS_FULL_SEARCHES;
+export const IS_SHORT_RUN =
+  process.env['TEST_BUNDLES'] === '1' && process.env['EVERY_FILE'] !== '1' && !RUNS_FULL_SEARCHES;
 
 /**
  * The only files with real processes or terminals that `npm test` runs. There, help-examples only
@@ -40,5 +41,5 @@ export const LEFT_OUT_NOTE = `This was the short level of the tests. It leaves t
   - most tests of real processes and terminals, including the package, the executable and the manual's examples
   - the long tests of the source, which test/support/levels.ts lists, and the seeds that once found a bug
   - a short run of the simulator, of torture and of the museum of bugs
-\`npm run prove\` runs the long searches, the models and the whole museum.
+\`npm run prove\` runs the long searches, all cases of the costliest tests, the models and the whole museum.
 `;

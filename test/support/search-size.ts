@@ -1,7 +1,8 @@
 /**
  * How much each level of tests runs. `npm test` runs a sample of each matrix of cases and a short
  * run of each search. `npm run test:all` sets FULL_SEARCHES=1, which adds all other tests and
- * cases. `npm run prove` sets LONG_SEARCHES=1, which also gives each search all its seeds.
+ * cases, except for the files in .ci/costly-tests. `npm run prove` sets LONG_SEARCHES=1, which also
+ * gives each search all its seeds.
  */
 export const RUNS_LONG_SEARCHES = process.env['LONG_SEARCHES'] === '1';
 export const RUNS_FULL_SEARCHES = RUNS_LONG_SEARCHES || process.env['FULL_SEARCHES'] === '1';

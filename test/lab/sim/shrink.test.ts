@@ -42,5 +42,5 @@ describe('shrinking', () => {
     }
 
     expect.unreachable('the bug was not found');
-  }, 60_000);
+  });
 });
