@@ -13,6 +13,7 @@ import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type { KvCommand } from '../../../src/store/kv/commands.ts';
 import { cli } from '../../cli/fake-io.ts';
 import { changingStore, type WriteKey } from '../../support/changing-store.ts';
+import { emitSignal } from '../../support/emit-signal.ts';
 import { withMethods } from '../../support/fake-kv.ts';
 
 let dir = '';
@@ -117,7 +118,7 @@ describe('backup', () => {
     '%s does not blame the cluster for Ctrl-C, and leaves no file',
     async (command) => {
       const { cluster, write } = changingStore(10, () => {
-        process.emit('SIGINT', 'SIGINT');
+        emitSignal('SIGINT');
         throw toAbortError(
           new RpcError('NO_QUORUM', { detail: 'Cancelled; nothing was changed.' }),
         );

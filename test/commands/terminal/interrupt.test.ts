@@ -4,6 +4,7 @@ import {
   installInterruptHandler,
   lendKeyboard,
 } from '../../../src/commands/terminal/interrupt.ts';
+import { emitSignal } from '../../support/emit-signal.ts';
 
 it('exits at a second Ctrl-C, but not at a forwarded copy of the first', () => {
   const now = vi.spyOn(performance, 'now').mockReturnValue(5_000);
@@ -14,21 +15,21 @@ it('exits at a second Ctrl-C, but not at a forwarded copy of the first', () => {
     vi.restoreAllMocks();
   });
 
-  process.emit('SIGINT', 'SIGINT');
+  emitSignal('SIGINT');
   now.mockReturnValue(5_010);
-  process.emit('SIGINT', 'SIGINT');
+  emitSignal('SIGINT');
   expect(signal.aborted).toBe(true);
   expect(exit).not.toHaveBeenCalled();
   now.mockReturnValue(5_300);
-  process.emit('SIGINT', 'SIGINT');
+  emitSignal('SIGINT');
   expect(exit).toHaveBeenCalledWith(130);
 });
 
 it('leaves Ctrl-C to an editor, but not SIGTERM', async () => {
   using handler = installInterruptHandler();
   using _ = lendKeyboard();
-  process.emit('SIGINT', 'SIGINT');
-  process.emit('SIGTERM', 'SIGTERM');
+  emitSignal('SIGINT');
+  emitSignal('SIGTERM');
   expect(await handler.interrupted).toBe('SIGTERM');
 });
 

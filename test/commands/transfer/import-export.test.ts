@@ -7,6 +7,7 @@ import { RpcError } from '../../../src/base/errors.ts';
 import type { KvClient, Written } from '../../../src/client/kv-client.ts';
 import { Importer } from '../../../src/commands/transfer/importer.ts';
 import { cli } from '../../cli/fake-io.ts';
+import { emitSignal } from '../../support/emit-signal.ts';
 import { fakeCluster } from '../fake-cluster.ts';
 
 let dir = '';
@@ -128,7 +129,7 @@ describe('import', () => {
   it('does not report the writes that Ctrl-C cancels as a failure to look into', async () => {
     const cluster = fakeCluster();
     vi.spyOn(cluster.kv, 'put').mockImplementation(async () => {
-      process.emit('SIGINT', 'SIGINT');
+      emitSignal('SIGINT');
       throw new RpcError('UNKNOWN_OUTCOME');
     });
     const run = await cli(['import', file('a.tsv', 'a\t1\n')], { cluster });
