@@ -14,7 +14,7 @@ export function formatForTerminal(result: CommandResult): readonly string[] {
 }
 
 export function formatForPipe(result: CommandResult): string {
-  return result.raw ?? result.lines.map((line) => `${line}\n`).join('');
+  return result.raw ?? [...result.lines, ''].join('\n');
 }
 
 /**
