@@ -70,6 +70,7 @@ async function take(opened: OpenedRaftLogStore): Promise<StoredSnapshot> {
   let longest = 0;
   const timed = {
     counts: cut.counts,
+    level: 6 as const,
     usesBinaryKeys: cut.usesBinaryKeys,
     history: cut.history,
     next: () => {

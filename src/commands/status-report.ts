@@ -6,6 +6,7 @@
 import { alignTextColumns } from '../base/text/columns.ts';
 import { formatRoundedTime } from '../base/text/measured-time.ts';
 import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
+import { findAwaitedLevel } from '../explain/awaited-level.ts';
 import { isServing } from '../explain/connectivity.ts';
 import { foreignEngineOf } from '../explain/diagnosis/foreign-engine.ts';
 import { findNamedLeader, isReporting } from '../explain/diagnosis/reports.ts';
@@ -78,6 +79,7 @@ function nodeCounters({ state, status }: ObservedNode): Record<string, unknown> 
     appliedIndex: status?.appliedIndex ?? 0,
     keys: status?.keys ?? 0,
     version: status?.version ?? null,
+    level: status?.level ?? null,
   };
 }
 
@@ -115,21 +117,23 @@ function listProblems(status: ClusterStatus): readonly Finding[] {
  * Describes the versions of the running nodes: for the first line if all have the same, otherwise
  * as its own line.
  */
-function describeVersions({ nodes }: ClusterStatus): {
+function describeVersions(cluster: ClusterStatus): {
   readonly suffix: string;
   readonly lines: readonly string[];
 } {
-  const running = nodes.filter(({ state, status }) => state === 'up' && status !== null);
+  const awaited = findAwaitedLevel(cluster);
+  const level = awaited === null ? [] : [awaited.text];
+  const running = cluster.nodes.filter(({ state, status }) => state === 'up' && status !== null);
   const byVersion = Map.groupBy(running, ({ status }) => status?.version);
   const [first] = byVersion.keys();
   if (byVersion.size <= 1) {
-    return { suffix: first === undefined ? '' : `  version ${first}`, lines: [] };
+    return { suffix: first === undefined ? '' : `  version ${first}`, lines: level };
   }
   const groups = [...byVersion].map(
     ([version = 'an older release', group]) =>
       `${version} on ${group.map(({ id }) => id).join(', ')}`,
   );
-  return { suffix: '', lines: [`versions: ${groups.join('; ')}`] };
+  return { suffix: '', lines: [`versions: ${groups.join('; ')}`, ...level] };
 }
 
 export function formatUnknownCount({ nodes }: ClusterStatus): string {

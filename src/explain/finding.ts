@@ -81,7 +81,8 @@ export const FINDING_MEANINGS = {
     "A client of etcd's API [gets `PROTOCOL_ERROR`](etcd-api.md#clients-that-get-protocol_error) for every call.",
   settings:
     "The settings of the nodes differ from each other, or from those in the operator's folder.",
-  versions: 'The nodes run different releases, or one that is too old.',
+  versions:
+    'The nodes run different releases, one is too old, or a member keeps the cluster at an older format.',
   'even-voters': 'The number of voters is even, so one of them adds no tolerance of failures.',
   unverified: 'You have given `--insecure-skip-tls-verify`.',
   faults: 'An injected fault is active.',

@@ -12,6 +12,7 @@ import { ETCD_API_BUGS } from './bugs/etcd-api.ts';
 import { EXPIRING_LEASE_BUGS } from './bugs/expiring-leases.ts';
 import { FALSE_MESSAGE_BUGS } from './bugs/false-messages.ts';
 import { LEASE_BUGS } from './bugs/leases.ts';
+import { LEVEL_BUGS } from './bugs/levels.ts';
 import { LOST_DISK_BUGS } from './bugs/lost-disks.ts';
 import { MEMBERSHIP_BUGS } from './bugs/membership.ts';
 import { PRESSURE_BUGS } from './bugs/pressure.ts';
@@ -45,6 +46,7 @@ export const BUGS: readonly Bug[] = [
   ...CLIENT_BUGS,
   ...ETCD_API_BUGS,
   ...BATCH_BUGS,
+  ...LEVEL_BUGS,
   ...DEFINITE_ERROR_BUGS,
   ...ANY_KEYS_BUGS,
   ...CLUSTER_BUGS,

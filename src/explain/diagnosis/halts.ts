@@ -53,6 +53,7 @@ export function findHalts(cluster: ClusterStatus, audit?: ClusterAudit): readonl
     ...haltedBy('replaced-cluster').map(describeReplaced),
     ...findOldCluster(cluster, audit),
     ...haltedBy('log-conflict').map(describeConflict),
+    ...haltedBy('unreadable-entry').map(describeUnreadableEntry),
     ...outdated.map((node) => describeOutdated(cluster, node)),
     ...nodes
       .filter((node) => isOfOtherHistory(cluster, node))
@@ -149,6 +150,16 @@ function describeConflict({ id, status: { halted } }: ReportingNode): Finding {
       `Either their disks went back in time, or the folder of ${id} comes from a copy of the cluster.`,
     ],
     remedy: [backUp(id), runCommand('refill', id)],
+  };
+}
+
+function describeUnreadableEntry({ id, status: { halted } }: ReportingNode): Finding {
+  return {
+    ...HALTED,
+    nodes: [id],
+    text: `${id} does not serve: its release cannot read log entry ${halted?.index}.`,
+    evidence: [`${id} has applied all entries before that one.`],
+    remedy: [backUp(id), byHand(`install the newest release on ${id}, and restart it`)],
   };
 }
 

@@ -4,6 +4,7 @@ import { LAST_RELEASE } from '../../base/last-release.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';
 import type { ClusterAudit } from '../../cluster/audit-report.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
+import { findAwaitedLevel } from '../awaited-level.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
 import type { FailedConnection } from './failed-connections.ts';
 import { foreignEngineOf } from './foreign-engine.ts';
@@ -32,17 +33,19 @@ export function findRefusedReleases(
   // The old node may report the refusal too, so only the word of a supported node counts.
   const isSupported = (id: string): boolean =>
     cluster.nodes.some((node) => node.id === id && !isUnsupported(node.status?.version ?? ''));
-  const ids = new Set(
-    failed
-      .filter(({ from, refusalKind }) => refusalKind === 'old-release' && isSupported(from))
-      .map(({ to }) => to),
+  const refusals = failed.filter(
+    ({ from, refusalKind }) => refusalKind === 'old-release' && isSupported(from),
   );
+  // A refused node of the last release is supported itself, and reports its own refusal too.
+  const isUpgraded = (id: string): boolean =>
+    cluster.nodes.some((node) => node.id === id && node.status?.level !== undefined);
+  const ids = new Set(refusals.map(({ to }) => to).filter((id) => !isUpgraded(id)));
 
   return [...ids].map((id) => ({
     kind: 'versions',
     severity: 'error',
     nodes: [id],
-    text: `${id} runs a release before ${LAST_RELEASE}, so the upgraded nodes refuse it.`,
+    text: `${id} runs a release that is too old for this cluster, so the upgraded nodes refuse it.`,
     evidence: [],
     remedy: upgradeTogether(cluster, [...ids]),
   }));
@@ -67,9 +70,15 @@ export function findUnevenVersions(
     return [{ ...warning, nodes: ids, text, remedy: upgradeTogether(cluster, ids) }];
   }
 
-  if (new Set(nodes.map(({ status }) => status.version)).size < 2) return [];
+  const awaited = findAwaitedLevel(cluster);
+  if (new Set(nodes.map(({ status }) => status.version)).size < 2) {
+    if (awaited === null) return [];
+    const remedy = [byHand('bring every member up with this release, or remove it')];
+    return [{ ...warning, severity: 'info', nodes: awaited.members, text: awaited.text, remedy }];
+  }
+
   const text = `The nodes run different versions: ${describe(nodes)}.`;
-  return [
-    { ...warning, nodes: [], text, remedy: [byHand('update the older nodes one at a time')] },
-  ];
+  const evidence = awaited === null ? [] : [awaited.text];
+  const remedy = [byHand('update the older nodes one at a time')];
+  return [{ ...warning, nodes: [], text, evidence, remedy }];
 }

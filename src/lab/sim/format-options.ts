@@ -115,6 +115,7 @@ function faultRows(options: SimOptions): readonly (readonly [name: string, value
     ['wrong folders', options.folders],
     ['hardship', options.hardship ?? 'none'],
     ['member changes', String(options.memberChanges)],
+    ['upgrade', options.upgrades ? 'from the last release, one node at a time' : 'none'],
     ['storm', options.storm ?? 'none'],
     ['left unhealed', ailment === null ? 'nothing' : describeUnhealedSimFault(ailment)],
     ['last crash', options.lastCrash ? 'of the leader, when the load is over' : 'none'],

@@ -4,13 +4,14 @@
  */
 import type { LogIndex, NodeId } from '../../base/brand.ts';
 
-/** Released programs reject any other cause. */
+/** Programs of 0.15.0 reject the last cause, which occurs only from level 7 on. */
 export const HALT_CAUSES = [
   'files-removed',
   'files-replaced',
   'older-disk',
   'second-copy',
   'log-conflict',
+  'unreadable-entry',
 ] as const;
 export const RECOVERY_HALTS = ['left-cluster', 'replaced-cluster'] as const;
 
@@ -26,7 +27,10 @@ export interface Halt {
   readonly peer?: NodeId | undefined;
   /** Where `peer` last saw the member's current disk, if that is not this node's address. */
   readonly address?: string | undefined;
-  /** This node's commit index when it found the conflict. It has applied the later entries too. */
+  /**
+   * The unreadable entry, or this node's commit index when it found the conflict. After a conflict,
+   * it has applied the later entries too.
+   */
   readonly index?: LogIndex | undefined;
 }
 
@@ -71,6 +75,11 @@ export function describeHalt(
         `${id} does not serve: its data are from before the restore or recovery in which ${peer} took part. They are intact, and ` +
         `${backup} saves them, given the admin token and this node's address. Restart ${id} with an empty data folder, or stop it if it was removed. ` +
         'If the new cluster has lost its majority, run raftkv-tui recover --live'
+      );
+    case 'unreadable-entry':
+      return (
+        `${id} does not serve: its release cannot read the command in log entry ${index}. Its data are intact up to that entry, and ` +
+        `${backup} saves them. Install the newest release on ${id}, and restart it.`
       );
     case 'log-conflict':
       return (

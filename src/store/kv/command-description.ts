@@ -37,6 +37,8 @@ export function describeKvCommand(
       return cut(`revoke lease ${command.lease}`, max);
     case 'compact':
       return cut(`compact to revision ${command.revision}`, max);
+    case 'raise-level':
+      return cut(`use format ${command.level}`, max);
   }
 }
 

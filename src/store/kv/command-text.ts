@@ -13,13 +13,16 @@
  *     e <request> ...                                                etcd-transaction (transaction-text.ts)
  *     a <request> <ttl in ms> <alias>                                grant-lease with an alias
  *     u <request> ...                                                etcd-transaction that may delete any number of keys
+ *     l 0 0 0 <level>                                                raise-level
  *
  * <request> is <session> <sequence> <acknowledged>, or 0 0 0 for a client without a session.
- * In the last seven commands, each number ends with a space. batch-text.ts puts several commands
+ * From `t` on, each number ends with a space. batch-text.ts puts several commands
  * into one entry, and binary-key-text.ts wraps one whose keys are not UTF-8.
  */
+
 import { asRevision } from '../../base/brand.ts';
 import type { SessionRequestId } from '../../protocol/calls/session-numbers.ts';
+import { type ClusterLevel, toClusterLevel } from '../../protocol/raft/level.ts';
 import { hasBinaryKeys, unwrapBinaryKeys, wrapBinaryKeys } from './binary-key-text.ts';
 import { CommandFields, createFlatKeyString } from './command-fields.ts';
 import type { KvCommand } from './commands.ts';
@@ -38,6 +41,12 @@ export function encodeKvCommand(command: KvCommand): string {
 /** Whether the command may be a `cas` or a transaction, whose reply can contain values. */
 export function mayHaveLargeReply(text: string): boolean {
   return hasBinaryKeys(text) || 'cteu'.includes(text.charAt(0));
+}
+
+/** The level to which a log entry raises the cluster; null for any other entry. */
+export function raisedLevelOf(entry: string): ClusterLevel | null {
+  const command = entry.startsWith('l ') ? decodeKvCommand(entry) : null;
+  return command?.type === 'raise-level' ? command.level : null;
 }
 
 function commandText(command: KvCommand): string {
@@ -64,6 +73,8 @@ function commandText(command: KvCommand): string {
       return `r ${request} ${command.lease} `;
     case 'compact':
       return `k ${request} ${command.revision} `;
+    case 'raise-level':
+      return `l ${request} ${command.level} `;
   }
 }
 
@@ -115,6 +126,11 @@ export function decodeKvCommand(entry: string): KvCommand | null {
         request,
       } as const;
       return fields.isComplete && command.alias !== '0' ? command : null;
+    }
+    case 'l': {
+      const level = toClusterLevel(fields.number());
+      const isValid = level !== null && request === null && fields.isComplete;
+      return isValid ? { type: 'raise-level', level, request } : null;
     }
     case 'g':
     case 'r':

@@ -1,7 +1,9 @@
 /** The state of the store as plain parts, which a snapshot reads and restores. */
+
 import { asRevision, type Revision } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { StateHashSum } from '../../base/state-hash.ts';
+import { type ClusterLevel, FIRST_LEVEL } from '../../protocol/raft/level.ts';
 import { LeaseTable } from './lease-table.ts';
 import { type ClientSessionLimits, SessionTable } from './session-table.ts';
 import {
@@ -12,6 +14,7 @@ import {
   hashKeyValue,
   hashLease,
   hashLeaseAlias,
+  hashLevel,
   hashSessionReply,
   hashTransactionMarker,
   hashWithRevision,
@@ -33,6 +36,7 @@ export interface KvMachineParts {
    * applied.
    */
   readonly userCompactedBelow: Revision | null;
+  readonly level: ClusterLevel;
   readonly usesEtcd: boolean;
   readonly usesBinaryKeys: boolean;
 }
@@ -48,6 +52,7 @@ export function createEmptyParts(limits: ClientSessionLimits = LIMITS): KvMachin
     revision: asRevision(0),
     leases: new LeaseTable(sum),
     userCompactedBelow: null,
+    level: FIRST_LEVEL,
     usesEtcd: false,
     usesBinaryKeys: false,
   };
@@ -73,6 +78,7 @@ export function recomputeHash(parts: KvMachineParts): number {
     if (alias !== undefined) sum.add(hashLeaseAlias(id, alias));
   }
 
+  if (parts.level > FIRST_LEVEL) sum.add(hashLevel(parts.level));
   if (parts.usesBinaryKeys) sum.add(hashBinaryKeysMarker());
   if (parts.usesEtcd) sum.add(hashEtcdMarker());
   if (parts.userCompactedBelow !== null) sum.add(hashTransactionMarker(parts.userCompactedBelow));

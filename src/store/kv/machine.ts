@@ -21,6 +21,7 @@ import {
 import { LIMITS } from '../../base/limits.ts';
 import type { SessionRequestId } from '../../protocol/calls/session-numbers.ts';
 import type { KeyChangeOrigin, RevisionHistoryLimits } from '../../protocol/keys/history.ts';
+import { FIRST_LEVEL } from '../../protocol/raft/level.ts';
 import { splitBatch } from './batch-text.ts';
 import { decodeKvCommand } from './command-text.ts';
 import type {
@@ -30,6 +31,7 @@ import type {
   KvCommandReply,
   TransactionCommand,
 } from './commands.ts';
+import { levelOfCommand } from './commands.ts';
 import type { KeyChange, KvHistory } from './history.ts';
 import type { EndedLease } from './lease-table.ts';
 import { createEmptyParts, type KvMachineParts } from './machine-parts.ts';
@@ -53,14 +55,20 @@ export interface AppliedCommandResult {
 const NO_WRITES: ReadonlyMap<string, TransactionWrite> = new Map();
 
 /**
- * The result of an invalid command. It changes nothing, and its client takes an expired session for
- * an unknown outcome. Only a bug could write such a command to the log. An assertion would stop all
- * replicas, again after each restart.
+ * The result of an invalid command at the first level, where all members must do what the last
+ * release does. It changes nothing, and its client takes an expired session for an unknown outcome.
  */
 const UNREADABLE: AppliedCommandResult = {
   reply: { type: 'session-expired' },
   changes: NO_CHANGES,
 };
+
+/** The entry has changed nothing, and no later one may be applied. */
+export class UnreadableEntryError extends Error {
+  constructor(index: LogIndex) {
+    super(`this release cannot read the command in log entry ${index}`);
+  }
+}
 
 export class KvMachine extends KvReader {
   readonly #state: KvState;
@@ -76,7 +84,8 @@ export class KvMachine extends KvReader {
 
   /**
    * Applies the log entry at `index`, and returns the reply to each of its commands. A batch has
-   * several, other entries one. A revision of more than `maxKeys` keys stays unfinished.
+   * several, other entries one. A revision of more than `maxKeys` keys stays unfinished. From level
+   * 7 on, it throws UnreadableEntryError for a command that it cannot read.
    */
   beginEntry(
     index: LogIndex,
@@ -84,7 +93,8 @@ export class KvMachine extends KvReader {
     time: WallClockTime,
     maxKeys: number,
   ): readonly KvCommandReply[] {
-    const replies = splitBatch(data).map((command) => this.#begin(index, command, time).reply);
+    const commands = splitBatch(data).map((text) => this.#decode(index, text));
+    const replies = commands.map((command) => this.#begin(index, command, data, time).reply);
     if (this.#state.unfinishedKeys <= maxKeys) this.finishRevision();
     return replies;
   }
@@ -105,18 +115,29 @@ export class KvMachine extends KvReader {
     data: string,
     time: WallClockTime = asWallClockTime(0),
   ): AppliedCommandResult {
-    const result = this.#begin(index, data, time);
+    const result = this.#begin(index, this.#decode(index, data), data, time);
     this.finishRevision();
     return result;
+  }
+
+  /** A command of a later level is as unreadable here as it is for the members of this one. */
+  #decode(index: LogIndex, text: string): KvCommand | null {
+    const command = decodeKvCommand(text);
+    if (command !== null && levelOfCommand(command) <= this.level) return command;
+    if (this.level > FIRST_LEVEL) throw new UnreadableEntryError(index);
+    return null;
   }
 
   /**
    * Begins to apply one command. The result's `changes` are complete once the revision is finished.
    */
-  #begin(index: LogIndex, data: string, time: WallClockTime): AppliedCommandResult {
+  #begin(
+    index: LogIndex,
+    command: KvCommand | null,
+    data: string,
+    time: WallClockTime,
+  ): AppliedCommandResult {
     this.finishRevision();
-
-    const command = decodeKvCommand(data);
     if (command === null) return UNREADABLE;
 
     if (command.type === 'open-session') {
@@ -178,6 +199,9 @@ export class KvMachine extends KvReader {
         return this.#revoke(command.lease, origin);
       case 'compact':
         return this.#compact(command.revision);
+      case 'raise-level':
+        this.#state.marks.raiseLevel(command.level);
+        return { reply: { type: 'done' }, changes: NO_CHANGES };
     }
   }
 

@@ -24,8 +24,13 @@
  *
  *    binary keys   10; after the state, and not in backups
  *
+ * This occurs from level 7 on.
+ *
+ *    level   11, level u48; after the state, and not in backups
+ *
  * A record with a counter above 48 bits has 128 added to its kind, and all its counters are u64.
  */
+
 import { isAscii } from '../../base/ascii.ts';
 import {
   bytesToText,
@@ -35,6 +40,7 @@ import {
   writeBytesAsJson,
 } from '../../base/byte-text.ts';
 import { LIMITS } from '../../base/limits.ts';
+import { type ClusterLevel, toClusterLevel } from '../../protocol/raft/level.ts';
 import type { KvCommandReply } from './commands.ts';
 import { createMemoryPageFromBuffer, type OffHeapMemoryPage } from './memory/block-allocator.ts';
 import type { PackedKeyValue, PackedValueMetadata } from './memory/packed-key-value.ts';
@@ -65,6 +71,7 @@ export interface SnapshotRecordVisitor {
   lease(id: number, ttlMs: number): void;
   etcd(): void;
   binaryKeys(): void;
+  level(level: ClusterLevel): void;
   alias(id: number, alias: string): void;
 }
 
@@ -78,6 +85,7 @@ const LEASE = 7;
 const ETCD = 8;
 const ALIAS = 9;
 const BINARY_KEYS = 10;
+const LEVEL = 11;
 const WIDE = 128;
 const SHORT_BYTES = 6;
 const WIDE_BYTES = 8;
@@ -190,6 +198,11 @@ export class SnapshotChunkEncoder {
 
   binaryKeys(): void {
     this.#begin(BINARY_KEYS, 0);
+  }
+
+  level(level: ClusterLevel): void {
+    this.#begin(LEVEL, level);
+    this.#count(level);
   }
 
   etcd(): void {
@@ -316,6 +329,12 @@ function readOther(
     case BINARY_KEYS:
       reader.binaryKeys();
       return at;
+    case LEVEL: {
+      const level = toClusterLevel(countAt(view, width, at));
+      if (level === null) throw new RangeError('the snapshot is of a later format');
+      reader.level(level);
+      return at + width;
+    }
     case ETCD:
       reader.etcd();
       return at;

@@ -10,6 +10,7 @@ import {
   hashKeyWithPackedValue,
   hashLease,
   hashLeaseAlias,
+  hashLevel,
   hashSessionReply,
   hashTransactionMarker,
   hashWithRevision,
@@ -79,6 +80,7 @@ export class SnapshotSummarizer {
         this.#hasBinaryKeysRecord = true;
         this.#sum.add(hashBinaryKeysMarker());
       },
+      level: (level) => this.#sum.add(hashLevel(level)),
       etcd: () => this.#sum.add(hashEtcdMarker()),
       alias: (id, alias) => this.#sum.add(hashLeaseAlias(id, alias)),
       lease: (id, ttlMs) => {

@@ -3,9 +3,11 @@
  * continue meanwhile (dissertation §5.1). Nothing is copied at the start: the store keeps old
  * versions for the snapshot, and the session table copies a session before it changes.
  */
+
 import { asRevision, type Revision } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { smallestKeyAfter } from '../../protocol/keys/key-order.ts';
+import { type ClusterLevel, FIRST_LEVEL } from '../../protocol/raft/level.ts';
 import { HistoryEncoder } from './history-records.ts';
 import type { Lease } from './lease-table.ts';
 import { KvMachine } from './machine.ts';
@@ -20,6 +22,7 @@ import {
   hashBinaryKeysMarker,
   hashEtcdMarker,
   hashKeyBytes,
+  hashLevel,
   hashTransactionMarker,
   hashWithRevision,
 } from './state-parts.ts';
@@ -45,6 +48,7 @@ const EMPTY_CHUNK = Buffer.alloc(0);
  */
 export interface SnapshotChunkSource extends Disposable {
   readonly counts: SnapshotCountsAndHash;
+  readonly level: ClusterLevel;
   readonly usesBinaryKeys: boolean;
   /** The chunks of the history up to the same revision; null if it is empty. */
   readonly history: Pick<HistoryEncoder, 'next'> | null;
@@ -71,6 +75,7 @@ export function createSnapshotChunkSource(
  */
 class PinnedChunkSource implements SnapshotChunkSource {
   readonly counts: SnapshotCountsAndHash;
+  readonly level: ClusterLevel;
   readonly usesBinaryKeys: boolean;
   readonly history: HistoryEncoder | null;
   readonly #versions: VersionedKeyStore;
@@ -123,7 +128,9 @@ class PinnedChunkSource implements SnapshotChunkSource {
         : null;
 
     this.usesBinaryKeys = parts.usesBinaryKeys;
+    this.level = parts.level;
     this.#writer.state(at);
+    if (this.level > FIRST_LEVEL) this.#writer.level(this.level);
     if (this.usesBinaryKeys) this.#writer.binaryKeys();
   }
 
@@ -202,6 +209,7 @@ export class SnapshotRestorer {
   #revision: Revision | null = null;
   #session: number | null = null;
   #userCompactedBelow: Revision | null = null;
+  #level = FIRST_LEVEL;
   #usesEtcd = false;
   #hasBinaryKeysRecord = false;
   readonly #binaryKeys: string[] = [];
@@ -264,6 +272,10 @@ export class SnapshotRestorer {
       binaryKeys: () => {
         this.#hasBinaryKeysRecord = true;
       },
+      level: (level) => {
+        this.#level = level;
+        sum.add(hashLevel(level));
+      },
       etcd: () => {
         this.#usesEtcd = true;
         sum.add(hashEtcdMarker());
@@ -288,6 +300,7 @@ export class SnapshotRestorer {
     const state = {
       revision: this.#revision,
       userCompactedBelow: this.#userCompactedBelow,
+      level: this.#level,
       usesEtcd: this.#usesEtcd,
     };
 

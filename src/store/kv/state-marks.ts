@@ -1,30 +1,43 @@
 /**
- * What the applied commands have left in the state besides data: the newer features that they used,
- * and a user's compaction. Snapshots contain these marks, and each is a part of the state's hash.
+ * What the applied commands have left in the state besides data: the cluster's level, the newer
+ * features that they used, and a user's compaction. Snapshots contain these marks, and each is a
+ * part of the state's hash.
  */
 
 import { asRevision, type Revision } from '../../base/brand.ts';
 import type { StateHashSum } from '../../base/state-hash.ts';
+import { type ClusterLevel, FIRST_LEVEL } from '../../protocol/raft/level.ts';
 import { hasBinaryKeys } from './binary-key-text.ts';
 import { isEtcdCommand, isTransactionalCommand, type KvCommand } from './commands.ts';
 import type { KvMachineParts } from './machine-parts.ts';
-import { hashBinaryKeysMarker, hashEtcdMarker, hashTransactionMarker } from './state-parts.ts';
+import {
+  hashBinaryKeysMarker,
+  hashEtcdMarker,
+  hashLevel,
+  hashTransactionMarker,
+} from './state-parts.ts';
 
 export class StateMarks {
   readonly #sum: StateHashSum;
   #userCompactedBelow: Revision | null;
+  #level: ClusterLevel;
   #usesEtcd: boolean;
   #usesBinaryKeys: boolean;
 
   constructor(restored: KvMachineParts) {
     this.#sum = restored.sum;
     this.#userCompactedBelow = restored.userCompactedBelow;
+    this.#level = restored.level;
     this.#usesEtcd = restored.usesEtcd;
     this.#usesBinaryKeys = restored.usesBinaryKeys;
   }
 
   get userCompactedBelow(): Revision | null {
     return this.#userCompactedBelow;
+  }
+
+  get level(): ClusterLevel {
+    return this.#level;
   }
 
   get usesEtcd(): boolean {
@@ -48,6 +61,13 @@ export class StateMarks {
       this.#usesBinaryKeys = true;
       this.#sum.add(hashBinaryKeysMarker());
     }
+  }
+
+  raiseLevel(level: ClusterLevel): void {
+    if (level <= this.#level) return;
+    if (this.#level > FIRST_LEVEL) this.#sum.remove(hashLevel(this.#level));
+    this.#level = level;
+    this.#sum.add(hashLevel(level));
   }
 
   setCompactedBelow(revision: Revision): void {

@@ -22,6 +22,7 @@ const KIND = {
   alias: 8,
   binaryKeys: 9,
   keyBytes: 10,
+  level: 11,
 } as const;
 const REPLY = {
   put: 1,
@@ -34,6 +35,7 @@ const REPLY = {
   revoked: 8,
   compacted: 9,
   refused: 10,
+  done: 11,
 } as const;
 const RESULT = { put: 1, delete: 2, range: 3 } as const;
 const REFUSAL: Readonly<Record<KvCommandRefusalReason, number>> = {
@@ -171,6 +173,13 @@ export function hashBinaryKeysMarker(): StateHasher {
 export function hashKeyBytes(key: string): StateHasher {
   begin(KIND.keyBytes);
   addValue(key);
+  return hash;
+}
+
+/** The first level has no part, so that members of the last release compute the same hash. */
+export function hashLevel(level: number): StateHasher {
+  begin(KIND.level);
+  hash.number(level);
   return hash;
 }
 

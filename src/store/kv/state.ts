@@ -184,6 +184,7 @@ export class KvState {
       revision: this.#revision,
       leases: this.leases,
       userCompactedBelow: this.marks.userCompactedBelow,
+      level: this.marks.level,
       usesEtcd: this.marks.usesEtcd,
       usesBinaryKeys: this.marks.usesBinaryKeys,
     };

@@ -1,12 +1,13 @@
 /**
  * The state machine with all applied entries, and the committed entries that are not applied yet.
  */
+
 import { assert } from '../../base/assert.ts';
 import { asLogIndex, type LogIndex, type Revision } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import type { LogEntry } from '../../protocol/raft/log-entry.ts';
 import type { KvCommandReply } from '../kv/commands.ts';
-import { KvMachine } from '../kv/machine.ts';
+import { KvMachine, UnreadableEntryError } from '../kv/machine.ts';
 import { createEmptyParts } from '../kv/machine-parts.ts';
 import type { StoredSnapshot } from '../raft/stored-state.ts';
 import { Backlog } from './backlog.ts';
@@ -46,6 +47,7 @@ export class ReplicaAppliedState {
   #index: LogIndex;
   #maxHistoryBytes = Number.POSITIVE_INFINITY;
   #unfinished: UnfinishedEntry | null = null;
+  #unreadableIndex: LogIndex | null = null;
 
   constructor(
     options: Pick<
@@ -102,6 +104,11 @@ export class ReplicaAppliedState {
     return this.#checkpoints.upTo(this.#index, this.hash());
   }
 
+  /** The committed entry that the machine cannot read, and at which it has stopped for good. */
+  get unreadableIndex(): LogIndex | null {
+    return this.#unreadableIndex;
+  }
+
   get hasBacklog(): boolean {
     return this.#backlog.length > 0 || this.hasUnfinishedEntry;
   }
@@ -115,7 +122,7 @@ export class ReplicaAppliedState {
   }
 
   addCommitted(entries: readonly LogEntry[]): void {
-    this.#backlog.push(entries);
+    if (this.#unreadableIndex === null) this.#backlog.push(entries);
   }
 
   /**
@@ -144,10 +151,9 @@ export class ReplicaAppliedState {
 
     const hashBefore = this.#machine.hash();
     const countsBefore = this.counts;
-    const replies =
-      entry.kind === 'command'
-        ? this.#machine.beginEntry(entry.index, entry.data, entry.time, this.#slice)
-        : [];
+    const replies = entry.kind === 'command' ? this.#beginCommands(entry) : [];
+    if (replies === null) return false;
+
     if (this.#machine.hasUnfinishedRevision) {
       this.#unfinished = { entry, replies, hashBefore, countsBefore };
     } else {
@@ -155,6 +161,18 @@ export class ReplicaAppliedState {
     }
 
     return this.#unfinished === null;
+  }
+
+  /** Returns null if the entry is unreadable. */
+  #beginCommands({ index, data, time }: LogEntry): readonly KvCommandReply[] | null {
+    try {
+      return this.#machine.beginEntry(index, data, time, this.#slice);
+    } catch (error) {
+      if (!(error instanceof UnreadableEntryError)) throw error;
+      this.#unreadableIndex = index;
+      this.#backlog.clear();
+      return null;
+    }
   }
 
   #continue({ entry, replies }: UnfinishedEntry, onApplied: OnApplied): void {

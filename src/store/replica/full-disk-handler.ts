@@ -75,6 +75,11 @@ export class FullDiskHandler {
     return this.#lacksRoom && takesDeletes === true ? 'deletes-only' : 'full';
   }
 
+  /** The peers that have reported a full disk. */
+  get fullPeers(): readonly NodeId[] {
+    return [...this.#fullPeers.keys()];
+  }
+
   setPeer(peer: NodeId, room: DiskRoom): void {
     if (room === 'free') this.#fullPeers.delete(peer);
     else this.#fullPeers.set(peer, room);

@@ -4,6 +4,7 @@
  */
 
 import type { LogIndex, Millis, NodeId, WallClockTime } from '../../base/brand.ts';
+import type { ClusterLevel } from '../../protocol/raft/level.ts';
 import type {
   LogEntryId,
   SentSnapshot,
@@ -118,6 +119,20 @@ export interface RaftLogStore {
   /** Returns how long recent syncs of the log took, in milliseconds, for the node's status. */
   syncTimes(): MemberStatus['sync'];
   close(done: ErrorFirstCallback): void;
+}
+
+/**
+ * The mark that keeps older releases from opening a member's directory. It is never lowered. The
+ * log store and the snapshot store raise it by themselves before they store data of a higher level.
+ */
+export interface FormatMark {
+  /** The level that peers must understand. It rises before the mark is written. */
+  readonly demandedLevel: ClusterLevel;
+  readonly storedLevel: ClusterLevel;
+  /** Called when `demandedLevel` has risen. */
+  onDemand: () => void;
+  /** Calls back when a mark of at least this level is durable. It may be tried again. */
+  raise(level: ClusterLevel, done: ErrorFirstCallback): void;
 }
 
 export interface SnapshotPiece {

@@ -1,14 +1,15 @@
 /**
  * format.json names the format of a data directory, so that a release which cannot read it refuses
- * it untouched. A node writes it when it opens the directory. One without the file is readable.
+ * it untouched. format-marker.ts writes it. A directory without the file is readable.
  */
+
 import { z } from 'zod';
+import { type ClusterLevel, NEWEST_LEVEL, toClusterLevel } from '../../protocol/raft/level.ts';
 import { StorageError } from './storage-error.ts';
 
 export const FORMAT_FILE = 'format.json';
 /** The newest format that this release reads; see the table in docs/internals/formats.md. */
-export const STORED_FORMAT = 6;
-const MARKS = [{ format: 5 }, { format: 6, release: '0.6.0' }];
+export const STORED_FORMAT: number = NEWEST_LEVEL;
 
 export interface MarkedFormat {
   readonly format: number;
@@ -19,7 +20,10 @@ export interface MarkedFormat {
 const FIRST_READERS: readonly MarkedFormat[] = [
   { format: 5, release: '0.5.0' },
   { format: 6, release: '0.6.0' },
+  { format: 7, release: '0.16.0' },
 ];
+/** The mark of format 5 names no release. */
+const MARKS = FIRST_READERS.map((mark) => (mark.format === 5 ? { format: 5 } : mark));
 
 /**
  * Decodes a mark that `checkFormatMark` has accepted. Null if the directory has none that keeps a
@@ -28,6 +32,11 @@ const FIRST_READERS: readonly MarkedFormat[] = [
 export function decodeFormatMark(bytes: Buffer): MarkedFormat | null {
   const marked = formatOfMark(bytes);
   return FIRST_READERS.find(({ format }) => format === marked) ?? null;
+}
+
+/** Null if the mark is missing, or from before the first level. */
+export function levelOfMark(bytes: Buffer): ClusterLevel | null {
+  return toClusterLevel(formatOfMark(bytes));
 }
 
 export function encodeFormatMark(format: number): Buffer {
@@ -67,8 +76,8 @@ function isMarkWithFlippedBit(bytes: Buffer, format: number): boolean {
   return bytes.length === own.length && isOneBit && others.length === 0;
 }
 
-/** The newest mark fits all data that this release or an older one has stored. */
-export const REWRITE_MARK = `unless a newer release has run on these data, write this line into ${FORMAT_FILE}: ${encodeFormatMark(STORED_FORMAT).toString().trim()}`;
+/** Without a mark, a node takes the format from its data. */
+export const REWRITE_MARK = `unless a newer release has run on these data, delete ${FORMAT_FILE}, which the node then writes again`;
 
 export class UnreadableMarkError extends StorageError {
   constructor(file: string) {

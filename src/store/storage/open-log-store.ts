@@ -1,8 +1,15 @@
 /** Opens a node's data directory: creates a new one, or reads and checks an existing one. */
+
 import { assert } from '../../base/assert.ts';
 import { asLogIndex, type NodeId } from '../../base/brand.ts';
 import { HARD_STATE_FILE_NAMES } from '../../protocol/process/file-names.ts';
-import type { RaftLogStore, RecoveredNodeState, SnapshotStore } from '../replica/ports.ts';
+import { FIRST_LEVEL } from '../../protocol/raft/level.ts';
+import type {
+  FormatMark,
+  RaftLogStore,
+  RecoveredNodeState,
+  SnapshotStore,
+} from '../replica/ports.ts';
 import {
   createDirectory,
   type DirectoryContents,
@@ -18,7 +25,8 @@ import {
 import type { Disk, DiskFile, ErrorFirstResultCallback } from './disk.ts';
 import { isDiskFullError } from './disk-full-retry.ts';
 import { DurableMark } from './durable-mark.ts';
-import { encodeFormatMark, FORMAT_FILE, STORED_FORMAT } from './format-mark.ts';
+import { encodeFormatMark, FORMAT_FILE, levelOfMark } from './format-mark.ts';
+import { FormatMarker, levelAfterEntries } from './format-marker.ts';
 import { HardStateWriter } from './hard-state.ts';
 import {
   isNewDataDirectory,
@@ -66,6 +74,7 @@ export interface RaftLogStoreOptions extends DirectoryOptions {
 export interface OpenedRaftLogStore {
   readonly store: RaftLogStore;
   readonly snapshots: SnapshotStore;
+  readonly formatMark: FormatMark;
   readonly recovered: RecoveredNodeState;
   /** Lists the files without which the next start would lack something. */
   readonly neededFiles: () => readonly NeededFile[];
@@ -147,7 +156,8 @@ function* cleanUpAndOpen(
   plan: StorageRecoveryPlan,
 ): Procedure<OpenedRaftLogStore> {
   const { disk, dir, walDir, snapDir, identity, sessionLimits } = context;
-  yield* markFormat(context, foundMark);
+  const recovered = recoveredOf(found, plan);
+  const marker = yield* markFormat(context, foundMark, recovered);
   yield* repairLogEnd(context, plan);
   if (plan.repairCopies) yield* rewriteHardState(context, plan.newest);
   if (plan.repairMark) yield* resetMark(context);
@@ -170,7 +180,7 @@ function* cleanUpAndOpen(
     'all files are open',
   );
 
-  const { store, writer } = assemble(context, plan, { copies: [a, b], mark, segment });
+  const { store, writer } = assemble(context, plan, { copies: [a, b], mark, segment }, marker);
   const { snapshot: newest } = plan;
   const { clusterId } = identity;
   const snapshots = new SnapshotFileStore({
@@ -180,9 +190,9 @@ function* cleanUpAndOpen(
     names: found.names,
     newest,
     sessionLimits,
+    marker,
   });
 
-  const recovered = recoveredOf(found, plan);
   if (plan.resetsLog && newest !== null) {
     yield (done) =>
       store.append(
@@ -195,20 +205,39 @@ function* cleanUpAndOpen(
   return {
     store,
     snapshots,
+    formatMark: marker,
     recovered,
     neededFiles: listNeededFiles.bind(null, context, writer, snapshots),
   };
 }
 
-/** A node must start on a full disk, so it then leaves the mark to its next start. */
-function* markFormat({ disk, dir }: DirectoryContext, found: Buffer): Procedure<void> {
-  const mark = encodeFormatMark(STORED_FORMAT);
-  if (found.equals(mark)) return;
+/**
+ * The data decide the level if the mark is missing. A node must start on a full disk, so it then
+ * leaves the mark to its next start.
+ */
+function* markFormat(
+  context: DirectoryContext,
+  found: Buffer,
+  { entries, snapshot }: RecoveredNodeState,
+): Procedure<FormatMarker> {
+  const markedLevel = levelOfMark(found);
+  const snapshotLevel = snapshot?.machine.level ?? FIRST_LEVEL;
+  const level =
+    markedLevel !== null && markedLevel >= snapshotLevel
+      ? markedLevel
+      : levelAfterEntries(snapshotLevel, entries);
 
-  yield (done) =>
-    writeFileAtomically(disk, dir, FORMAT_FILE, mark, (error) =>
-      done(isDiskFullError(error) ? null : error),
-    );
+  const mark = encodeFormatMark(level);
+  let storedLevel = level;
+  if (!found.equals(mark)) {
+    yield (done) =>
+      writeFileAtomically(context.disk, context.dir, FORMAT_FILE, mark, (error) => {
+        if (error !== null) storedLevel = markedLevel ?? FIRST_LEVEL;
+        done(isDiskFullError(error) ? null : error);
+      });
+  }
+
+  return new FormatMarker(context, storedLevel, level);
 }
 
 function listNeededFiles(
@@ -258,6 +287,7 @@ function assemble(
   context: DirectoryContext,
   plan: StorageRecoveryPlan,
   files: OpenFiles,
+  marker: FormatMarker,
 ): { readonly store: RaftLogStore; readonly writer: SegmentWriter } {
   const { disk, dir, walDir, identity, sizes, room, reserve } = context;
   const { scanned, newest, lastSegment } = plan;
@@ -294,7 +324,7 @@ function assemble(
   const mark = new DurableMark(files.mark, identity, -1, { onError, pause: context.markPause });
   const { lastBatch, commitHint } = scanned;
   const { index, term } = lastScannedLogEntryId(scanned);
-  const parts = { disk, dir, segment, hardState, mark, syncTimes, room, reserve };
+  const parts = { disk, dir, segment, hardState, mark, marker, syncTimes, room, reserve };
   const wal = new WriteAheadLog({ ...parts, lastBatch, last: { index, term }, commitHint });
   mark.set(lastBatch);
   reserve.open();

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
 import type { ClusterStatus } from '../../../src/cluster/driver.ts';
-import { describeOldPeer } from '../../../src/store/net/peers/protocol.ts';
+import { findOldRelease } from '../../../src/store/net/peers/protocol.ts';
 import { fakeClusterStatus, withNode } from '../../support/fake-picture.ts';
 import { examine } from '../../support/findings.ts';
 
@@ -36,7 +36,7 @@ it('only notes a node of the last release', () => {
 });
 
 it('names a node that its peers refuse as too old, and blames no other', () => {
-  const refusal = describeOldPeer('n3');
+  const refusal = findOldRelease('n3', null) ?? '';
   const link = {
     peer: asNodeId('n3'),
     connected: false,

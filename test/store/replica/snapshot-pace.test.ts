@@ -33,6 +33,7 @@ function takeSnapshot(growth: { readonly usual: number; readonly inSync: number 
   disk.makeDir('/snap', () => {});
   disk.run();
   const store = new SnapshotFileStore({
+    marker: { raise: (_, done) => done(null) },
     disk,
     dir: '/snap',
     clusterId: CLUSTER,

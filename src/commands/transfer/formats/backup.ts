@@ -20,6 +20,7 @@ const IGNORE: SnapshotRecordVisitor = {
   lease: ignore,
   etcd: ignore,
   binaryKeys: ignore,
+  level: ignore,
   alias: ignore,
 };
 

@@ -64,6 +64,7 @@ export class StoreModel {
   readonly #valuesRepeat: boolean;
   readonly #limits: ClientSessionLimits;
   #revision = 0;
+  #level = 6;
 
   /**
    * With `valuesRepeat`, two writes may have the same value, so a value does not identify its
@@ -76,6 +77,10 @@ export class StoreModel {
 
   get index(): number {
     return this.#replies.length;
+  }
+
+  get level(): number {
+    return this.#level;
   }
 
   get revision(): Revision {
@@ -264,6 +269,9 @@ export class StoreModel {
         if (typeof outcome === 'string') return this.#refused(outcome);
         return { type: 'transaction', ...outcome, revision: this.#commit(draft) };
       }
+      case 'raise-level':
+        this.#level = Math.max(this.#level, command.level);
+        return { type: 'done' };
       default:
         return this.#administer(command, draft);
     }

@@ -17,11 +17,14 @@ import {
   RELAY_FAILURE_HEADER,
   RELAY_HEADER,
 } from '../../../protocol/connection/relay-protocol.ts';
-import { rememberConnectionFeatures } from '../../../protocol/connection/rpc/connection-features.ts';
+import {
+  PROTOCOL_HEADER,
+  rememberConnectionFeatures,
+} from '../../../protocol/connection/rpc/connection-features.ts';
 import { flushQueuedWebSocketFrames } from '../../../protocol/connection/rpc/frame-writer.ts';
 import { ConnectionGate, type GateVerdict } from '../../../store/net/connection-gate.ts';
 import type { HandshakeRequest } from '../../../store/net/handshake-authenticator.ts';
-import { PROTOCOL_HEADERS } from '../../../store/net/peers/protocol.ts';
+import { protocolHeadersOf } from '../../../store/net/peers/protocol.ts';
 import type { ListenOptions, NodeListener } from '../../../store/node/host.ts';
 import type { SimProcess } from './sim-process.ts';
 import { type SimCarrier, SimSocket } from './sim-socket.ts';
@@ -171,7 +174,7 @@ export class SimPorts {
       take(near);
     };
 
-    const request = requestOf(owner.machine, address, options);
+    const request = requestOf(owner, address, options);
     const arrive = (): void => {
       if (isWaiting && owner.isAlive) this.#accept(near.other, request, onAnswer);
     };
@@ -221,7 +224,8 @@ export class SimPorts {
 
       answer({
         ok: true,
-        headers: verdict.identity.role === 'peer' ? PROTOCOL_HEADERS : gate.clientHeaders,
+        headers:
+          verdict.identity.role === 'peer' ? protocolHeadersOf(owner.level) : gate.clientHeaders,
       });
       socket.readyState = socket.OPEN;
       accepted.add(socket);
@@ -274,7 +278,7 @@ export class SimPorts {
 }
 
 function requestOf(
-  machine: string,
+  { level, machine }: SimProcess,
   { host, pathname }: URL,
   options: WebSocketDialOptions,
 ): HandshakeRequest {
@@ -284,6 +288,7 @@ function requestOf(
     headers[name.toLowerCase()] = value;
     rawHeaders.push(name, value);
   }
+  if (PROTOCOL_HEADER in headers) Object.assign(headers, protocolHeadersOf(level));
   return { method: 'GET', url: pathname, headers, rawHeaders, socket: { remoteAddress: machine } };
 }
 

@@ -1,4 +1,5 @@
 import type { CancelTimer, Clock } from '../../../base/clock.ts';
+import { type ClusterLevel, NEWEST_LEVEL } from '../../../protocol/raft/level.ts';
 import type { SimClock } from './clock.ts';
 import type { EventQueue } from './event-queue.ts';
 
@@ -14,6 +15,8 @@ const NEXT_TURN_MS = 0.01;
 export class SimProcess {
   readonly machine: string;
   readonly clock: Clock;
+  /** The newest level of a cluster that the process understands (releases.ts). */
+  level: ClusterLevel = NEWEST_LEVEL;
   readonly #machineClock: SimClock;
   #isAlive = true;
   #isPaused = false;

@@ -6,6 +6,7 @@ import type { NodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { DialHost } from '../../../protocol/connection/connect.ts';
 import type { onClientWork } from '../../../protocol/connection/long-turn.ts';
+import { connectionFeatures } from '../../../protocol/connection/rpc/connection-features.ts';
 import {
   FrameWriter,
   flushQueuedWebSocketFrames,
@@ -20,6 +21,7 @@ import type { AppendReply, RaftMessage } from '../../../protocol/raft/messages.t
 import { decodeRaftFrame, encodeRaftFrame } from '../../../protocol/raft/raft-frames.ts';
 import { type DiskReport, decodeDiskReport } from './disk-messages.ts';
 import { OutdatedBacklog } from './outdated-backlog.ts';
+import { levelOfProtocol } from './protocol.ts';
 
 export interface PeerHost extends DialHost {
   readonly onClientWork: typeof onClientWork;
@@ -61,6 +63,8 @@ const UNSUPPORTED_DATA = 1003;
  * use the socket.
  */
 export class PeerSocket {
+  /** The level that the peer understands, according to the handshake. */
+  readonly level: number;
   readonly #socket: FrameSocket;
   readonly #options: PeerSocketOptions;
   readonly #writer: FrameWriter;
@@ -81,6 +85,7 @@ export class PeerSocket {
     const { host, peer, pingMs, log } = options;
     this.#socket = socket;
     this.#options = options;
+    this.level = levelOfProtocol(connectionFeatures(socket).protocol);
 
     // One acknowledgement can free a follower's whole window, which takes too long to send in one
     // turn.

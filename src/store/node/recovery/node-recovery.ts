@@ -292,7 +292,7 @@ export class NodeRecovery {
   async #store(record: RecoveryRecord): Promise<void> {
     const { disk, host, loaded, onFatal } = this.#options;
     try {
-      await writeRecoveryRecord(disk, loaded.dataDir, record);
+      await writeRecoveryRecord({ disk, files: this.#options.host.files }, loaded.dataDir, record);
       this.#record = record;
     } catch (error) {
       // If only the last sync has failed, the next start may find either record, so the node can

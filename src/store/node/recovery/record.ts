@@ -2,6 +2,7 @@
  * recovery.json in the data folder says which cluster the node runs in, since node.json may be
  * read-only.
  */
+
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { z } from 'zod';
@@ -14,9 +15,10 @@ import {
   departureSchema,
   successorSchema,
 } from '../../../protocol/calls/recovery-methods.ts';
+import { type ClusterLevel, FIRST_LEVEL } from '../../../protocol/raft/level.ts';
 import { writeFileAtomically } from '../../storage/directory.ts';
 import type { Disk } from '../../storage/disk.ts';
-import { encodeFormatMark, FORMAT_FILE, STORED_FORMAT } from '../../storage/format-mark.ts';
+import { encodeFormatMark, FORMAT_FILE, levelOfMark } from '../../storage/format-mark.ts';
 import { findJsonDamage } from '../config/file-damage.ts';
 import { type LoadedNodeConfig, NodeConfigError } from '../config/load-config.ts';
 import { decodeChecked, encodeChecked } from '../data/disk-files.ts';
@@ -36,6 +38,11 @@ export const recordSchema = lazyValue(() =>
   }),
 );
 export type RecoveryRecord = Inferred<typeof recordSchema>;
+
+interface RecordAccess {
+  readonly disk: Disk;
+  readonly files: FileReader;
+}
 
 type Place = Pick<LoadedNodeConfig, 'config' | 'dataDir'>;
 
@@ -59,17 +66,34 @@ export function readRecoveryRecord(files: FileReader, { config, dataDir }: Place
   }
 }
 
+/** Null if the folder has no mark of a level. */
+export function readMarkedLevel(files: FileReader, dataDir: string): ClusterLevel | null {
+  const path = join(dataDir, FORMAT_FILE);
+  return files.exists(path) ? levelOfMark(files.read(path)) : null;
+}
+
+/** Raises the mark of a folder whose log is not open, or has a mark of this level already. */
+export async function markLevel(
+  { disk, files }: RecordAccess,
+  dataDir: string,
+  level: ClusterLevel,
+): Promise<void> {
+  if ((readMarkedLevel(files, dataDir) ?? 0) >= level) return;
+  await promisify(writeFileAtomically)(disk, dataDir, FORMAT_FILE, encodeFormatMark(level));
+}
+
 /**
  * Marks the format first, because a release that does not know the record would rejoin the old
  * cluster.
  */
 export async function writeRecoveryRecord(
-  disk: Disk,
+  access: RecordAccess,
   dataDir: string,
   record: RecoveryRecord,
 ): Promise<void> {
+  const { disk } = access;
   await promisify(disk.makeDir).call(disk, dataDir);
-  await promisify(writeFileAtomically)(disk, dataDir, FORMAT_FILE, encodeFormatMark(STORED_FORMAT));
+  await markLevel(access, dataDir, FIRST_LEVEL);
 
   await promisify(writeFileAtomically)(
     disk,

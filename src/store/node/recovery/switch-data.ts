@@ -2,6 +2,7 @@
  * Replaces a node's data with those of its new cluster. recovery.json lists the steps that are
  * left, so a crash repeats one.
  */
+
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { toError } from '../../../base/cluster-error.ts';
@@ -12,7 +13,13 @@ import type { FileReader } from '../data/file-reader.ts';
 import { moveData } from '../data/set-aside.ts';
 import type { NodeHost } from '../host.ts';
 import type { NodeLogger } from '../log/node-log.ts';
-import { type RecoveryRecord, readRecoveryRecord, writeRecoveryRecord } from './record.ts';
+import {
+  markLevel,
+  type RecoveryRecord,
+  readMarkedLevel,
+  readRecoveryRecord,
+  writeRecoveryRecord,
+} from './record.ts';
 
 const DRAFT = '.recover-draft';
 
@@ -44,6 +51,10 @@ export async function finishSwitch(
     const disk = await folder.stopRecording();
     const { steps = [], ...record } = readRecoveryRecord(host.files, loaded);
     const keptIn = join(dataDir, record.keptIn ?? 'old');
+    const access = { disk, files: host.files };
+    const draftLevel = readMarkedLevel(host.files, join(dataDir, DRAFT));
+    if (draftLevel !== null) await markLevel(access, dataDir, draftLevel);
+
     // The last process may have ended before the record's name was durable.
     await promisify(disk.syncDir).call(disk, dataDir);
     for (const [at, step] of steps.entries()) {
@@ -53,7 +64,7 @@ export async function finishSwitch(
       await promisify(disk.syncDir).call(disk, keptIn);
       await promisify(disk.syncDir).call(disk, dataDir);
       const left = steps.slice(at + 1);
-      await writeRecoveryRecord(disk, dataDir, {
+      await writeRecoveryRecord(access, dataDir, {
         ...record,
         ...(left.length > 0 && { steps: left }),
       });

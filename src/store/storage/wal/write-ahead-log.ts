@@ -8,8 +8,10 @@
  * If the disk is full, the entries are refused and the log stays usable. Any other error is final:
  * all later appends fail with it.
  */
+
 import { assert } from '../../../base/assert.ts';
 import { asLogIndex, type LogIndex } from '../../../base/brand.ts';
+import { NEWEST_LEVEL } from '../../../protocol/raft/level.ts';
 import type { LogEntry, LogEntryId } from '../../../protocol/raft/log-entry.ts';
 import type { RaftPersistBatch } from '../../raft/effects.ts';
 import type { HardState } from '../../raft/stored-state.ts';
@@ -17,6 +19,7 @@ import type { ErrorFirstCallback, LogAppendCallback, RaftLogStore } from '../../
 import type { Disk } from '../disk.ts';
 import type { DiskFullRetry } from '../disk-full-retry.ts';
 import type { DurableMark } from '../durable-mark.ts';
+import { type FormatMarker, levelAfterEntries } from '../format-marker.ts';
 import type { HardStateWriter } from '../hard-state.ts';
 import type { StorageReserve } from '../reserve.ts';
 import { runInSequence } from '../sequence.ts';
@@ -40,6 +43,7 @@ export interface WriteAheadLogOptions {
   readonly hardState: HardStateWriter;
   /** Records the last synced group, so that recovery can tell damage from an unfinished write. */
   readonly mark: DurableMark;
+  readonly marker: FormatMarker;
   readonly syncTimes: SyncTimes;
   readonly room: DiskFullRetry;
   /** Space that is freed if the hard state does not fit on a full disk. */
@@ -99,6 +103,7 @@ export class WriteAheadLog implements RaftLogStore {
       return;
     }
     if (!this.#refusesEntries) this.#checkContinues(batch);
+    this.#demandLevelOf(batch);
     this.#pending.push({ batch, done });
     if (!this.#isWriting) this.#writeNextGroup();
   }
@@ -139,6 +144,22 @@ export class WriteAheadLog implements RaftLogStore {
   readonly fail = (error: Error): void => {
     this.#failure ??= toStorageError(error, this.#options.dir);
   };
+
+  /** The member holds these entries from now on, even if they must wait for the disk. */
+  #demandLevelOf({ entries }: RaftPersistBatch): void {
+    const { marker } = this.#options;
+    const level = marker.demandedLevel;
+    if (level < NEWEST_LEVEL) marker.demand(levelAfterEntries(level, entries));
+  }
+
+  #markLevelOf(group: readonly PendingAppend[], done: ErrorFirstCallback): void {
+    const { marker } = this.#options;
+    let level = marker.storedLevel;
+    if (level < marker.demandedLevel && !this.#refusesEntries) {
+      for (const { batch } of group) level = levelAfterEntries(level, batch.entries);
+    }
+    marker.raise(level, done);
+  }
 
   #checkContinues({ entries, commit, reset }: RaftPersistBatch): void {
     if (reset !== undefined) {
@@ -184,7 +205,11 @@ export class WriteAheadLog implements RaftLogStore {
       if (error !== null) this.fail(error);
       if (error !== null) return this.#complete(group);
       runInSequence(
-        [(next) => this.#reset(group, next), (next) => this.#writeEntries(group, next)],
+        [
+          (next) => this.#reset(group, next),
+          (next) => this.#markLevelOf(group, next),
+          (next) => this.#writeEntries(group, next),
+        ],
         (failed) => {
           if (this.#options.room.shouldRetry(failed)) this.#refusesEntries = true;
           else if (failed !== null) this.fail(failed);

@@ -57,6 +57,7 @@ function storeOn(disk: CrashableMemoryDisk): SnapshotFileStore {
   disk.makeDir(DIR, () => {});
   disk.run();
   return new SnapshotFileStore({
+    marker: { raise: (_, done) => done(null) },
     disk,
     dir: DIR,
     clusterId: CLUSTER,
@@ -83,6 +84,7 @@ function take(
   // history-file.test.ts covers the history.
   const state = {
     counts: cut.counts,
+    level: 6 as const,
     usesBinaryKeys: cut.usesBinaryKeys,
     history: null,
     next: () => cut.next(),
