@@ -166,7 +166,7 @@ export const messages: fc.Arbitrary<RaftMessage> = fc.oneof(
         term: newer,
         snapshot,
         offset,
-        data: Buffer.from(bytes).toString('base64'),
+        data: Buffer.from(bytes),
       };
     }),
   fc

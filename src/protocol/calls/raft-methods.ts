@@ -213,9 +213,7 @@ export const RAFT_METHOD_SPECS = {
           .describe('The size of the whole snapshot, including its history.'),
         historyBytes: positiveIntSchema
           .optional()
-          .describe(
-            'How many of these bytes, at the end, are the history file. Sent only once every member reports `history`.',
-          ),
+          .describe('How many of these bytes, at the end, are the history file.'),
         hash: z
           .string()
           .regex(/^[0-9a-f]{64}$/)
@@ -227,7 +225,9 @@ export const RAFT_METHOD_SPECS = {
           .base64()
           .min(1)
           .max(MAX_PIECE_BASE64_LENGTH)
-          .describe(`Up to ${LIMITS.snapshotPieceBytes} bytes.`),
+          .describe(
+            `Up to ${LIMITS.snapshotPieceBytes} bytes. A peer with protocol 2 gets a binary frame instead: the notification without this field, a line feed, and the bytes.`,
+          ),
       }),
     summary:
       'One piece of a snapshot, for a follower that needs entries which the leader has compacted (Raft §7).',

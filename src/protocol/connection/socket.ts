@@ -15,7 +15,8 @@ export interface FrameSocket {
    * or drop each one.
    */
   readonly raft?: RaftMessagePort;
-  send(text: string): void;
+  /** Only the pieces of snapshots are sent as bytes. */
+  send(data: string | Buffer): void;
   ping(text?: string): void;
   pause(): void;
   resume(): void;

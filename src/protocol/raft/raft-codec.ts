@@ -128,7 +128,7 @@ function encodePiece({ from, to, term, snapshot, offset, data }: InstallSnapshot
     sizeBytes,
     hash,
     offset,
-    data,
+    data: data.toString('base64'),
   };
 
   return historyBytes === undefined ? piece : { ...piece, historyBytes };
@@ -241,7 +241,12 @@ const DECODERS: { readonly [M in RaftMethodName]: (params: RpcMethodParams<M>) =
       hash,
       ...(historyBytes !== undefined && { historyBytes }),
     };
-    return { type: 'install-snapshot', snapshot, ...fields };
+    return {
+      type: 'install-snapshot',
+      snapshot,
+      ...fields,
+      data: Buffer.from(fields.data, 'base64'),
+    };
   },
   'raft.installSnapshotReply': ({ lastIncludedIndex, lastIncludedTerm, nextOffset, ...fields }) => {
     const last = { index: lastIncludedIndex, term: lastIncludedTerm };

@@ -1,13 +1,15 @@
 /**
- * Encodes Raft messages as the text frames of a connection between two peers, and decodes them. A
- * frame has one JSON-RPC 2.0 notification, or a batch of them.
+ * Encodes Raft messages as the frames of a connection between two peers, and decodes them. A text
+ * frame has one JSON-RPC 2.0 notification, or a batch of them. A binary frame has a piece of a
+ * snapshot: its notification without `data`, a line feed, and the bytes.
  */
+
 import type { NodeId } from '../../base/brand.ts';
 import { exceedsJsonBytes } from '../../base/json-size.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { type JsonRpcRequest, PEER_FRAME_LIMITS, parseRpcFrame } from '../calls/guard.ts';
 import type { LogEntry } from './log-entry.ts';
-import type { AppendRequest, RaftMessage } from './messages.ts';
+import type { AppendRequest, InstallSnapshot, RaftMessage } from './messages.ts';
 import {
   decodeRaftMessage,
   type EncodedLogEntry,
@@ -48,6 +50,33 @@ export function decodeRaftFrame(text: string, peer: NodeId, self: NodeId): RaftF
   }
 
   return { ok: true, messages };
+}
+
+const LINE_FEED = 0x0a;
+/** It passes the check of the notification in place of the piece's bytes. */
+const STAND_IN_DATA = 'AA==';
+
+export function encodePieceFrame(message: InstallSnapshot): Buffer {
+  const { method, params } = encodeRaftMessage({ ...message, data: Buffer.alloc(0) });
+  const head = JSON.stringify({ jsonrpc: '2.0', method, params: { ...params, data: undefined } });
+  return Buffer.concat([Buffer.from(`${head}\n`), message.data]);
+}
+
+/** Like `decodeRaftFrame`, for a binary frame. The piece shares its memory. */
+export function decodePieceFrame(frame: Buffer, peer: NodeId, self: NodeId): RaftFrameDecodeResult {
+  const refusal = { ok: false, problem: 'a binary frame is not a piece of a snapshot' } as const;
+  const headEnd = frame.indexOf(LINE_FEED);
+  const data = frame.subarray(headEnd + 1);
+  if (headEnd < 0 || data.length === 0 || data.length > LIMITS.snapshotPieceBytes) return refusal;
+
+  const head = parseRpcFrame(frame.toString('utf8', 0, headEnd), PEER_FRAME_LIMITS);
+  const call = head.type === 'calls' && !head.batch ? head.calls[0] : undefined;
+  if (call?.method !== 'raft.installSnapshot') return refusal;
+
+  const params = { ...call.params, data: STAND_IN_DATA };
+  const decoded = decodeNotification({ ...call, params }, peer, self);
+  if (!decoded.ok) return decoded;
+  return { ok: true, messages: [{ ...(decoded.message as InstallSnapshot), data }] };
 }
 
 function decodeNotification(

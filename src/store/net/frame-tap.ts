@@ -18,9 +18,9 @@ export function tapFrames({ clock, dial }: DialHost, onFrame: FrameListener): Di
 /** The socket is not wrapped, because the features of its handshake are stored under its identity. */
 function tap(socket: FrameSocket, onFrame: FrameListener): FrameSocket {
   const send = socket.send.bind(socket);
-  socket.send = (text) => {
-    onFrame({ direction: 'sent', text });
-    send(text);
+  socket.send = (data) => {
+    onFrame({ direction: 'sent', text: data.toString() });
+    send(data);
   };
   socket.on('message', (data) => onFrame({ direction: 'received', text: data.toString() }));
   return socket;

@@ -115,7 +115,7 @@ class Member {
       term: asTerm(inTerm),
       snapshot,
       offset: 0,
-      data: 'AAAA',
+      data: Buffer.alloc(3),
     });
   }
 

@@ -137,6 +137,12 @@ export class FrameWriter {
     if (this.#socket.readyState === this.#socket.OPEN) this.#features.stream?.write(frames);
   }
 
+  /** Sends a binary frame immediately, after the texts that this turn may send. */
+  writeBinary(bytes: Buffer): void {
+    if (this.#batches.length > 0) this.flush();
+    if (this.#socket.readyState === this.#socket.OPEN) this.#socket.send(bytes);
+  }
+
   flush(): void {
     const frames = this.#takeBatches().map(({ texts }) =>
       texts.length === 1 ? `${texts[0]}` : `[${texts.join()}]`,

@@ -17,8 +17,15 @@ import {
 } from '../../../protocol/connection/rpc/liveness-monitor.ts';
 import type { NetworkLogger } from '../../../protocol/connection/rpc/rpc-handler.ts';
 import type { FrameSocket } from '../../../protocol/connection/socket.ts';
-import type { AppendReply, RaftMessage } from '../../../protocol/raft/messages.ts';
-import { decodeRaftFrame, encodeRaftFrame } from '../../../protocol/raft/raft-frames.ts';
+import { FIRST_LEVEL } from '../../../protocol/raft/level.ts';
+import type { AppendReply, InstallSnapshot, RaftMessage } from '../../../protocol/raft/messages.ts';
+import {
+  decodePieceFrame,
+  decodeRaftFrame,
+  encodePieceFrame,
+  encodeRaftFrame,
+  type RaftFrameDecodeResult,
+} from '../../../protocol/raft/raft-frames.ts';
 import { type DiskReport, decodeDiskReport } from './disk-messages.ts';
 import { OutdatedBacklog } from './outdated-backlog.ts';
 import { levelOfProtocol } from './protocol.ts';
@@ -56,7 +63,6 @@ export interface PeerSocketOptions
 }
 
 const POLICY_VIOLATION = 1008;
-const UNSUPPORTED_DATA = 1003;
 
 /**
  * Exchanges Raft messages with a peer over an open WebSocket. From then on, only this object may
@@ -104,7 +110,7 @@ export class PeerSocket {
 
     socket.on('pong', (data) => this.#backlog.onPong(data.toString()));
     socket.on('message', (data, isBinary) => {
-      if (isBinary) this.close(UNSUPPORTED_DATA, 'text frames only');
+      if (isBinary) this.#receivePiece(data);
       else this.#receive(data.toString());
     });
 
@@ -180,6 +186,10 @@ export class PeerSocket {
   }
 
   #write(message: RaftMessage): boolean {
+    if (message.type === 'install-snapshot' && this.level > FIRST_LEVEL) {
+      return this.#writePiece(message);
+    }
+
     const text = encodeRaftFrame(message);
     if (this.bufferedBytes + text.length > LIMITS.peerSendBufferBytes) return false;
     const reply = message.type === 'append-reply' ? message : null;
@@ -187,6 +197,13 @@ export class PeerSocket {
       reply !== null && this.#lastReply !== null && supersedes(reply, this.#lastReply);
     if (!(isReplacement && this.#writer.replaceLast(text))) this.#writer.write(text);
     this.#lastReply = reply;
+    return true;
+  }
+
+  #writePiece(message: InstallSnapshot): boolean {
+    if (this.bufferedBytes + message.data.length > LIMITS.peerSendBufferBytes) return false;
+    this.#lastReply = null;
+    this.#writer.writeBinary(encodePieceFrame(message));
     return true;
   }
 
@@ -221,7 +238,7 @@ export class PeerSocket {
   #receive(text: string): void {
     // Raft messages that arrive after this node has closed the connection are ignored.
     if (!this.isOpen) return;
-    const { onMessage, onReport, self, peer, log } = this.#options;
+    const { onReport, self, peer } = this.#options;
     const report =
       text === this.#lastReport?.text ? this.#lastReport.report : decodeDiskReport(text);
     this.#noteFrame(report !== null);
@@ -231,7 +248,17 @@ export class PeerSocket {
       return;
     }
 
-    const frame = decodeRaftFrame(text, peer, self);
+    this.#deliver(decodeRaftFrame(text, peer, self));
+  }
+
+  #receivePiece(frame: Buffer): void {
+    if (!this.isOpen) return;
+    this.#noteFrame();
+    this.#deliver(decodePieceFrame(frame, this.#options.peer, this.#options.self));
+  }
+
+  #deliver(frame: RaftFrameDecodeResult): void {
+    const { onMessage, peer, log } = this.#options;
     if (!frame.ok) {
       // After an invalid message, the connection to the peer is closed: the peer runs the same
       // program and would repeat the message.

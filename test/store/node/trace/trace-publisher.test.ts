@@ -38,7 +38,7 @@ const piece: RaftMessage = {
   term: asTerm(1),
   snapshot: { last, sizeBytes: 6, hash: 'secret' },
   offset: 0,
-  data: 'secret',
+  data: Buffer.from('secret'),
 };
 const kinds = (records: readonly TraceRecord[]): readonly string[] =>
   records.map((each) => (each.type === 'role' ? each.role : each.message.kind));
