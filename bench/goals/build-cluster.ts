@@ -39,13 +39,12 @@ export class BuildCluster implements Measurable {
     return this;
   }
 
-  /** Returns the records per second that the command reports. */
+  /** Returns the records per second of the whole command, including the start of its process. */
   async import(file: string, flags: readonly string[]): Promise<number> {
-    const summary = z.object({ imported: z.number(), seconds: z.number() });
-    const { imported, seconds } = summary.parse(
-      JSON.parse(await this.#run('import', file, ...flags, '--json')),
-    );
-    return imported / seconds;
+    const startedAt = performance.now();
+    const summary = await this.#run('import', file, ...flags, '--json');
+    const { imported } = z.object({ imported: z.number() }).parse(JSON.parse(summary));
+    return (1_000 * imported) / (performance.now() - startedAt);
   }
 
   async open(): Promise<ClusterClient> {

@@ -7,8 +7,10 @@
  *       [--dir DIR]
  *
  * - import: each round starts new clusters, and imports 200,000 records of 256 bytes with each
- *   build's own command. etcd gets them as transactions of the size of a batch, as many at a time.
- * - transactions: the same, but this build imports with --transactions.
+ *   build's own command. etcd gets them as transactions of 128, with as many records in flight.
+ * - transactions: the same, but the builds import with --transactions.
+ * - beside: the 99th percentile of the puts of one more client during such an import, and the
+ *   number of elections.
  * - memory: each round starts new clusters, and reads the leader's memory after 9,000 small puts to
  *   1,000 keys on 16 connections.
  * - settled: the same after 60,000 puts of 256 bytes on 256 connections, and again after 20 idle
@@ -26,7 +28,6 @@ import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LIMITS } from '../../src/base/limits.ts';
-import { MAX_TRANSACTIONS_IN_FLIGHT } from '../../src/commands/transfer/importer.ts';
 import { argumentsOf } from '../arguments.ts';
 import { Cleanup } from '../cleanup.ts';
 import { type Contender, startEtcd } from '../etcd/contenders.ts';
@@ -66,8 +67,9 @@ const hasOther = positionals.length > 0;
 const RIVALS = hasOther ? (['other', 'etcd'] as const) : (['etcd'] as const);
 const NAMES = { other: 'the other build', etcd: 'etcd' };
 const PARTS: Readonly<Record<string, () => Promise<void>>> = {
-  import: () => compareImports([], IMPORT_IN_FLIGHT / LIMITS.batchWrites),
-  transactions: () => compareImports(['--transactions'], MAX_TRANSACTIONS_IN_FLIGHT),
+  import: () => compareImports([]),
+  transactions: () => compareImports(['--transactions']),
+  beside: compareBesideImports,
   memory: compareMemory,
   settled: compareSettledMemory,
   ...(hasOther && { put: comparePuts, restart: compareRestarts }),
@@ -83,8 +85,9 @@ const SMALL_PUTS = {
 const FULL_LOAD = { count: 60_000, keys: 1_000, clients: 256, valueAt };
 const IDLE_SECONDS = 20;
 /** The default of `import --in-flight`. */
-const IMPORT_IN_FLIGHT = 256;
+const IMPORT_IN_FLIGHT = 4_096;
 const FILLERS = 4;
+const BESIDE_PAUSE_MS = 2;
 
 /** The figure of each round, by store. */
 type Figures = Readonly<Record<'own' | 'other' | 'etcd', number[]>>;
@@ -93,7 +96,7 @@ const parts = values.only?.split(',') ?? Object.keys(PARTS);
 const isUsageRight = positionals.length <= 1 && parts.every((part) => Object.hasOwn(PARTS, part));
 const problem = isUsageRight
   ? etcdMissing()
-  : 'The parts are import, transactions, memory and settled. With the folder of one other build, there are also put and restart. See --help.';
+  : 'The parts are import, transactions, beside, memory and settled. With the folder of one other build, there are also put and restart. See --help.';
 if (problem !== null) {
   console.error(problem);
   process.exit(2);
@@ -115,23 +118,55 @@ try {
   await cleanup.run();
 }
 
-async function compareImports(ownFlags: readonly string[], maxInFlight: number): Promise<void> {
+function writeRecords(): string {
   const file = join(home, 'records.ndjson');
   const lines = Array.from({ length: records }, (_, at) =>
     JSON.stringify({ key: keyAt(at, records), value: valueAt(at) }),
   );
-
   writeFileSync(file, `${lines.join('\n')}\n`);
-  const rates = await measureNewClusters((store, side) =>
-    store instanceof BuildCluster
-      ? store.import(file, side === 'own' ? ownFlags : [])
-      : importIntoEtcd(store, file, maxInFlight),
+  return file;
+}
+
+async function compareImports(flags: readonly string[]): Promise<void> {
+  const file = writeRecords();
+  const rates = await measureNewClusters((store) =>
+    store instanceof BuildCluster ? store.import(file, flags) : importIntoEtcd(store, file),
   );
 
   printRow(
-    `${['import', ...ownFlags].join(' ')} of ${formatFigure(records)} records, per second`,
+    `${['import', ...flags].join(' ')} of ${formatFigure(records)} records, per second`,
     rates,
   );
+}
+
+async function compareBesideImports(): Promise<void> {
+  const file = writeRecords();
+  const waits = noFigures();
+  let elections = 0;
+  for (const side of inTurn(hasOther ? (['own', 'other'] as const) : (['own'] as const))) {
+    const cluster = await new BuildCluster(home, side).start(BUILDS[side]);
+    await using client = await cluster.open();
+    const { term } = await client.put('beside', '');
+
+    let isImporting = true;
+    const imported = cluster.import(file, []).finally(() => {
+      isImporting = false;
+    });
+    const timesMs: number[] = [];
+    while (isImporting) {
+      const startedAt = performance.now();
+      await client.put('beside', '');
+      timesMs.push(performance.now() - startedAt);
+      await sleep(BESIDE_PAUSE_MS);
+    }
+
+    await imported;
+    if (side === 'own') elections += (await client.put('beside', '')).term - term;
+    waits[side].push(timesMs.sort((a, b) => a - b)[Math.floor(0.99 * timesMs.length)] ?? 0);
+    await cluster.remove();
+  }
+
+  printRow(`puts beside an import, 99th percentile in ms (${elections} elections)`, waits);
 }
 
 async function compareMemory(): Promise<void> {
@@ -188,7 +223,7 @@ async function measureMemory(store: Measurable, load: typeof SMALL_PUTS): Promis
 }
 
 /** Returns the records per second. */
-async function importIntoEtcd(etcd: Contender, file: string, maxInFlight: number): Promise<number> {
+async function importIntoEtcd(etcd: Contender, file: string): Promise<number> {
   const client = new EtcdClient((await etcd.leader()).url);
   const startedAt = performance.now();
   const inFlight: Promise<void>[] = [];
@@ -196,7 +231,7 @@ async function importIntoEtcd(etcd: Contender, file: string, maxInFlight: number
   for await (const line of createInterface({ input: createReadStream(file) })) {
     const { key, value } = JSON.parse(line);
     if (batch.push([key, value]) < LIMITS.batchWrites) continue;
-    if (inFlight.length >= maxInFlight) await inFlight.shift();
+    if (inFlight.length >= IMPORT_IN_FLIGHT / LIMITS.batchWrites) await inFlight.shift();
     inFlight.push(client.putAll(batch.splice(0)));
   }
 

@@ -62,7 +62,6 @@ export function withWriteGate(driver: ClusterDriver, gate: WriteProtection): Clu
       },
       {
         retryUnknown: gated((options) => kv.retryUnknown(options)),
-        putBatch: kv.putBatch && gated(kv.putBatch),
       },
     );
 

@@ -88,12 +88,14 @@ export class WriteCounter {
     return this.#counts[index - this.#base] ?? 0;
   }
 
-  #countNew({ kind, request, sequences }: LogRow): number {
+  #countNew({ kind, putCount = 1, request, sequences }: LogRow): number {
     if (kind !== 'command') return 0;
-    if (request === null) return 1;
-    return (sequences ?? [request.sequence]).filter((sequence) =>
-      this.#isNew(request.session, sequence),
-    ).length;
+    if (request === null) return sequences?.length ?? putCount;
+    return (
+      putCount *
+      (sequences ?? [request.sequence]).filter((sequence) => this.#isNew(request.session, sequence))
+        .length
+    );
   }
 
   /**

@@ -19,26 +19,24 @@ type Page = RpcMethodResult<'kv.range'>;
 
 export function limitToReadableKeys(kv: KvClient, token: NamedRules | undefined): KvClient {
   if (token === undefined) return kv;
-  return kv.wrap(
-    (call) =>
-      dispatch(
-        {
-          'kv.range': (query, options) =>
-            readParts(query, readablePrefixes(token, query.prefix ?? ''), (part) =>
-              call('kv.range', part, options),
-            ),
-          'view.open': (params, options) => {
-            const [prefix, ...others] = readablePrefixes(token, params.prefix ?? '');
-            // The caller then reads ranges at one revision.
-            if (others.length > 0) {
-              throw new RpcError('METHOD_NOT_FOUND', { detail: 'A view has only one prefix.' });
-            }
-            return call('view.open', { ...params, prefix }, options);
-          },
+  return kv.wrap((call) =>
+    dispatch(
+      {
+        'kv.range': (query, options) =>
+          readParts(query, readablePrefixes(token, query.prefix ?? ''), (part) =>
+            call('kv.range', part, options),
+          ),
+        'view.open': (params, options) => {
+          const [prefix, ...others] = readablePrefixes(token, params.prefix ?? '');
+          // The caller then reads ranges at one revision.
+          if (others.length > 0) {
+            throw new RpcError('METHOD_NOT_FOUND', { detail: 'A view has only one prefix.' });
+          }
+          return call('view.open', { ...params, prefix }, options);
         },
-        call,
-      ),
-    { putBatch: kv.putBatch },
+      },
+      call,
+    ),
   );
 }
 

@@ -86,10 +86,8 @@ export const DATA_PROGRAMS = [
       ),
       trim: flag.switch('remove the spaces around the cells of CSV, as in: key, value'),
       raw: flag.switch('keep backslashes in TSV, and quotes and comments in values of .env'),
-      inFlight: flag.integer('concurrent writes', 1, 256).default(256),
-      transactions: flag.switch(
-        'import faster, in transactions of up to 128 records that share a revision',
-      ),
+      inFlight: flag.integer('records in flight', 1, 4_096).default(4_096),
+      transactions: flag.switch('let up to 128 records share a revision'),
       skipBad: flag.switch('report bad records and continue'),
       deadline: flag.duration('time limit for one write, elections included').default('60s'),
     },

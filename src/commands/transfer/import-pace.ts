@@ -37,12 +37,12 @@ export class ImportPace {
     return Math.min(FIRST_WINDOW_UNITS + this.#totalUnits, MAX_WINDOW_UNITS);
   }
 
-  /** The size of one transaction or batch. */
+  /** The size of one group of records. */
   get groupUnits(): number {
     return clamp(
       (this.#acknowledged.perSecond * TRANSACTION_MS) / 1_000,
       MIN_TRANSACTION_UNITS,
-      LIMITS.batchUnits,
+      LIMITS.bulkUnits,
     );
   }
 

@@ -8,12 +8,13 @@ import { ProgressBar } from '../terminal/progress-bar.ts';
 import { warnIfStopped } from '../terminal/stopped-cluster.ts';
 import { dryRun } from './dry-run.ts';
 import { listCells } from './formats/header.ts';
+import type { Item } from './formats/items.ts';
 import { checkFile, type ImportInput } from './import-check.ts';
 import { checkingPrefix } from './import-prefix.ts';
 import { type ImportReader, openReader, type ReadOptions, readOptions } from './import-reader.ts';
 import { type ImportByteSource, openImportSource, statImportFile } from './import-source.ts';
 import { printImportSummary } from './import-summary.ts';
-import { Importer } from './importer.ts';
+import { hasPutAll, Importer } from './importer.ts';
 import { checkPruneFlags, prune } from './prune.ts';
 import { Tally } from './tally.ts';
 
@@ -52,6 +53,7 @@ export async function runImportCommand(invocation: Invocation): Promise<number> 
     if (flags.dryRun) return await dryRun(invocation, driver, { reader, tally }, signal);
 
     const startedAt = performance.now();
+    const asked = hasPutAll(driver.kv, signal);
     const file = { read: reader.items.bind(reader, driver.dialect), isSmall: source.isComplete };
     const progress = new ProgressBar(io.err, globals.quiet);
     const input =
@@ -59,7 +61,13 @@ export async function runImportCommand(invocation: Invocation): Promise<number> 
         ? { batches: file.read(), total: null }
         : await checkFile(file, tally, progress, signal).finally(() => progress.end());
 
-    const importer = new Importer(driver.kv, { inFlight, transactions, deadlineMs, signal });
+    const importer = new Importer(driver.kv, {
+      inFlight,
+      transactions,
+      hasPutAll: await asked,
+      deadlineMs,
+      signal,
+    });
     await copy(invocation, input, tally, importer);
     const elapsedMs = performance.now() - startedAt;
     return await printImportSummary(invocation, { importer, tally, reader, elapsedMs });
@@ -118,16 +126,23 @@ async function copy(
     if (!globals.quiet) io.err.write(`${STALL_NOTICE}\n`);
   });
 
+  const showProgress = (): void =>
+    progress.update({ done: tally.read, total, count: importer.imported, noun: 'records' });
   const isStopped = (): boolean => importer.stopped || tally.stoppedBy !== null;
+  const copyBatch = async (batch: readonly Item[]): Promise<void> => {
+    for (const item of batch) {
+      if (isStopped()) break;
+      tally.add(item);
+      if (item.type !== 'record' && !isStopped()) importer.skip(item);
+      const sent = item.type === 'record' ? importer.put(item) : undefined;
+      if (sent !== undefined) await sent.then(showProgress);
+    }
+    showProgress();
+  };
+
   try {
     for await (const batch of batches) {
-      for (const item of batch) {
-        if (isStopped()) break;
-        tally.add(item);
-        if (item.type === 'record') await importer.put(item);
-        else if (!isStopped()) importer.skip(item);
-        progress.update({ done: tally.read, total, count: importer.imported, noun: 'records' });
-      }
+      await copyBatch(batch);
       if (isStopped()) break;
       // A pipe may send nothing more for a long time.
       if (total === null) await importer.flush();

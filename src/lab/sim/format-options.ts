@@ -67,6 +67,7 @@ export function formatSimOptions(
       options.quietMs === undefined ? 'no' : `after ${options.quietMs} ms without writes`,
     ],
     ['bursts', options.bursts ? 'yes' : 'no'],
+    ['calls of format 7', options.bulk ? 'yes' : 'no'],
     ['operations', mix.join(', ')],
     ['transactions', describeTransactions(options)],
     ['reads', `${options.readsAnywhere * 100} % put to any node`],

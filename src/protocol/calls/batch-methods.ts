@@ -1,7 +1,20 @@
-/** The call that carries several writes (docs/decisions/0019-batches.md). */
+/** The calls that carry several writes (docs/decisions/0019-batches.md). */
+
 import { z } from 'zod';
+import {
+  kvKeySchema,
+  kvValueSchema,
+  positiveIntSchema,
+  revisionSchema,
+} from '../../base/field-schemas.ts';
 import { LIMITS } from '../../base/limits.ts';
-import { commonRpcParamSchemas } from './call-fields.ts';
+import { clamp } from '../../base/numbers.ts';
+import {
+  base64ValueSchema,
+  commonRpcParamSchemas,
+  WRITE_CALL_ERROR_KINDS,
+  writeParamsSchema,
+} from './call-fields.ts';
 import type { JsonRpcRequest } from './guard.ts';
 import { method } from './lazy-method.ts';
 
@@ -13,6 +26,25 @@ export const BATCHED_METHODS = ['kv.put', 'kv.delete'] as const;
 export type BatchedMethod = (typeof BATCHED_METHODS)[number];
 
 export const BATCH_METHOD_SPECS = {
+  'kv.putAll': method({
+    params: () =>
+      writeParamsSchema({
+        keys: z.array(kvKeySchema).min(1).max(LIMITS.bulkPuts),
+        values: z
+          .array(z.union([kvValueSchema, z.strictObject({ base64: base64ValueSchema })]))
+          .max(LIMITS.bulkPuts)
+          .describe('The value of each key, as text or as an object with `base64`.'),
+        perRevision: positiveIntSchema
+          .max(LIMITS.transactionOperations)
+          .default(1)
+          .describe('How many puts share a revision. A repeated key begins the next one earlier.'),
+        lease: positiveIntSchema.optional().describe('All keys expire with this lease.'),
+      }).refine(({ keys, values }) => keys.length === values.length, 'each key needs one value'),
+    result: () => z.object({ revision: revisionSchema.describe('That of the last put.') }),
+    role: 'client',
+    summary: 'Makes all of these puts or none, in order. It needs a cluster at level 7.',
+    errors: [...WRITE_CALL_ERROR_KINDS, 'LEASE_NOT_FOUND', 'UPGRADE_NEEDED'],
+  }),
   'kv.batch': method({
     params: () =>
       z.strictObject({
@@ -47,6 +79,9 @@ export const BATCH_METHOD_SPECS = {
  * How many calls a request counts as in limits and statistics. Its parameters need not be valid.
  */
 export function weightOf({ method: name, params }: JsonRpcRequest): number {
-  const writes = name === 'kv.batch' ? params?.['writes'] : null;
-  return Array.isArray(writes) ? Math.min(Math.max(writes.length, 1), LIMITS.batchWrites) : 1;
+  if (name === 'kv.putAll') return countItems(params?.['keys'], LIMITS.bulkPuts);
+  return name === 'kv.batch' ? countItems(params?.['writes'], LIMITS.batchWrites) : 1;
 }
+
+const countItems = (list: unknown, most: number): number =>
+  Array.isArray(list) ? clamp(list.length, 1, most) : 1;

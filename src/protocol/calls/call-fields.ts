@@ -83,7 +83,7 @@ export const WRITE_CALL_ERROR_KINDS = [
 /**
  * Schema of a key's value as base64. Its decoded bytes must be within the size limit of a value.
  */
-const base64ValueSchema = z.base64().check((context) => {
+export const base64ValueSchema = z.base64().check((context) => {
   const padding = Number(context.value.endsWith('=')) + Number(context.value.endsWith('=='));
   if ((context.value.length / 4) * 3 - padding <= LIMITS.valueBytes) return;
   const message = `is over ${LIMITS.valueBytes} bytes`;

@@ -37,7 +37,7 @@ export const loggedCommand = lazyValue(() =>
       .describe('Only in the first command of a row, if `firstWrite` puts a value.'),
     writeCount: nonNegativeIntSchema
       .optional()
-      .describe('The number of writes in the branch that has `firstWrite`.'),
+      .describe('The number of writes in the branch that has `firstWrite`, or in a `put-all`.'),
     isCut: z
       .boolean()
       .optional()
@@ -68,6 +68,7 @@ export const raftLogRowSchema = lazyValue(() =>
       .describe(
         'The commands that `text` names, as fields. Of a large batch, these are only the first.',
       ),
+    putCount: nonNegativeIntSchema.optional().describe('The number of puts of a `kv.putAll`.'),
     sequences: z
       .array(nonNegativeIntSchema)
       .optional()

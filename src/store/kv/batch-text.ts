@@ -39,3 +39,13 @@ export function splitBatch(text: string): readonly string[] {
   } while (!fields.isComplete);
   return commands;
 }
+
+export function countBatch(text: string): number {
+  const fields = new CommandFields(text);
+  let count = 0;
+  do {
+    fields.pass(fields.number());
+    count += 1;
+  } while (!fields.isComplete && !fields.hasFailed);
+  return count;
+}

@@ -1,7 +1,14 @@
+import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { smallestKeyAfter } from '../../protocol/keys/key-order.ts';
 import type { RangeQuery } from '../../protocol/keys/key-value.ts';
 import { decodeKvCommand } from './command-text.ts';
-import type { EtcdComparison, EtcdStep, EtcdTransaction, KvCommand } from './commands.ts';
+import type {
+  EtcdComparison,
+  EtcdStep,
+  EtcdTransaction,
+  KvCommand,
+  PutAllCommand,
+} from './commands.ts';
 import { bytesOf, isBinary, type StoredValue } from './memory/value-bytes.ts';
 
 /**
@@ -19,6 +26,8 @@ export function describeKvCommand(
       return cut('open session', max);
     case 'put':
       return cut(`put ${command.key} ${quoted(command.value, max)}`, max);
+    case 'put-all':
+      return cut(describePutAll(command, max), max);
     case 'delete':
       return cut(`delete ${command.key}`, max);
     case 'cas': {
@@ -53,6 +62,16 @@ export function describeBatch(commands: readonly (KvCommand | null)[], max: numb
     text += `${at === 0 ? '' : ', '}${describeKvCommand('', max >>> 1, command)}`;
   }
   return cut(text, max);
+}
+
+/** For example `put 2 keys: a "1", b "2"`. */
+function describePutAll({ lease, puts }: PutAllCommand, max: number): string {
+  let text = `put ${formatCountWithNoun(puts.length, 'key')}${lease === null ? '' : ` with lease ${lease}`}: `;
+  for (const [at, { key, value }] of puts.entries()) {
+    if (text.length > max) break;
+    text += `${at === 0 ? '' : ', '}${key} ${quoted(value, max >>> 2)}`;
+  }
+  return text;
 }
 
 /**

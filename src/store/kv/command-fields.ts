@@ -140,6 +140,12 @@ export class CommandFields {
     return taken.isWellFormed() || (this.#allowsBytes && isByteText(taken)) ? taken : this.#fail();
   }
 
+  /** Passes `length` units without looking at them. */
+  pass(length: number): void {
+    this.#at += length;
+    if (length < 0 || this.#at > this.#text.length) this.#fail();
+  }
+
   rest(): string | null {
     return this.take(this.#text.length - this.#at);
   }

@@ -13,6 +13,7 @@
  *     e <request> ...                                                etcd-transaction (transaction-text.ts)
  *     a <request> <ttl in ms> <alias>                                grant-lease with an alias
  *     u <request> ...                                                etcd-transaction that may delete any number of keys
+ *     m <request> ...                                                put-all (put-all-text.ts)
  *     l 0 0 0 <level>                                                raise-level
  *
  * <request> is <session> <sequence> <acknowledged>, or 0 0 0 for a client without a session.
@@ -23,14 +24,18 @@
 import { asRevision } from '../../base/brand.ts';
 import type { SessionRequestId } from '../../protocol/calls/session-numbers.ts';
 import { type ClusterLevel, toClusterLevel } from '../../protocol/raft/level.ts';
+import { countBatch, isBatch } from './batch-text.ts';
 import { hasBinaryKeys, unwrapBinaryKeys, wrapBinaryKeys } from './binary-key-text.ts';
 import { CommandFields, createFlatKeyString } from './command-fields.ts';
 import type { KvCommand } from './commands.ts';
+import { decodePutAllBody, encodePutAllBody } from './put-all-text.ts';
 import {
   decodeEtcdTransactionBody,
   decodeTransactionBody,
   encodeTransactionBody,
 } from './transaction-text.ts';
+
+const REQUEST_FIELDS = 3;
 
 /** The values of `put` and `cas` must be UTF-8; only a transaction can write other bytes. */
 export function encodeKvCommand(command: KvCommand): string {
@@ -49,12 +54,25 @@ export function raisedLevelOf(entry: string): ClusterLevel | null {
   return command?.type === 'raise-level' ? command.level : null;
 }
 
+/** How many writes a log entry has, without decoding them. It is at least 1. */
+export function countWrites(entry: string): number {
+  if (isBatch(entry)) return countBatch(entry);
+  const text = hasBinaryKeys(entry) ? unwrapBinaryKeys(entry) : entry;
+  if (text?.startsWith('m ') !== true) return 1;
+
+  const fields = new CommandFields(text);
+  for (let field = 0; field < REQUEST_FIELDS; field += 1) fields.number();
+  return Math.max(1, fields.number());
+}
+
 function commandText(command: KvCommand): string {
   if (command.type === 'open-session') return 'o';
   const request = requestText(command.request);
   switch (command.type) {
     case 'put':
       return `p ${request} ${command.key.length} ${command.key}${command.value}`;
+    case 'put-all':
+      return `m ${request} ${encodePutAllBody(command)}`;
     case 'delete':
       return `d ${request} ${command.key}`;
     case 'cas': {
@@ -106,6 +124,8 @@ export function decodeKvCommand(entry: string): KvCommand | null {
   switch (text[0]) {
     case 'p':
       return bodyOfPut(fields, request);
+    case 'm':
+      return decodePutAllBody(fields, request);
     case 'd':
       return bodyOfDelete(fields, request);
     case 'c':

@@ -5,7 +5,7 @@
  * The replica calls `beginEntry` for each committed entry, in the order of the log. The result
  * depends only on the log, so every replica reaches the same state and the same `hash`. A command
  * with a session passes through the session table first, so that a retry is not applied twice. All
- * key changes of one command share one revision. If they are many, the reply is decided at once,
+ * key changes of one command share one revision, except in a put-all. If they are many, the reply is decided at once,
  * and the replica calls `continueRevision` in its next turns.
  *
  * `KvState` holds the data, and `KvReader` has the methods that read it.
@@ -29,6 +29,7 @@ import type {
   KvCommand,
   KvCommandRefusalReason,
   KvCommandReply,
+  PutAllCommand,
   TransactionCommand,
 } from './commands.ts';
 import { levelOfCommand } from './commands.ts';
@@ -178,6 +179,8 @@ export class KvMachine extends KvReader {
         const changes = this.#state.put(command.key, command.value, origin);
         return { reply: { type: 'put', revision: this.revision }, changes };
       }
+      case 'put-all':
+        return this.#putAll(command, origin);
       case 'delete': {
         const changes = this.#state.delete(command.key, origin);
         return {
@@ -203,6 +206,23 @@ export class KvMachine extends KvReader {
         this.#state.marks.raiseLevel(command.level);
         return { reply: { type: 'done' }, changes: NO_CHANGES };
     }
+  }
+
+  #putAll(
+    { lease, perRevision, puts }: PutAllCommand,
+    origin: KeyChangeOrigin,
+  ): AppliedCommandResult {
+    if (lease !== null) {
+      const held = this.leases.get(lease)?.keys;
+      if (held === undefined) return this.#refuse('lease-not-found');
+      const added = new Set(puts.map(({ key }) => key)).difference(held);
+      if (held.size + added.size > LIMITS.changesPerRevision) {
+        return this.#refuse('too-many-changes');
+      }
+    }
+
+    this.#state.putAll(puts, perRevision, lease ?? 0, origin);
+    return { reply: { type: 'put', revision: this.revision }, changes: NO_CHANGES };
   }
 
   #compareAndSwap(

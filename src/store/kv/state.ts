@@ -15,6 +15,7 @@ import type { KeyChangeOrigin } from '../../protocol/keys/history.ts';
 import type { KeyRangeBounds } from '../../protocol/keys/key-range.ts';
 import { countKeyChangeUtf16Units } from './change.ts';
 import type {
+  BulkPut,
   EtcdTransactionCommand,
   KvCommandRefusalReason,
   TransactionCommand,
@@ -96,6 +97,24 @@ export class KvState {
   /** Writes one key as the next revision. */
   put(key: string, value: StoredValue, origin: KeyChangeOrigin): readonly KeyChange[] {
     return this.#recordRevision([this.#put(key, value, origin)]);
+  }
+
+  /** Writes keys in order. A revision ends after `perRevision` keys, and before a repeated one. */
+  putAll(
+    puts: readonly BulkPut[],
+    perRevision: number,
+    lease: number,
+    origin: KeyChangeOrigin,
+  ): void {
+    const changes = new Map<string, KeyChange>();
+    for (const { key, value } of puts) {
+      if (changes.size === perRevision || changes.has(key)) {
+        this.#recordRevision([...changes.values()]);
+        changes.clear();
+      }
+      changes.set(key, this.#put(key, value, origin, lease));
+    }
+    this.#recordRevision([...changes.values()]);
   }
 
   /** Deletes one key as the next revision. If the key does not exist, there is no new revision. */

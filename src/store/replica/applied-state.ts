@@ -11,12 +11,13 @@ import { KvMachine, UnreadableEntryError } from '../kv/machine.ts';
 import { createEmptyParts } from '../kv/machine-parts.ts';
 import type { StoredSnapshot } from '../raft/stored-state.ts';
 import { Backlog } from './backlog.ts';
+import type { WritesAfter } from './catch-up.ts';
 import { CatchUp } from './catch-up.ts';
 import { Checkpoints, type StateHashCheckpoint } from './checkpoints.ts';
 import type { ReplicaOptions } from './options.ts';
 
 /**
- * In one turn of its loop, the replica applies at most this many entries, or changes this many keys
+ * In one turn of its loop, the replica applies about this many writes, or changes this many keys
  * of a large revision.
  */
 const APPLY_SLICE = 512;
@@ -54,6 +55,7 @@ export class ReplicaAppliedState {
       ReplicaOptions,
       'applySlice' | 'clock' | 'historyLimits' | 'recovered' | 'sessionLimits'
     >,
+    writesAfter: WritesAfter,
   ) {
     const { applySlice = APPLY_SLICE, clock, historyLimits, recovered, sessionLimits } = options;
     const { commitHint, snapshot } = recovered;
@@ -67,7 +69,7 @@ export class ReplicaAppliedState {
       snapshot?.machine ?? new KvMachine(createEmptyParts(sessionLimits)),
     );
     this.#index = snapshot?.snapshot.last.index ?? asLogIndex(0);
-    this.progress = new CatchUp(commitHint, this.#index);
+    this.progress = new CatchUp(commitHint, this.#index, writesAfter);
   }
 
   /**

@@ -2,7 +2,9 @@
  * Committed entries that are not applied yet. They are taken from the log a few at a time, since
  * there are many after a start.
  */
+
 import type { LogEntry } from '../../protocol/raft/log-entry.ts';
+import { countWrites } from '../kv/command-text.ts';
 import type { ReplicaClock } from './ports.ts';
 
 /**
@@ -49,14 +51,15 @@ export class Backlog {
   }
 
   /**
-   * Applies at most `max` of the oldest committed entries, and stops earlier if that takes too long
+   * Applies the oldest committed entries until they have `max` writes, and stops earlier if that takes too long
    * or `apply` returns false.
    */
   slice(max: number, clock: Pick<ReplicaClock, 'now'>, apply: (entry: LogEntry) => boolean): void {
     const startedAt = clock.now();
-    for (let left = max; left > 0; left -= 1) {
+    for (let left = max; left > 0;) {
       const entry = this.shift();
       if (entry === null || !apply(entry)) break;
+      left -= countWrites(entry.data);
       if (clock.now() - startedAt > SLICE_MS) break;
     }
   }

@@ -7,12 +7,16 @@ import type { LogIndex } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 
 /**
- * A member with fewer entries left to apply counts as caught up. Its leader uses the same bound
+ * A member with fewer writes left to apply counts as caught up. Its leader uses the same bound
  * (raft/roles/send-window.ts).
  */
 const CAUGHT_UP_ENTRIES = LIMITS.uncommittedEntries;
 
+/** Counts the writes of the entries after `index`, up to and including `upTo`. */
+export type WritesAfter = (index: LogIndex, upTo: LogIndex) => number;
+
 export class CatchUp {
+  readonly #writesAfter: WritesAfter;
   readonly #commitIndexAtStart: LogIndex;
   #commitIndex: LogIndex;
   #appliedIndex: LogIndex;
@@ -22,14 +26,15 @@ export class CatchUp {
    * `committed` is the recovered lower bound of the commit index, `applied` the end of the
    * recovered snapshot.
    */
-  constructor(committed: LogIndex, applied: LogIndex) {
+  constructor(committed: LogIndex, applied: LogIndex, writesAfter: WritesAfter) {
+    this.#writesAfter = writesAfter;
     this.#commitIndexAtStart = committed;
     this.#commitIndex = committed;
     this.#appliedIndex = applied;
   }
 
   get isFarBehind(): boolean {
-    return this.#commitIndex - this.#appliedIndex >= CAUGHT_UP_ENTRIES;
+    return this.#writesAfter(this.#appliedIndex, this.#commitIndex) >= CAUGHT_UP_ENTRIES;
   }
 
   /**
@@ -50,6 +55,7 @@ export class CatchUp {
 
   applied(index: LogIndex): void {
     this.#appliedIndex = index;
-    this.#hasFinishedStart ||= this.#commitIndexAtStart - index < CAUGHT_UP_ENTRIES;
+    this.#hasFinishedStart ||=
+      this.#writesAfter(index, this.#commitIndexAtStart) < CAUGHT_UP_ENTRIES;
   }
 }

@@ -3,9 +3,10 @@
  * been compacted. The rows of such entries leave out their values, so that a compacted value
  * cannot be read from the log instead.
  */
+
 import type { LogIndex } from '../../base/brand.ts';
 import type { LogEntry } from '../../protocol/raft/log-entry.ts';
-import { splitBatch } from '../kv/batch-text.ts';
+import { countWrites } from '../kv/command-text.ts';
 import type { EtcdStep, EtcdTransaction, KvCommand } from '../kv/commands.ts';
 import type { ReadonlyRevisionHistory } from '../kv/history.ts';
 
@@ -21,15 +22,17 @@ export function isEntryCompacted(
   if (oldest === 1) return false;
   if (history.countOf(oldest) === 0) return index <= appliedIndex;
 
-  // The earlier commands of a batch have earlier revisions.
+  // The earlier writes of a batch or a put-all have earlier revisions.
   const oldestIndex = history.changeOf(oldest, 0, true).origin.index;
-  return index < oldestIndex || (index === oldestIndex && splitBatch(data).length > 1);
+  return index < oldestIndex || (index === oldestIndex && countWrites(data) > 1);
 }
 
 export function withoutValues(command: KvCommand): KvCommand {
   switch (command.type) {
     case 'put':
       return { ...command, value: LEFT_OUT };
+    case 'put-all':
+      return { ...command, puts: command.puts.map((put) => ({ ...put, value: LEFT_OUT })) };
     case 'cas':
       return { ...command, value: LEFT_OUT, expect: command.expect === null ? null : LEFT_OUT };
     case 'transaction':

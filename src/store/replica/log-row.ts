@@ -61,6 +61,7 @@ function formatRow({ index, term, kind, time, data }: LogEntry, hidesValues: boo
     return {
       ...row,
       text: only.text,
+      ...(first?.type === 'put-all' && { putCount: first.puts.length }),
       commands: [{ ...only, ...describeFirstPut(first, ROW_TEXT) }],
     };
   }
@@ -109,6 +110,7 @@ function fieldsOf(command: KvCommand, max: number): Fields {
   if ('compares' in command) return fieldsOfOnlyWrite(command, max) ?? fieldsOfWrites(command, max);
   if (command.type === 'delete') return { key: cut(command.key, max) };
   if (command.type === 'put') return keyAndValue(command, max);
+  if (command.type === 'put-all') return { writeCount: command.puts.length };
   if (command.type !== 'cas') return {};
   return {
     ...keyAndValue(command, max),

@@ -135,15 +135,7 @@ it.each([
 });
 
 it('has a signature for every public method', () => {
-  const internal = [
-    'constructor',
-    'call',
-    'wrap',
-    'hasTransactions',
-    'putBatch',
-    'runtime',
-    'openSession',
-  ];
+  const internal = ['constructor', 'call', 'wrap', 'hasTransactions', 'runtime', 'openSession'];
 
   const methods = [RaftKvClient, ClusterClient, KvClient].flatMap(({ prototype }) =>
     Object.getOwnPropertyNames(prototype),

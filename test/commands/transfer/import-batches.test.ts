@@ -3,7 +3,11 @@ import { RpcError } from '../../../src/base/errors.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
 import type { KvClient } from '../../../src/client/kv-client.ts';
 import { createWriteProtection, withWriteGate } from '../../../src/cluster/write-gate.ts';
-import { Importer, type KeyValueImportOptions } from '../../../src/commands/transfer/importer.ts';
+import {
+  hasPutAll,
+  Importer,
+  type KeyValueImportOptions,
+} from '../../../src/commands/transfer/importer.ts';
 import type { SimCluster } from '../../../src/lab/sim/machine/cluster.ts';
 import { inCluster } from '../../support/in-cluster.ts';
 import { clientMachine } from '../../support/sim-cluster.ts';
@@ -22,7 +26,8 @@ async function importAll(
 ): Promise<Importer> {
   const { signal } = new AbortController();
   const importer = new Importer(kv, {
-    inFlight: 20,
+    inFlight: 40,
+    hasPutAll: true,
     deadlineMs: 5_000,
     signal,
     ...options,
@@ -47,7 +52,7 @@ async function connect(
   const sizes: number[] = [];
   const kv = clientMachine(cluster).connect((_node, send) => (method, params, timeoutMs) => {
     const isThird =
-      'writes' in params && Array.isArray(params.writes) && sizes.push(params.writes.length) === 3;
+      'keys' in params && Array.isArray(params.keys) && sizes.push(params.keys.length) === 3;
     return isThird
       ? disturb(() => send(method, params, timeoutMs))
       : send(method, params, timeoutMs);
@@ -69,10 +74,16 @@ async function expectEachOnce(kv: KvClient, importer: Importer, records = RECORD
 it('gives each record its own revision, within the limits of a batch', () =>
   inCluster(async ({ cluster }) => {
     const { kv, sizes } = await connect(cluster);
-    await expectEachOnce(kv, await importAll(kv, numbered(300), { inFlight: 256 }), numbered(300));
-    expect(sizes.splice(0)).toEqual([128, 128, 44]);
-    await importAll(kv, numbered(3, 'x'.repeat(LIMITS.batchUnits / 2)));
-    expect(sizes).toEqual([]);
+    const records = numbered(900);
+    await expectEachOnce(kv, await importAll(kv, records, { inFlight: 4_096 }), records);
+    expect(sizes.splice(0)).toEqual([900]);
+
+    await importAll(kv, numbered(2_500), { inFlight: 4_096 });
+    expect(sizes.splice(0)).toEqual([LIMITS.bulkPuts, LIMITS.bulkPuts, 452]);
+    await importAll(kv, numbered(3, 'x'.repeat(LIMITS.bulkUnits / 2)), { inFlight: 4_096 });
+    expect(sizes.splice(0)).toEqual([1, 1, 1]);
+    await importAll(kv, numbered(6), { inFlight: 8 });
+    expect(sizes).toEqual([2, 2, 2]);
   }));
 
 it('keeps the order of a key that repeats', () =>
@@ -101,29 +112,70 @@ async function expectEveryVersion(kv: KvClient, importer: Importer): Promise<voi
 }
 
 it.each([
-  { transactions: false, hasBatches: true, leastAtOnce: 120 },
-  { transactions: true, hasBatches: true, leastAtOnce: 4 },
-  { transactions: false, hasBatches: false, leastAtOnce: 30 },
-])('does not wait for each version of a repeated key: %j', (variant) =>
+  { transactions: false, hasPutAll: true, revisions: 120 },
+  { transactions: true, hasPutAll: true, revisions: 91 },
+  { transactions: false, hasPutAll: false, revisions: 120 },
+  { transactions: true, hasPutAll: false, revisions: 4 },
+])('writes every version of a repeated key: %j', ({ revisions, ...variant }) =>
   inCluster(async ({ kv }) => {
-    let running = 0;
-    let mostRunning = 0;
-    const counted = kv.wrap(
-      (call) => (method, params, options) => {
-        running += 1;
-        mostRunning = Math.max(mostRunning, running);
-        return call(method, params, options).finally(() => {
-          running -= 1;
-        });
-      },
-      { putBatch: variant.hasBatches ? kv.putBatch : undefined },
-    );
-
-    const { transactions, leastAtOnce } = variant;
-    const importer = await importAll(counted, REPEATED, { inFlight: 256, transactions });
-    await expectEveryVersion(kv, importer);
-    expect(mostRunning).toBeGreaterThanOrEqual(leastAtOnce);
+    await expectEveryVersion(kv, await importAll(kv, REPEATED, { inFlight: 4_096, ...variant }));
+    expect((await kv.get('k0')).revision).toBe(revisions);
   }),
+);
+
+it('uses a put-all only if the status reports level 7', async () => {
+  const { signal } = new AbortController();
+  await inCluster(async ({ kv }) => expect(await hasPutAll(kv, signal)).toBe(true));
+  await inCluster(async ({ kv }) => expect(await hasPutAll(kv, signal)).toBe(false), {
+    beginsOld: true,
+  });
+});
+
+it('keeps a key in order when its first call must be repeated with a new lease', () =>
+  inCluster(async ({ kv }) => {
+    let isRevoked = false;
+    const revoking = kv.wrap((call) => async (method, params, options) => {
+      const result = await call(method, params, options);
+      if (method === 'lease.grant' && !isRevoked) {
+        isRevoked = true;
+        await kv.revokeLease((result as { lease: number }).lease);
+      }
+      return result;
+    });
+
+    const leased = { key: 'a', value: 'first', lease: { id: 7, ttlMs: 60_000 } };
+    const importer = await importAll(revoking, [leased, { key: 'a', value: 'last' }]);
+    expect(importer).toMatchObject({ failure: null, imported: 2 });
+    expect((await kv.get('a')).kv).toMatchObject({ value: 'last', version: 2 });
+  }));
+
+it.each([false, true])(
+  'gives exactly the records through a kill of the leader, with bytes and leases (transactions: %s)',
+  (transactions) =>
+    inCluster(async ({ cluster, leader }) => {
+      const { kv } = await connect(cluster, (send) => {
+        const response = send();
+        leader.crash();
+        return response;
+      });
+      const records = Array.from({ length: 200 }, (_, at) => ({
+        key: at % 9 === 0 ? `k\udcff${at % 4}` : `k${at % 70}`,
+        value: at % 5 === 0 ? `\udc80${at}` : `é漢${at}`,
+        ...(at % 30 > 20 && { lease: { id: at % 2, ttlMs: 600_000 } }),
+      }));
+
+      const importer = await importAll(kv, records, { transactions });
+      expect(importer).toMatchObject({ failure: null, imported: records.length });
+      for (const [key, versions] of Map.groupBy(records, (record) => record.key)) {
+        const found = (await kv.history(key)).versions.flatMap((each) =>
+          'kv' in each ? each.kv : [],
+        );
+        expect(found.toReversed().map(({ value, lease }) => [value, lease !== undefined])).toEqual(
+          versions.map((record) => [record.value, 'lease' in record]),
+        );
+      }
+      if (!transactions) expect((await kv.get('k1')).revision).toBe(records.length);
+    }),
 );
 
 it.each([false, true])(
@@ -151,7 +203,7 @@ it('sends no later version of a key after a failure, and resumes to the last one
           ? Promise.reject(new RpcError('STORAGE_FULL'))
           : call(method, params, options),
     );
-    const { failedRecord, line } = await importAll(refusing, REPEATED);
+    const { failedRecord, line } = await importAll(refusing, REPEATED, { hasPutAll: false });
     expect([failedRecord?.line, line]).toEqual([2, 1]);
     expect((await kv.get('k0')).kv?.value).toBe('0');
 
@@ -174,31 +226,31 @@ it.each(['before', 'after'])(
     }),
 );
 
-it('continues in a new session when its own has expired, and returns to batches', () =>
+it('continues in a new session when its own has expired', () =>
   inCluster(
     async ({ cluster }) => {
       const { kv, sizes } = await connect(cluster, (send) => connect(cluster).then(send));
       await expectEachOnce(kv, await importAll(kv, numbered(100)), numbered(100));
-      expect(sizes.length).toBeGreaterThan(6);
+      expect(sizes.length).toBeGreaterThan(10);
     },
     { replicaSettings: { sessionLimits: { ...LIMITS, sessions: 1 } } },
   ));
 
-it('names the record that a node has refused, and counts the others of its batch', () =>
+it('names the record that a node has refused, by the first record of its call', () =>
   inCluster(async ({ kv }) => {
     const records = numbered(10).with(4, { key: 'x'.repeat(LIMITS.keyBytes + 1), value: 'v' });
     expect(await importAll(kv, records)).toMatchObject({
       failure: { kind: 'TOO_LARGE' },
-      failedRecord: { line: 5 },
-      imported: 9,
-      line: 4,
+      failedRecord: { line: 1 },
+      imported: 0,
+      line: 0,
     });
   }));
 
 it('stops at a full quota with a true count, and can be repeated once there is room', () =>
   inCluster(
-    async ({ kv }) => {
-      const records = numbered(60, 'x'.repeat(500));
+    async ({ kv, leader }) => {
+      const records = numbered(60, 'x'.repeat(500)).with(59, { key: 'k2000', value: '' });
       await kv.put('ballast', 'x'.repeat(50_000));
       const { failedRecord, failure, imported, line } = await importAll(kv, records, {
         deadlineMs: 500,
@@ -206,6 +258,7 @@ it('stops at a full quota with a true count, and can be repeated once there is r
 
       expect(failure).toMatchObject({ kind: 'STORAGE_FULL' });
       expect((await kv.range({ prefix: 'k' })).kvs).toMatchObject(records.slice(0, imported));
+      expect(leader.replica?.machine.dataBytes).toBeLessThanOrEqual(60_000);
       expect([imported > 0, line, failedRecord?.line]).toEqual([true, imported, imported + 1]);
 
       await kv.compact((await kv.delete('ballast')).revision);

@@ -169,6 +169,7 @@ describe('Importer', () => {
   const importerOf = (kv: KvClient, inFlight = 4): Importer =>
     new Importer(kv, {
       inFlight,
+      hasPutAll: false,
       deadlineMs: 1_000,
       signal: new AbortController().signal,
     });

@@ -18,6 +18,7 @@ async function importAll(
     deadlineMs: 5_000,
     signal,
     transactions: true,
+    hasPutAll: true,
   });
 
   for (const [at, record] of records.entries()) {

@@ -3,6 +3,19 @@ import type { Bug } from '../bug.ts';
 /** Faults of the rule by which a cluster begins to use a new format. */
 export const LEVEL_BUGS: readonly Bug[] = [
   {
+    name: 'entry-used-too-early',
+    title: 'A leader appends a put-all while a member of the last release would skip it',
+    source: 'decision 29: a new entry needs the applied level',
+    edits: [
+      {
+        file: 'store/replica/level-keeper.ts',
+        find: 'if (level <= this.#parts.machine().level) return null;',
+        replace: 'if (level <= this.#newest) return null;',
+      },
+    ],
+    caught: { by: 'simulation', breaks: /only from its level on/, upgrades: true },
+  },
+  {
     name: 'level-raised-without-absent-member',
     title: 'The leader raises the level although a member is down, and may run the last release',
     source: 'decision 29: every member must be connected',

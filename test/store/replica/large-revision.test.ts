@@ -49,7 +49,7 @@ function withCommitted(command: KvCommand) {
     recovered: { commitHint: 0, snapshot: null },
   };
 
-  const state = new ReplicaAppliedState(options as never);
+  const state = new ReplicaAppliedState(options as never, (index, upTo) => upTo - index);
   const entries = [
     ...FILL,
     command,

@@ -218,7 +218,8 @@ it.each([
   onLinks(BYTES_PER_MS / 2, async ({ kv, cluster, connect, pause }) => {
     const { signal } = new AbortController();
     const importer = new Importer(kv, {
-      inFlight: 256,
+      inFlight: 4_096,
+      hasPutAll: true,
       deadlineMs: 60_000,
       signal,
       transactions,

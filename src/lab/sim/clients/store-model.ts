@@ -243,6 +243,8 @@ export class StoreModel {
       case 'put':
         draft.put(command.key, command.value);
         return { type: 'put', revision: this.#commit(draft) };
+      case 'put-all':
+        return this.#putAll(command);
       case 'delete': {
         const deleted = draft.delete(({ key }) => key === command.key) > 0;
         return { type: 'delete', deleted, revision: this.#commit(draft) };
@@ -275,6 +277,20 @@ export class StoreModel {
       default:
         return this.#administer(command, draft);
     }
+  }
+
+  #putAll({ lease, perRevision, puts }: Extract<Write, { type: 'put-all' }>): KvCommandReply {
+    assert(this.#level >= 7, 'an entry is used only from its level on', () => this.index + 1);
+    if (lease !== null && !this.#leases.has(lease)) return this.#refused('lease-not-found');
+
+    let draft = new ModelDraft(this.#newest, this.#leases, this.#revision + 1);
+    for (const { key, value } of puts) {
+      if (draft.changes.size === perRevision || draft.changes.has(key)) {
+        draft = new ModelDraft(this.#newest, this.#leases, this.#commit(draft) + 1);
+      }
+      draft.put(key, String(value), lease);
+    }
+    return { type: 'put', revision: this.#commit(draft) };
   }
 
   #administer(

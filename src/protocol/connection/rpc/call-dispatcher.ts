@@ -171,7 +171,7 @@ export class CallDispatcher {
   }
 }
 
-/** Each write of a `kv.batch` counts as a call. */
+/** Each write of a `kv.batch` or a `kv.putAll` counts as a call. */
 export function totalWeight(calls: readonly JsonRpcRequest[]): number {
   return calls.reduce((sum, call) => sum + weightOf(call), 0);
 }

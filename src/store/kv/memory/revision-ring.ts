@@ -6,8 +6,10 @@
  * `KvHistory` decides what is kept: it calls `push` or `pushPacked` at one end, and `dropOldest` at
  * the other. All reads must name a revision after `base` and up to `newest`.
  */
+
 import { assert } from '../../../base/assert.ts';
 import { asRevision, type Revision } from '../../../base/brand.ts';
+import { ExtraCounts } from '../../../base/extra-counts.ts';
 import {
   countKeyChangeUtf16Units,
   countSharedUnits,
@@ -16,7 +18,6 @@ import {
   type KeyChange,
 } from '../change.ts';
 import type { StoredKeyValue } from '../commands.ts';
-import { MultiChangeRevisions } from './multi-change-revisions.ts';
 import { type PackedChange, PackedChanges } from './packed-changes.ts';
 
 /**
@@ -49,7 +50,7 @@ export class RevisionRing {
    */
   #partlyPacked = 0;
   /** Those packed revisions of the history that have more than one key change. */
-  readonly #packedMulti = new MultiChangeRevisions();
+  readonly #packedMulti = new ExtraCounts();
   #base: Revision;
   #newest: Revision;
 
@@ -236,7 +237,7 @@ export class RevisionRing {
       if (this.#packed.isDelete(0)) onDeletion(this.#packed.keyAt(0), oldest);
       this.#packed.dropFirst();
     }
-    this.#packedMulti.remove(oldest);
+    this.#packedMulti.removeUpTo(oldest);
   }
 
   /**
@@ -263,6 +264,6 @@ export class RevisionRing {
 
   /** Returns the index of the first key change of revision `at` among the packed changes. */
   #packedPlaceOf(at: number): number {
-    return at - this.#base - 1 + this.#packedMulti.extraChangesBefore(at);
+    return at - this.#base - 1 + this.#packedMulti.before(at);
   }
 }

@@ -281,8 +281,8 @@ export class LimitedCalls {
  * are hidden.
  */
 function hideCommands(row: LogRow): LogRow {
-  const { index, term, kind, time, request, sequences } = row;
+  const { index, term, kind, time, request, sequences, putCount } = row;
   return kind === 'command'
-    ? { index, term, kind, time, request, sequences, text: '(hidden)' }
+    ? { index, term, kind, time, request, sequences, putCount, text: '(hidden)' }
     : row;
 }

@@ -32,6 +32,10 @@ export const RPC_NEEDS: { readonly [M in RpcMethodName]?: (params: RpcMethodPara
     'view.open': reads,
     'view.openStale': reads,
     'kv.put': writes,
+    'kv.putAll': ({ keys, lease }) => [
+      ...keys.map((key) => ['write', key] as const),
+      ...(lease === undefined ? [] : [['use-lease', lease] as const]),
+    ],
     'kv.delete': writes,
     'kv.cas': writes,
     'kv.txn': ({ compare, success, failure }) => [

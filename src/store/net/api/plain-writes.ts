@@ -1,9 +1,15 @@
 /**
  * Turns the parameters of a put or a delete into a command, and the store's reply into its result.
  */
+
 import type { RpcMethodParams, RpcMethodResult } from '../../../protocol/calls/methods.ts';
 import type { LogEntryId } from '../../../protocol/raft/log-entry.ts';
-import type { KvCommand, KvCommandReply, TransactionCommand } from '../../kv/commands.ts';
+import type {
+  KvCommand,
+  KvCommandReply,
+  PutAllCommand,
+  TransactionCommand,
+} from '../../kv/commands.ts';
 import { isBinary } from '../../kv/memory/value-bytes.ts';
 import { decodeRequestValue } from './byte-values.ts';
 import { expectStoreReplyType, extractSessionRequestId } from './replicated-calls.ts';
@@ -26,6 +32,15 @@ export function toPutCommand(params: RpcMethodParams<'kv.put'>): PutCommand {
     failure: [],
     request,
   };
+}
+
+export function toPutAllCommand(params: RpcMethodParams<'kv.putAll'>): PutAllCommand {
+  const { keys, lease = null, perRevision, values } = params;
+  const puts = keys.map((key, at) => {
+    const value = values[at] ?? '';
+    return { key, value: typeof value === 'string' ? value : decodeRequestValue(value) };
+  });
+  return { type: 'put-all', puts, perRevision, lease, request: extractSessionRequestId(params) };
 }
 
 export function encodePutReply(

@@ -2,6 +2,7 @@
  * The replicated log in memory (Raft §5.3). It knows positions and terms, but no roles, disks or
  * peers. Its older entries, which are many and rarely read, can be packed as bytes.
  */
+
 import { assert } from '../../../base/assert.ts';
 import {
   asLogIndex,
@@ -12,7 +13,9 @@ import {
   type Term,
   type WallClockTime,
 } from '../../../base/brand.ts';
+import { ExtraCounts } from '../../../base/extra-counts.ts';
 import { LIMITS } from '../../../base/limits.ts';
+import { bisect } from '../../../base/numbers.ts';
 import type { LogEntry, LogEntryId } from '../../../protocol/raft/log-entry.ts';
 import { PackedEntries } from './packed-entries.ts';
 import { type LogEntrySequence, PackedRow } from './packed-row.ts';
@@ -28,6 +31,9 @@ export function isLogAtLeastAsUpToDate(one: LogEntryId, other: LogEntryId): bool
   return one.term > other.term || (one.term === other.term && one.index >= other.index);
 }
 
+/** Returns how many writes the data of an entry has, which is at least 1. */
+export type CountWrites = (data: string) => number;
+
 export class RaftLog {
   /**
    * The older entries of the log, which follow `#offset`, packed as bytes. `#entries` has the newer
@@ -41,6 +47,8 @@ export class RaftLog {
    */
   #offset: LogEntryId;
   #offsetTime: WallClockTime;
+  readonly #countWrites: CountWrites;
+  readonly #extraWrites = new ExtraCounts();
 
   /**
    * Creates the log from recovered entries. They must be contiguous after `offset`, with terms that
@@ -52,12 +60,14 @@ export class RaftLog {
     entries: LogEntrySequence,
     offset: LogEntryId = BEFORE_FIRST_LOG_ENTRY,
     offsetTime: WallClockTime = asWallClockTime(0),
+    countWrites: CountWrites = () => 1,
   ) {
     const isPacked = entries instanceof PackedRow;
     this.#packed = isPacked ? entries.packed : new PackedEntries();
     this.#entries = isPacked ? [] : [...entries];
     this.#offset = offset;
     this.#offsetTime = offsetTime;
+    this.#countWrites = countWrites;
 
     if (isPacked) entries.check(offset);
     let previous = this.#offset;
@@ -71,6 +81,10 @@ export class RaftLog {
         entry.term,
       ]);
       previous = entry;
+    }
+
+    for (let index = offset.index + 1; index <= this.lastIndex; index += 1) {
+      this.#extraWrites.add(index, countWrites(this.entry(asLogIndex(index))?.data ?? ''));
     }
   }
 
@@ -190,6 +204,7 @@ export class RaftLog {
     ]);
     assert(entry.term >= lastTerm, 'terms in a log never fall', () => [lastTerm, entry.term]);
     this.#entries.push(entry);
+    this.#extraWrites.add(entry.index, this.#countWrites(entry.data));
   }
 
   /** Removes the log entries from index `from` on, and returns them. */
@@ -201,18 +216,20 @@ export class RaftLog {
 
     const dropped = this.slice(from, this.lastIndex + 1 - from);
     this.#entries.length = Math.min(this.#entries.length, Math.max(0, from - this.#packedTo - 1));
+    this.#extraWrites.removeFrom(from);
     this.#packed.cut(from - this.#offset.index - 1);
     return dropped;
   }
 
   /**
-   * Packs older log entries up to `upTo` as bytes, except the newest `loose` ones. It waits until
-   * there are enough of them to be worth it, so each call has little to do.
+   * Packs older log entries up to `upTo` as bytes, except those with the newest `loose` writes. It
+   * waits until there are enough of them to be worth it, so each call has little to do.
    */
   pack(upTo: LogIndex, loose: number): void {
-    const count = upTo - loose - this.#packedTo;
-    if (count <= loose >>> 2) return;
-    const { entries } = this.batch(asLogIndex(this.#packedTo + 1), count, LIMITS.logStepBytes);
+    const from = this.#packedTo;
+    if (upTo <= from || this.writesAfter(from, upTo) - loose <= loose >>> 2) return;
+    const count = bisect(from, upTo, (index) => this.writesAfter(index, upTo) > loose) - from;
+    const { entries } = this.batch(asLogIndex(from + 1), count, LIMITS.logStepBytes);
     for (const entry of this.#entries.splice(0, entries.length)) this.#packed.push(entry);
   }
 
@@ -223,6 +240,7 @@ export class RaftLog {
 
     this.#entries.splice(0, Math.max(0, upTo - this.#packedTo));
     this.#packed.drop(upTo - this.#offset.index);
+    this.#extraWrites.removeUpTo(upTo);
     this.#offset = { index: last.index, term: last.term };
     this.#offsetTime = last.time;
   }
@@ -234,6 +252,7 @@ export class RaftLog {
   restore(last: LogEntryId, time: WallClockTime): void {
     this.#entries = [];
     this.#packed.drop(this.#packed.length);
+    this.#extraWrites.removeFrom(0);
     this.#offset = { index: last.index, term: last.term };
     this.#offsetTime = time;
   }
@@ -278,6 +297,14 @@ export class RaftLog {
     let bytes = 0;
     for (let at = upTo; at > index; at = logIndexBefore(at)) bytes += this.unitsAt(at) ?? 0;
     return bytes;
+  }
+
+  /**
+   * The writes of the entries after `index`, up to and including `upTo`. An entry that is not in
+   * this log counts as one.
+   */
+  writesAfter(index: number, upTo: number = this.lastIndex): number {
+    return upTo - index + this.#extraWrites.before(upTo + 1) - this.#extraWrites.before(index + 1);
   }
 
   /** Index of the last log entry that is packed as bytes, or of `#offset` if none is. */

@@ -83,7 +83,7 @@ export class FollowerTable {
     let last = upTo;
     for (const progress of this.#progress.values()) {
       const has = progress.snapshot?.last.index ?? progress.matchIndex;
-      const isLeft = has >= log.offset.index && log.lastIndex - has <= limits.heldEntries;
+      const isLeft = has >= log.offset.index && log.writesAfter(has) <= limits.heldEntries;
       if (
         has < last &&
         isLeft &&

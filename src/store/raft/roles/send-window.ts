@@ -25,10 +25,10 @@ const ELECTION_SHARE = 1 / 4;
  * waits for it.
  */
 export function isFollowerFarBehindCommit(
-  { commitIndex, limits }: RaftState,
+  { commitIndex, limits, log }: RaftState,
   index: LogIndex,
 ): boolean {
-  return commitIndex - index > limits.uncommittedEntries;
+  return log.writesAfter(index, commitIndex) > limits.uncommittedEntries;
 }
 
 export function canSendEntries(

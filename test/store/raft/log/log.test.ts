@@ -350,3 +350,22 @@ it('keeps the packed entries after a second compaction', () => {
   for (const upTo of [1, 3]) log.compact(asLogIndex(upTo));
   expect([log.entry(asLogIndex(4)), log.lastIndex]).toEqual([entries[3], 6]);
 });
+
+it.each([false, true])('counts the writes of its entries (packed: %s)', (isPacked) => {
+  const entries = [1, 5, 1, 3, 1].map((writes, at) => ({
+    index: asLogIndex(at + 1),
+    term: asTerm(1),
+    time: asWallClockTime(0),
+    kind: 'command' as const,
+    data: 'w'.repeat(writes),
+  }));
+  const log = new RaftLog(entries.slice(0, 2), undefined, undefined, ({ length }) => length);
+  for (const entry of entries.slice(2)) log.append(entry);
+  if (isPacked) log.pack(asLogIndex(5), 0);
+  expect([log.writesAfter(0), log.writesAfter(2), log.writesAfter(1, 2)]).toEqual([11, 5, 5]);
+
+  log.compact(asLogIndex(2));
+  expect(log.writesAfter(2, 7)).toBe(7);
+  log.truncate(asLogIndex(4));
+  expect(log.writesAfter(2, 7)).toBe(5);
+});
