@@ -52,11 +52,6 @@ export interface RevisionHistoryLimits {
   readonly changes: number;
   /** The same for the UTF-16 units of the keys, the written values and the replaced values. */
   readonly units: number;
-  /**
-   * The newest changes stay objects. At twice this number, the older ones are packed. Default:
-   * LIMITS.looseChanges.
-   */
-  readonly loose?: number;
 }
 
 export function historyLimitsFor(changes: number): RevisionHistoryLimits {

@@ -1,7 +1,6 @@
 import type { Revision } from '../../base/brand.ts';
 import type { KeyChangeOrigin } from '../../protocol/keys/history.ts';
 import type { StoredKeyValue } from './commands.ts';
-import { sharedUnitsOf } from './memory/value-bytes.ts';
 
 interface ChangeStamp {
   readonly revision: Revision;
@@ -39,10 +38,6 @@ export function getChangedKey(change: KeyChange): string {
  */
 export function countKeyChangeUtf16Units(change: KeyChange): number {
   return unitsOfVersion(change.type === 'put' ? change.kv : null) + unitsOfVersion(change.previous);
-}
-
-export function countSharedUnits(change: KeyChange): number {
-  return change.type === 'put' ? sharedUnitsOf(change.kv.value, change.previous?.value) : 0;
 }
 
 function unitsOfVersion(kv: StoredKeyValue | null): number {

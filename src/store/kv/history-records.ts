@@ -4,30 +4,34 @@
  * each revision has the number after the one before it.
  *
  *    start    1, revision f64, u8 1 if revision 1 follows without changes: the history begins here, and earlier records are void
- *    change   2, bytes u32, the record of memory/packed-changes.ts
+ *    undo     4, bytes u32, the record of memory/packed-changes.ts: a change, from level 7 on
+ *    change   2, bytes u32, that record with the written value: a change, below level 7
  *    alias    3, id f64, revision f64, alias i64: a lease that ended at this revision, and that old versions may refer to
  *    deleted  66, bytes u32, 89 zero bytes, known after f64, then for each range of deleted-ranges.ts: revision f64, and its start
  *             and end, each as bytes u32 and those bytes; an empty end is none. It adds to the ranges of earlier such records
  *
  * A change has 16 added to its kind if more changes of its revision follow. It has 32 added if its
- * values are not in the record: the written and the replaced value then follow, each as bytes u32
- * and those bytes.
+ * values are not in the record. They then follow, each as bytes u32 and those bytes: in kind 2 the
+ * written value, and in both kinds the replaced one.
  *
  * A `deleted` record stands between two starts, and has the shape of a change.
  */
+
 import { asRevision, type Revision } from '../../base/brand.ts';
 import { bytesToText, isUtf8, textToBytes } from '../../base/byte-text.ts';
 import type { RevisionHistoryLimits } from '../../protocol/keys/history.ts';
+import { FIRST_LEVEL } from '../../protocol/raft/level.ts';
 import { DeletedRanges } from './deleted-ranges.ts';
 import { KvHistory, type ReadonlyRevisionHistory } from './history.ts';
 import type { EndedLease } from './lease-table.ts';
 import type { KvMachine } from './machine.ts';
-import { keyOfRecord, type PackedChange } from './memory/packed-changes.ts';
+import { withBothValues, withoutWrittenValue } from './memory/packed-changes.ts';
 import { bytesOf, MAX_COPIED_BYTES, type StoredValue, ValueBytes } from './memory/value-bytes.ts';
 
 const START = 1;
 const CHANGE = 2;
 const ALIAS = 3;
+const UNDO = 4;
 const HAS_MORE = 16;
 const HAS_VALUES = 32;
 const DELETED = CHANGE + 64;
@@ -38,6 +42,12 @@ const START_BYTES = 10;
 const ALIAS_BYTES = 25;
 const SIZE_BYTES = 4;
 
+interface StoredChange {
+  readonly record: Buffer;
+  /** Those that follow the record. */
+  readonly values: readonly StoredValue[];
+}
+
 /**
  * The history continues to change while it is written. Changes that it drops before their turn are
  * left out.
@@ -45,6 +55,8 @@ const SIZE_BYTES = 4;
 export class HistoryEncoder {
   readonly #history: ReadonlyRevisionHistory;
   readonly #last: Revision;
+  /** Whether the last release must be able to read the file. */
+  readonly #hasWrittenValues: boolean;
   readonly #endedLeases: EndedLease[];
   readonly #chunkBytes: number;
   /** The next change to write: its revision, and its index in that revision. */
@@ -58,6 +70,7 @@ export class HistoryEncoder {
   constructor(machine: KvMachine, chunkBytes: number) {
     this.#history = machine.history;
     this.#last = machine.revision;
+    this.#hasWrittenValues = machine.level === FIRST_LEVEL;
     this.#endedLeases = machine.leaseIds.ended().reverse();
     this.#chunkBytes = chunkBytes;
   }
@@ -117,14 +130,30 @@ export class HistoryEncoder {
   }
 
   #writeChange(): void {
-    const { record, values } = this.#history.packedChangeOf(this.#at, this.#which);
+    const { record, values } = this.#hasWrittenValues ? this.#nextChange() : this.#nextUndo();
     const hasMore = this.#which + 1 < this.#history.countOf(this.#at);
+    const kind = this.#hasWrittenValues ? CHANGE : UNDO;
     const at = this.#reserve(1);
-    this.#bytes[at] = CHANGE + (hasMore ? HAS_MORE : 0) + (values === undefined ? 0 : HAS_VALUES);
+    this.#bytes[at] = kind + (hasMore ? HAS_MORE : 0) + (values.length === 0 ? 0 : HAS_VALUES);
     this.#writeSized(record);
-    for (const value of values ?? []) this.#writeSized(bytesOf(value));
+    for (const value of values) this.#writeSized(bytesOf(value));
     this.#which = hasMore ? this.#which + 1 : 0;
     if (!hasMore) this.#at += 1;
+  }
+
+  #nextUndo(): StoredChange {
+    const { record, shared } = this.#history.packedChangeOf(this.#at, this.#which);
+    return { record, values: shared === undefined ? [] : [shared] };
+  }
+
+  #nextChange(): StoredChange {
+    const change = this.#history.changeOf(this.#at, this.#which);
+    const value = change.type === 'put' ? change.kv.value : '';
+    const former = change.previous?.value ?? '';
+    const { record } = this.#nextUndo();
+    return typeof value === 'string' && typeof former === 'string'
+      ? { record: withBothValues(record, value, former), values: [] }
+      : { record: withBothValues(record, '', ''), values: [value, former] };
   }
 
   #writeAlias({ id, revision, alias }: EndedLease): void {
@@ -194,7 +223,6 @@ export class HistoryRestorer {
   readonly #endedLeases: EndedLease[] = [];
   readonly #deletedRanges = new DeletedRanges(0);
   readonly #limits: RevisionHistoryLimits | undefined;
-  readonly #lastWritten = new Map<string, ValueBytes>();
   /** Whether the ranges reach up to the next start. */
   #hasDeletedRanges = false;
 
@@ -220,16 +248,8 @@ export class HistoryRestorer {
         });
       } else if (kind === DELETED) {
         this.#addDeletedRanges(new FieldReader(fields.sized().subarray(PADDING_BYTES)));
-      } else if (kind % HAS_MORE === CHANGE && this.#history !== null) {
-        const record = fields.sized();
-        const values =
-          kind & HAS_VALUES
-            ? this.#copyValues(keyOfRecord(record), fields.sized(), fields.sized())
-            : undefined;
-        this.#history.restore({ record, values }, (kind & HAS_MORE) !== 0);
-        if (this.#limits !== undefined && (kind & HAS_MORE) === 0) {
-          this.#history.limit(this.#limits);
-        }
+      } else if ((kind % HAS_MORE === UNDO || kind % HAS_MORE === CHANGE) && this.#history) {
+        this.#addChange(this.#history, kind, fields);
       } else {
         throw new RangeError(`unexpected record of kind ${kind}`);
       }
@@ -247,19 +267,18 @@ export class HistoryRestorer {
     machine.restoreHistory(this.#history, this.#endedLeases);
   }
 
-  /**
-   * The file has a value once as written and once as replaced. With two copies, a node might not
-   * fit into its memory again.
-   */
-  #copyValues(key: string, written: Buffer, replaced: Buffer): PackedChange['values'] {
-    const value = copyValue(written);
-    const earlier = this.#lastWritten.get(key);
-    if (typeof value !== 'string') this.#lastWritten.set(key, value);
-    return [value, earlier?.bytes.equals(replaced) === true ? earlier : copyValue(replaced)];
+  #addChange(history: KvHistory, kind: number, fields: FieldReader): void {
+    const hasWrittenValue = kind % HAS_MORE === CHANGE;
+    const hasValues = (kind & HAS_VALUES) !== 0;
+    const hasMore = (kind & HAS_MORE) !== 0;
+
+    const record = hasWrittenValue ? withoutWrittenValue(fields.sized()) : fields.sized();
+    if (hasValues && hasWrittenValue) fields.sized();
+    history.restore({ record, shared: hasValues ? copyValue(fields.sized()) : undefined }, hasMore);
+    if (this.#limits !== undefined && !hasMore) history.limit(this.#limits);
   }
 
   #start(fields: FieldReader): void {
-    this.#lastWritten.clear();
     this.#history = new KvHistory(
       asRevision(fields.number()),
       this.#hasDeletedRanges ? this.#deletedRanges : undefined,

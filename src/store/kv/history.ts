@@ -7,22 +7,29 @@
  * Watches may hold revisions that are compacted for reads. So they get even a revision that is
  * larger than the whole history.
  *
- * This class decides which revisions are kept and may be read. `RevisionRing` stores them.
+ * This class decides which revisions are kept and may be read. `RevisionRing` stores them, and
+ * `WrittenValues` finds what they have written.
  */
+
 import { assert } from '../../base/assert.ts';
 import { asRevision, type Revision } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
-import type { RevisionHistoryLimits } from '../../protocol/keys/history.ts';
+import type { KeyChangeOrigin, RevisionHistoryLimits } from '../../protocol/keys/history.ts';
 import { singleKeyRange } from '../../protocol/keys/key-order.ts';
 import type { KeyRangeBounds } from '../../protocol/keys/key-range.ts';
-import { countKeyChangeUtf16Units, countSharedUnits, type KeyChange } from './change.ts';
-import type { StoredKeyValue } from './commands.ts';
+import type { KeyChange } from './change.ts';
 import { DeletedRanges } from './deleted-ranges.ts';
 import { KeyLifetimes } from './key-lifetimes.ts';
 import type { PackedChange } from './memory/packed-changes.ts';
+import {
+  lengthOfPacked,
+  type PackedValueMetadata,
+  type PackedVersion,
+} from './memory/packed-key-value.ts';
 import { RevisionRing } from './memory/revision-ring.ts';
 import { PastVersions } from './past-versions.ts';
 import { RevisionIndex } from './revision-index.ts';
+import { type PresentKeys, WrittenValues } from './written-values.ts';
 
 export type { KeyChange } from './change.ts';
 
@@ -33,7 +40,15 @@ const HISTORY_LIMITS: RevisionHistoryLimits = {
 
 export type ReadonlyRevisionHistory = Omit<
   KvHistory,
-  'add' | 'addEmptyFirst' | 'compact' | 'deletionOf' | 'limit' | 'restore' | 'shared' | 'skip'
+  | 'add'
+  | 'addEmptyFirst'
+  | 'attach'
+  | 'beginRevision'
+  | 'compact'
+  | 'deletionOf'
+  | 'endRevision'
+  | 'limit'
+  | 'restore'
 >;
 
 /**
@@ -48,8 +63,6 @@ const FORGOTTEN_AT_ONCE = 1_024;
  */
 export const MAX_HELD_UNITS = 2 * LIMITS.historyUnits;
 const UNITS_PER_HELD_CHANGE = 256;
-/** The memory of a packed change without its key and values. */
-const BYTES_PER_CHANGE = 96;
 
 export class KvHistory {
   /** Covers the deletions up to `compactedBelow`. */
@@ -58,6 +71,7 @@ export class KvHistory {
   readonly #ring: RevisionRing;
   readonly #index: RevisionIndex;
   readonly #lifetimes: KeyLifetimes;
+  readonly #written: WrittenValues;
   #limits = HISTORY_LIMITS;
   #maxBytes = Number.POSITIVE_INFINITY;
   /**
@@ -72,10 +86,15 @@ export class KvHistory {
   /** Whether revision 1 has no changes, so that a history that begins with it is complete. */
   #isFirstEmpty = false;
   #units = 0;
-  #sharedUnits = 0;
+  #bytes = 0;
   #changes = 0;
   #hold = Number.POSITIVE_INFINITY;
   #heldUnits = 0;
+  /**
+   * How much more the unfinished revision may take, in UTF-16 units. Below 0, its changes are left
+   * out.
+   */
+  #roomUnits = Number.POSITIVE_INFINITY;
   /**
    * The ranges of each unbounded delete, by revision. Noting its keys one by one would take too
    * long for one turn.
@@ -88,6 +107,7 @@ export class KvHistory {
     this.#ring = new RevisionRing(from);
     this.#index = new RevisionIndex(this.#ring, (at) => this.countOf(at));
     this.#lifetimes = new KeyLifetimes(this.#ring);
+    this.#written = new WrittenValues(this.#ring, this.#index, this.#lifetimes);
     this.versions = new PastVersions(this, this.#ring, this.#index);
     this.#floor = from;
     this.#compacted = from;
@@ -129,11 +149,9 @@ export class KvHistory {
     return this.#units;
   }
 
-  /**
-   * An estimate of the memory. It includes the large values that the history shares with the keys.
-   */
+  /** An estimate of the memory. */
   get bytes(): number {
-    return this.#units - this.#sharedUnits + BYTES_PER_CHANGE * this.#changes;
+    return this.#bytes;
   }
 
   /** Number of key changes in revision `at`; 0 if the revision is compacted or in the future. */
@@ -148,11 +166,11 @@ export class KvHistory {
    * `keysOnly`, values may be empty.
    */
   changeOf(at: number, which: number, keysOnly = false): KeyChange {
-    return this.#ring.changeOf(at, which, keysOnly);
+    return keysOnly ? this.#ring.undoOf(at, which, true) : this.#written.changeOf(at, which);
   }
 
   packedChangeOf(at: number, which: number): PackedChange {
-    return this.#ring.packedChangeOf(at, which);
+    return this.#ring.changes.packedAt(this.#ring.placeOf(at) + which);
   }
 
   /**
@@ -184,8 +202,9 @@ export class KvHistory {
     return this.#lifetimes;
   }
 
-  shared(kv: StoredKeyValue): StoredKeyValue {
-    return this.#ring.shared(kv);
+  /** Names the store that has the present values. */
+  attach(present: PresentKeys): void {
+    this.#written.present = present;
   }
 
   /**
@@ -198,49 +217,62 @@ export class KvHistory {
   }
 
   /**
-   * Adds the next revision. Drops the oldest ones as the limits require, even the new one if it
-   * alone is too large.
+   * Announces a revision with this many changes. Only an unbounded delete can be too large for the
+   * history, which then begins after it.
    */
-  add(changes: readonly KeyChange[], deleted?: readonly KeyRangeBounds[]): void {
-    const ring = this.#ring;
-    const most = Math.max(1, this.#limits.changes);
-    while (this.#floor < ring.newest && this.#changes + changes.length > most) this.#raiseFloor();
-    ring.push(changes);
-    if (deleted !== undefined && changes.length > LIMITS.changesPerRevision) {
-      this.#largeDeletes.set(ring.newest, deleted);
+  beginRevision(changes: number): void {
+    if (changes <= LIMITS.changesPerRevision) return;
+    this.#roomUnits = Math.max(this.#limits.units, HISTORY_LIMITS.units);
+    if (changes > Math.max(this.#limits.changes, HISTORY_LIMITS.changes)) this.#dropAll();
+  }
+
+  /** Adds a change of the next revision, before the store makes it. See `OnKeyChange`. */
+  add(
+    key: string,
+    previous: PackedVersion | null,
+    written: PackedValueMetadata | null,
+    length: number,
+    origin: KeyChangeOrigin,
+  ): void {
+    if (this.#roomUnits < 0) return;
+    const writtenUnits = written === null ? 0 : key.length + length;
+    const units = writtenUnits + (previous === null ? 0 : key.length + lengthOfPacked(previous));
+    this.#roomUnits -= units;
+    if (this.#roomUnits < 0) {
+      this.#dropAll();
+      return;
     }
 
-    for (const change of changes) this.#count(change);
-    while (this.#units > this.#limits.units || this.bytes > this.#maxBytes) this.#raiseFloor();
-    if (this.#floor < ring.newest) for (const change of changes) this.#lifetimes.added(change);
+    // A watch may hold the changes before a compacted deletion, so the chain must lead to that too.
+    const deletedAt = previous === null ? this.#lifetimes.deletionOf(key) : null;
+    this.#ring.changes.push({ key, previous, written, origin, deletedAt, units });
+    this.#heldUnits += UNITS_PER_HELD_CHANGE + writtenUnits;
+
+    const revision = asRevision(this.newest + 1);
+    if (written === null) this.#lifetimes.deleted(key, revision);
+    else if (previous === null) this.#lifetimes.created(key, revision);
+  }
+
+  /**
+   * Completes the next revision, which has deleted keys only within `deleted`. Drops the oldest ones
+   * as the limits require, even the new one if it alone is too large.
+   */
+  endRevision(deleted: readonly KeyRangeBounds[]): void {
+    const hasFitted = this.#roomUnits >= 0;
+    this.#roomUnits = Number.POSITIVE_INFINITY;
+    if (!hasFitted) {
+      this.#ring.skip();
+      this.#floor = this.newest;
+      this.#lifetimes.compact(this.newest);
+      for (const range of deleted) this.deletedRanges.add(range, this.newest);
+      return;
+    }
+
+    if (this.#completeRevision() > LIMITS.changesPerRevision) {
+      this.#largeDeletes.set(this.newest, deleted);
+    }
+    this.#applyLimits();
     this.#pruneCompacted();
-
-    // Changes that are only held are soon dropped, so they are not packed.
-    if (!ring.isLoose(this.#floor)) ring.packAllBut(this.#limits.loose ?? LIMITS.looseChanges);
-  }
-
-  /**
-   * Whether the changes of one revision may be collected for `add`. Only an unbounded delete can be
-   * too large for that.
-   */
-  hasRoomFor(changes: number, units: number): boolean {
-    if (changes <= LIMITS.changesPerRevision) return true;
-    return (
-      changes <= Math.max(this.#limits.changes, HISTORY_LIMITS.changes) &&
-      units <= Math.max(this.#limits.units, HISTORY_LIMITS.units)
-    );
-  }
-
-  /**
-   * Adds the next revision without its changes, so the history begins after it. It has deleted keys
-   * only within `deleted`.
-   */
-  skip(deleted: readonly KeyRangeBounds[]): void {
-    while (this.#floor < this.newest) this.#raiseFloor();
-    while (this.#ring.base < this.newest) this.#pruneOldest();
-    this.#ring.skip();
-    this.#floor = this.newest;
-    for (const range of deleted) this.deletedRanges.add(range, this.newest);
   }
 
   /**
@@ -248,11 +280,9 @@ export class KvHistory {
    * precede all calls of `add`.
    */
   restore(change: PackedChange, hasMore: boolean): void {
-    this.#ring.pushPacked(change, hasMore);
-    this.#changes += 1;
+    this.#ring.changes.pushPacked(change);
     if (hasMore) return;
-    this.#units += this.#ring.unitsOf(this.newest);
-    this.#sharedUnits += this.#ring.sharedUnitsOf(this.newest);
+    this.#completeRevision();
     this.#lifetimes.restored(this.newest);
   }
 
@@ -263,8 +293,7 @@ export class KvHistory {
   ): void {
     this.#maxBytes = maxBytes;
     this.#limits = limits;
-    while (this.#floor < this.newest - 1 && this.#changes > limits.changes) this.#raiseFloor();
-    while (this.#units > limits.units || this.bytes > maxBytes) this.#raiseFloor();
+    this.#applyLimits();
     this.#release();
   }
 
@@ -290,13 +319,42 @@ export class KvHistory {
     this.#pruneCompacted();
   }
 
-  #count(change: KeyChange): void {
-    this.#units += countKeyChangeUtf16Units(change);
-    this.#sharedUnits += countSharedUnits(change);
-    this.#changes += 1;
-    this.#heldUnits +=
-      UNITS_PER_HELD_CHANGE +
-      (change.type === 'put' ? change.kv.key.length + change.kv.value.length : 0);
+  /** Returns the number of the revision's changes. */
+  #completeRevision(): number {
+    this.#ring.endRevision();
+    return this.#count(this.newest, 1);
+  }
+
+  /** Adds revision `at` to the totals, or with -1 takes it out. Returns the number of its changes. */
+  #count(at: Revision, sign: 1 | -1): number {
+    const { changes } = this.#ring;
+    const first = this.#ring.placeOf(at);
+    const end = this.#ring.placeOf(at + 1);
+    for (let place = first; place < end; place += 1) {
+      this.#units += sign * changes.unitsAt(place);
+      this.#bytes += sign * changes.bytesAt(place);
+    }
+    this.#changes += sign * (end - first);
+    return end - first;
+  }
+
+  #applyLimits(): void {
+    const { changes, units } = this.#limits;
+    while (this.#floor < this.newest - 1 && this.#changes > changes) this.#raiseFloor();
+    while (this.#units > units || this.#bytes > this.#maxBytes) this.#raiseFloor();
+  }
+
+  /**
+   * The unfinished revision replaces values that earlier changes need, and will not keep them. So
+   * those changes go first, even if a watch holds them.
+   */
+  #dropAll(): void {
+    const next = asRevision(this.newest + 1);
+    this.#roomUnits = -1;
+    while (this.#floor < this.newest) this.#raiseFloor();
+    while (this.#ring.base < this.newest) this.#pruneOldest();
+    this.#ring.dropChangesOf(next, this.#lifetimes.dropDeletion);
+    this.#index.drop(next);
   }
 
   #pruneCompacted(): void {
@@ -311,11 +369,7 @@ export class KvHistory {
    */
   #raiseFloor(): void {
     const at = asRevision(this.#floor + 1);
-    const count = this.#ring.countOf(at);
-    this.#units = at === this.newest ? 0 : this.#units - this.#ring.unitsOf(at);
-    if (this.#sharedUnits > 0) this.#sharedUnits -= this.#ring.sharedUnitsOf(at);
-    this.#noteDeletedRanges(at, count);
-    this.#changes -= count;
+    this.#noteDeletedRanges(at, this.#count(at, -1));
     this.#floor = at;
     this.#lifetimes.compact(at);
   }
@@ -343,5 +397,6 @@ export class KvHistory {
   #pruneOldest(): void {
     this.#ring.dropOldest(this.#lifetimes.dropDeletion);
     this.#index.drop(this.#ring.base);
+    this.#written.forget();
   }
 }

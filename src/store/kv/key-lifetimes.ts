@@ -2,11 +2,10 @@
  * Which keys the revisions of the history have created and deleted. A read of an old revision
  * starts from the present keys, and corrects them with these lists.
  *
- * `KvHistory` calls `added` or `restored` for new changes, `compact` when a revision can no longer
- * be read, and `dropDeletion` when a deletion leaves the memory.
+ * `KvHistory` calls `created`, `deleted` or `restored` for new changes, `compact` when a revision
+ * can no longer be read, and `dropDeletion` when a deletion leaves the memory.
  */
 import type { Revision } from '../../base/brand.ts';
-import type { KeyChange } from './change.ts';
 import { KeyLog } from './key-log.ts';
 import type { RevisionRing } from './memory/revision-ring.ts';
 
@@ -41,16 +40,17 @@ export class KeyLifetimes {
 
   /** The revision that deleted `key`, if that is its newest change in memory. */
   deletionOf(key: string): Revision | null {
-    return this.#deletions.get(key) ?? null;
+    return this.#deletions.size === 0 ? null : (this.#deletions.get(key) ?? null);
   }
 
-  added(change: KeyChange): void {
-    if (change.type === 'delete') {
-      this.#noteDeleted(change.key, change.revision);
-    } else if (change.previous === null) {
-      if (this.#deletions.size > 0) this.#deletions.delete(change.kv.key);
-      this.#created.add(change.kv.key, change.revision);
-    }
+  created(key: string, revision: Revision): void {
+    if (this.#deletions.size > 0) this.#deletions.delete(key);
+    this.#created.add(key, revision);
+  }
+
+  deleted(key: string, revision: Revision): void {
+    this.#deletions.set(key, revision);
+    this.#deleted.add(key, revision);
   }
 
   /** Notes a revision that was read from a history file. */
@@ -59,7 +59,7 @@ export class KeyLifetimes {
     for (let which = 0, count = ring.countOf(at); which < count; which += 1) {
       const effect = ring.effectOf(at, which);
       if (effect === 'deleted') {
-        this.#noteDeleted(ring.keyOf(at, which), at);
+        this.deleted(ring.keyOf(at, which), at);
       } else if (effect === 'created' && this.#deletions.size > 0) {
         this.#deletions.delete(ring.keyOf(at, which));
       }
@@ -77,11 +77,6 @@ export class KeyLifetimes {
       this.#deletions.delete(key);
     }
   };
-
-  #noteDeleted(key: string, revision: Revision): void {
-    this.#deletions.set(key, revision);
-    this.#deleted.add(key, revision);
-  }
 
   /** Adds the keys that restored changes after revision `at` created to `#created`. */
   #listCreated(at: number): void {

@@ -19,7 +19,6 @@ import {
   type WallClockTime,
 } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
-import type { SessionRequestId } from '../../protocol/calls/session-numbers.ts';
 import type { KeyChangeOrigin, RevisionHistoryLimits } from '../../protocol/keys/history.ts';
 import { FIRST_LEVEL } from '../../protocol/raft/level.ts';
 import { splitBatch } from './batch-text.ts';
@@ -38,7 +37,7 @@ import type { EndedLease } from './lease-table.ts';
 import { createEmptyParts, type KvMachineParts } from './machine-parts.ts';
 import { unitsOf } from './memory/value-bytes.ts';
 import { KvReader } from './reader.ts';
-import { KvState, NO_CHANGES } from './state.ts';
+import { KvState } from './state.ts';
 import type { TransactionWrite } from './transaction.ts';
 
 type AnyTransaction = TransactionCommand | EtcdTransactionCommand;
@@ -46,10 +45,7 @@ type Write = Exclude<KvCommand, { type: 'open-session' }>;
 
 export interface AppliedCommandResult {
   readonly reply: KvCommandReply;
-  /**
-   * Changes of keys that the command made, all in one revision. The list is empty if it changed no
-   * key.
-   */
+  /** The changes of the command's last revision, as far as the history has them. */
   readonly changes: readonly KeyChange[];
 }
 
@@ -59,10 +55,7 @@ const NO_WRITES: ReadonlyMap<string, TransactionWrite> = new Map();
  * The result of an invalid command at the first level, where all members must do what the last
  * release does. It changes nothing, and its client takes an expired session for an unknown outcome.
  */
-const UNREADABLE: AppliedCommandResult = {
-  reply: { type: 'session-expired' },
-  changes: NO_CHANGES,
-};
+const UNREADABLE: KvCommandReply = { type: 'session-expired' };
 
 /** The entry has changed nothing, and no later one may be applied. */
 export class UnreadableEntryError extends Error {
@@ -95,7 +88,7 @@ export class KvMachine extends KvReader {
     maxKeys: number,
   ): readonly KvCommandReply[] {
     const commands = splitBatch(data).map((text) => this.#decode(index, text));
-    const replies = commands.map((command) => this.#begin(index, command, data, time).reply);
+    const replies = commands.map((command) => this.#begin(index, command, data, time));
     if (this.#state.unfinishedKeys <= maxKeys) this.finishRevision();
     return replies;
   }
@@ -116,9 +109,13 @@ export class KvMachine extends KvReader {
     data: string,
     time: WallClockTime = asWallClockTime(0),
   ): AppliedCommandResult {
-    const result = this.#begin(index, this.#decode(index, data), data, time);
     this.finishRevision();
-    return result;
+    const before = this.revision;
+    const [reply = UNREADABLE] = this.applyEntry(index, data, time);
+    return {
+      reply,
+      changes: this.revision === before ? [] : this.history.changesOf(this.revision),
+    };
   }
 
   /** A command of a later level is as unreadable here as it is for the members of this one. */
@@ -129,20 +126,18 @@ export class KvMachine extends KvReader {
     return null;
   }
 
-  /**
-   * Begins to apply one command. The result's `changes` are complete once the revision is finished.
-   */
+  /** Begins to apply one command. A retry gets the reply to its first attempt, and changes nothing. */
   #begin(
     index: LogIndex,
     command: KvCommand | null,
     data: string,
     time: WallClockTime,
-  ): AppliedCommandResult {
+  ): KvCommandReply {
     this.finishRevision();
     if (command === null) return UNREADABLE;
 
     if (command.type === 'open-session') {
-      return { reply: this.#state.sessions.open(index), changes: NO_CHANGES };
+      return this.#state.sessions.open(index);
     }
 
     this.#state.marks.noteFeatures(command, data);
@@ -151,42 +146,21 @@ export class KvMachine extends KvReader {
     const origin = { index, time, session: request?.session ?? null };
     return request === null
       ? this.#write(command, origin)
-      : this.#writeOnce(request, command, origin);
+      : this.#state.sessions.applyOnce(index, request, () => this.#write(command, origin));
   }
 
-  /**
-   * Applies a write of a session. A retry gets the same reply as the first attempt, and changes
-   * nothing.
-   */
-  #writeOnce(
-    request: SessionRequestId,
-    command: Write,
-    origin: KeyChangeOrigin,
-  ): AppliedCommandResult {
-    let changes = NO_CHANGES;
-    const reply = this.#state.sessions.applyOnce(origin.index, request, () => {
-      const applied = this.#write(command, origin);
-      changes = applied.changes;
-      return applied.reply;
-    });
-    return { reply, changes };
-  }
-
-  #write(command: Write, origin: KeyChangeOrigin): AppliedCommandResult {
+  #write(command: Write, origin: KeyChangeOrigin): KvCommandReply {
     switch (command.type) {
       // A put with a lease is logged as a transaction.
       case 'put': {
-        const changes = this.#state.put(command.key, command.value, origin);
-        return { reply: { type: 'put', revision: this.revision }, changes };
+        this.#state.put(command.key, command.value, origin);
+        return { type: 'put', revision: this.revision };
       }
       case 'put-all':
         return this.#putAll(command, origin);
       case 'delete': {
-        const changes = this.#state.delete(command.key, origin);
-        return {
-          reply: { type: 'delete', deleted: changes.length > 0, revision: this.revision },
-          changes,
-        };
+        const deleted = this.#state.delete(command.key, origin);
+        return { type: 'delete', deleted, revision: this.revision };
       }
       case 'cas':
         return this.#compareAndSwap(command, origin);
@@ -204,14 +178,11 @@ export class KvMachine extends KvReader {
         return this.#compact(command.revision);
       case 'raise-level':
         this.#state.marks.raiseLevel(command.level);
-        return { reply: { type: 'done' }, changes: NO_CHANGES };
+        return { type: 'done' };
     }
   }
 
-  #putAll(
-    { lease, perRevision, puts }: PutAllCommand,
-    origin: KeyChangeOrigin,
-  ): AppliedCommandResult {
+  #putAll({ lease, perRevision, puts }: PutAllCommand, origin: KeyChangeOrigin): KvCommandReply {
     if (lease !== null) {
       const held = this.leases.get(lease)?.keys;
       if (held === undefined) return this.#refuse('lease-not-found');
@@ -222,13 +193,13 @@ export class KvMachine extends KvReader {
     }
 
     this.#state.putAll(puts, perRevision, lease ?? 0, origin);
-    return { reply: { type: 'put', revision: this.revision }, changes: NO_CHANGES };
+    return { type: 'put', revision: this.revision };
   }
 
   #compareAndSwap(
     { key, expect, value }: Extract<Write, { type: 'cas' }>,
     origin: KeyChangeOrigin,
-  ): AppliedCommandResult {
+  ): KvCommandReply {
     const kv = this.#state.versions.get(key);
     const isExpected =
       kv === null
@@ -236,70 +207,58 @@ export class KvMachine extends KvReader {
         : unitsOf(kv.value) === expect?.length && kv.value.toString() === expect;
 
     if (isExpected) {
-      const changes = this.#state.put(key, value, origin);
-      return {
-        reply: { type: 'cas', swapped: true, current: value, revision: this.revision },
-        changes,
-      };
+      this.#state.put(key, value, origin);
+      return { type: 'cas', swapped: true, current: value, revision: this.revision };
     }
-    return {
-      reply: { type: 'cas', swapped: false, current: kv?.value ?? null, revision: this.revision },
-      changes: NO_CHANGES,
-    };
+    return { type: 'cas', swapped: false, current: kv?.value ?? null, revision: this.revision };
   }
 
-  #transact(command: AnyTransaction, origin: KeyChangeOrigin): AppliedCommandResult {
+  #transact(command: AnyTransaction, origin: KeyChangeOrigin): KvCommandReply {
     const evaluated = this.#state.evaluate(command);
     if (typeof evaluated === 'string') return this.#refuse(evaluated);
 
     const { changed, writes, deletes, results, succeeded, nested } = evaluated;
     const branches = nested.length > 0 && { nested };
-    const { revision, changes } = this.#state.beginRevision(changed, writes, origin, deletes);
-    return { reply: { type: 'transaction', succeeded, revision, results, ...branches }, changes };
+    const revision = this.#state.beginRevision(changed, writes, origin, deletes);
+    return { type: 'transaction', succeeded, revision, results, ...branches };
   }
 
   #grant(
     { alias, ttlMs }: Extract<Write, { type: 'grant-lease' }>,
     origin: KeyChangeOrigin,
-  ): AppliedCommandResult {
+  ): KvCommandReply {
     if (alias !== undefined && this.#state.leases.find(alias) !== null) {
       return this.#refuse('lease-exists');
     }
     if (this.leases.size >= LIMITS.leases) return this.#refuse('too-many-leases');
 
     const lease = this.#state.leases.grant(origin.index, ttlMs, alias);
-    return { reply: { type: 'lease', lease, ttlMs }, changes: NO_CHANGES };
+    return { type: 'lease', lease, ttlMs };
   }
 
-  #revoke(id: number, origin: KeyChangeOrigin): AppliedCommandResult {
+  #revoke(id: number, origin: KeyChangeOrigin): KvCommandReply {
     const lease = this.leases.get(id);
     // Each replica may hold a lease's keys in another order, but all must make the same changes.
     const keys = lease === undefined ? [] : this.#state.versions.inOrder(lease.keys);
 
     this.#state.leases.compact(this.#state.history.heldAfter);
     this.#state.leases.remove(id, this.#state.nextRevision);
-    const { revision, changes } = this.#state.beginRevision(keys, NO_WRITES, origin);
-    return {
-      reply: { type: 'revoked', revoked: lease !== undefined, deleted: keys.length, revision },
-      changes,
-    };
+    const revision = this.#state.beginRevision(keys, NO_WRITES, origin);
+    return { type: 'revoked', revoked: lease !== undefined, deleted: keys.length, revision };
   }
 
-  #compact(revision: Revision): AppliedCommandResult {
+  #compact(revision: Revision): KvCommandReply {
     if (revision > this.revision) return this.#refuse('future-revision');
     if (revision <= (this.#state.marks.userCompactedBelow ?? 0)) return this.#refuse('compacted');
     this.#state.marks.setCompactedBelow(revision);
 
     // Compaction keeps the key changes of `revision` itself, so that a watch may begin with them.
     this.#state.history.compact(asRevision(revision - 1));
-    return {
-      reply: { type: 'compacted', compactedBelow: revision, revision: this.revision },
-      changes: NO_CHANGES,
-    };
+    return { type: 'compacted', compactedBelow: revision, revision: this.revision };
   }
 
-  #refuse(reason: KvCommandRefusalReason): AppliedCommandResult {
-    return { reply: { type: 'refused', reason, revision: this.revision }, changes: NO_CHANGES };
+  #refuse(reason: KvCommandRefusalReason): KvCommandReply {
+    return { type: 'refused', reason, revision: this.revision };
   }
 
   /**

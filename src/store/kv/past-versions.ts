@@ -96,13 +96,13 @@ export class PastVersions {
       const change =
         at <= this.#history.compactedBelow
           ? null
-          : this.#ring.changeOf(at, this.#index.find(at, key));
+          : this.#ring.undoOf(at, this.#index.find(at, key));
       if (change === null) {
         if (kv !== null) yield { type: 'put', revision: at, kv, origin: null };
         return;
       }
       const { origin, previous } = change;
-      if (change.type === 'put') yield { type: 'put', revision: at, kv: change.kv, origin };
+      if (kv !== null) yield { type: 'put', revision: at, kv, origin };
       else yield { type: 'delete', revision: at, key, origin };
       at = earlierRevisionOf(change);
       kv = previous;
@@ -121,7 +121,7 @@ export class PastVersions {
   ): StoredKeyValue | null {
     const isFirst = (this.#ring.earlierOf(at, which) ?? at) <= seenAt;
     return isFirst && isInRange(this.#ring.keyOf(at, which), range)
-      ? this.#ring.changeOf(at, which).previous
+      ? this.#ring.undoOf(at, which).previous
       : null;
   }
 
@@ -137,10 +137,10 @@ export class PastVersions {
     if (at === null || at <= after) return null;
     for (;;) {
       const found = scan?.found.get(key);
-      if (found !== undefined) return this.#ring.changeOf(...found, keysOnly);
+      if (found !== undefined) return this.#ring.undoOf(...found, keysOnly);
       const which = this.#index.find(at, key);
       const earlier = this.#ring.earlierOf(at, which);
-      if (earlier === null || earlier <= after) return this.#ring.changeOf(at, which, keysOnly);
+      if (earlier === null || earlier <= after) return this.#ring.undoOf(at, which, keysOnly);
       at = earlier;
       if (scan !== undefined) this.#advance(scan, after);
     }

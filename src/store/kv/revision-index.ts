@@ -11,7 +11,7 @@ const MAX_UNINDEXED = 8;
 
 interface RevisionKeys {
   /** The index of each key's change. */
-  readonly which: ReadonlyMap<string, number>;
+  readonly which: Map<string, number>;
   sorted: readonly string[] | null;
 }
 
@@ -28,6 +28,7 @@ export class RevisionIndex {
 
   /** The keys that revision `at` changed, sorted. */
   keysOf(at: number): readonly string[] {
+    if (this.#countOf(at) === 0) return [];
     if (this.#countOf(at) === 1) return [this.#ring.keyOf(at, 0)];
     const keys = this.#indexOf(at);
     keys.sorted ??= sortKeys(keys.which.keys());
@@ -38,6 +39,7 @@ export class RevisionIndex {
   select(at: number, range: KeyRangeBounds): readonly number[] {
     if (this.#countOf(at) === 1) return isInRange(this.#ring.keyOf(at, 0), range) ? [0] : [];
     const keys = this.keysOf(at);
+    if (keys.length === 0) return [];
     const { which } = this.#indexOf(at);
     return keys
       .slice(rankIn(keys, range.start), rankIn(keys, range.end))
@@ -59,11 +61,10 @@ export class RevisionIndex {
   }
 
   #indexOf(at: number): RevisionKeys {
-    const known = this.#indexes.get(at);
-    if (known !== undefined) return known;
-    const count = this.#countOf(at);
-    const keys = { which: new Map<string, number>(), sorted: null };
-    for (let which = 0; which < count; which += 1) {
+    const count = this.#ring.countOf(at);
+    const keys = this.#indexes.get(at) ?? { which: new Map<string, number>(), sorted: null };
+    // An unfinished revision gains changes.
+    for (let which = keys.which.size; which < count; which += 1) {
       keys.which.set(this.#ring.keyOf(at, which), which);
     }
     if (count > MAX_UNINDEXED) this.#indexes.set(at, keys);

@@ -25,23 +25,26 @@ export type SkipListComparisonListener = (key: string, level: number) => void;
 
 export type ReadonlySkipList<T extends object> = Omit<
   SkipList<T>,
-  'set' | 'update' | 'append' | 'appendSlot' | 'delete'
+  'set' | 'claim' | 'append' | 'appendSlot' | 'delete' | 'remove'
 >;
 
 const NONE: SkipListPosition = 0;
 
-export class SkipList<T extends object> {
+/** With payloads that are not objects on the heap, the owner writes them into their slots itself. */
+export class SkipList<
+  T extends object,
+  Payloads extends SkipListPayloadStore<T> = HeapPayloads<T>,
+> {
   readonly #random: RandomSource;
   readonly #onComparison: SkipListComparisonListener | null;
   readonly #records = new SkipListRecords();
   /** Keys of the skip list by slot; '' in a free slot. */
   readonly #keys: string[] = [];
-  readonly #payloads: SkipListPayloadStore<T>;
+  readonly #payloads: Payloads;
   #height = 1;
   #size = 0;
   #last: SkipListPosition = NONE;
   #edits = 0;
-  #touched: SkipListPosition = NONE;
   /**
    * The path of the last search: at each level, the last position before the key. `#ranks` has the
    * number of keys up to that position.
@@ -64,7 +67,7 @@ export class SkipList<T extends object> {
   constructor(
     random: RandomSource,
     onComparison: SkipListComparisonListener | null = null,
-    payloads: SkipListPayloadStore<T> = new HeapPayloads<T>(),
+    payloads = new HeapPayloads<T>() as SkipListPayloadStore<T> as Payloads,
   ) {
     this.#random = random;
     this.#onComparison = onComparison;
@@ -87,44 +90,31 @@ export class SkipList<T extends object> {
     return this.#edits;
   }
 
-  /** Position in the skip list of the key that was set, updated or appended last. */
-  get touched(): SkipListPosition {
-    return this.#touched;
-  }
-
   find(key: string): T | null {
     const position = this.#locate(key);
     return position === NONE ? null : this.payloadAt(position);
   }
 
   /** Maps `key` to `payload` in the skip list. Returns the key's former payload, or null. */
-  set(key: string, payload: T): T | null {
-    return this.update(key, () => payload);
+  set(this: SkipList<T>, key: string, payload: T): T | null {
+    const size = this.#size;
+    const slot = this.claim(key);
+    const before = this.#size === size ? this.payloadInSlot(slot) : null;
+    this.#payloads.set(slot, payload);
+    return before;
   }
 
-  /**
-   * Replaces a payload in a single search, and returns the former one. `make` must not use the
-   * list.
-   */
-  update(key: string, make: (before: T | null) => T): T | null {
+  /** Returns the slot of `key`. If the key is new, the caller must set its payload immediately. */
+  claim(key: string): number {
     const found = this.#locate(key);
-    if (found === NONE) {
-      const payload = make(null);
-      this.#payloads.set(this.#insert(key), payload);
-      return null;
-    }
-
-    this.#touched = found;
-    const before = this.payloadAt(found);
-    this.#payloads.set(this.slotAt(found), make(before));
-    return before;
+    return found === NONE ? this.#insert(key) : this.slotAt(found);
   }
 
   /**
    * Adds a key that sorts after all others in the skip list. Several appends in a row need only one
    * search.
    */
-  append(key: string, payload: T): void {
+  append(this: SkipList<T>, key: string, payload: T): void {
     this.#payloads.set(this.appendSlot(key), payload);
   }
 
@@ -149,14 +139,23 @@ export class SkipList<T extends object> {
 
   /** Deletes a key from the skip list. Returns its payload, or null if the key was absent. */
   delete(key: string): T | null {
+    let payload: T | null = null;
+    this.remove(key, (slot) => {
+      payload = this.payloadInSlot(slot);
+    });
+    return payload;
+  }
+
+  /** Deletes a key, and returns whether it was there. `before` must not use the list's order. */
+  remove(key: string, before: (slot: number) => void): boolean {
     // After a deletion `#path` leads to the next key, so the keys of a range need one search.
     const next = this.next(this.#path[0] ?? SKIP_LIST_HEAD);
     const position = next !== NONE && this.keyAt(next) === key ? next : this.#locate(key);
-    if (position === NONE) return null;
+    if (position === NONE) return false;
 
-    const payload = this.payloadAt(position);
+    before(this.slotAt(position));
     this.#unlink(position);
-    return payload;
+    return true;
   }
 
   /**
@@ -341,7 +340,6 @@ export class SkipList<T extends object> {
 
     this.#size += 1;
     this.#edits += 1;
-    this.#touched = position;
     const slot = records.slot(position);
     this.#keys[slot] = key;
     return slot;

@@ -115,17 +115,9 @@ export class SnapshotChunkEncoder {
     this.#count(at);
   }
 
-  key({
-    key,
-    bytes,
-    createRevision,
-    modRevision,
-    version,
-    lease,
-    valueAt,
-    valueBytes,
-    isText,
-  }: PackedKeyValue): void {
+  key(key: string, packed: Omit<PackedKeyValue, 'key'>): void {
+    const { bytes, createRevision, modRevision, version, lease, valueAt, valueBytes, isText } =
+      packed;
     const rawKey = key.isWellFormed() ? null : textToBytes(key);
     const keyBytes = rawKey?.length ?? Buffer.byteLength(key);
     const largest = Math.max(lease, createRevision, modRevision, version);

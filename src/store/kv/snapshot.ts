@@ -6,7 +6,6 @@
 
 import { asRevision, type Revision } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
-import { smallestKeyAfter } from '../../protocol/keys/key-order.ts';
 import { type ClusterLevel, FIRST_LEVEL } from '../../protocol/raft/level.ts';
 import { HistoryEncoder } from './history-records.ts';
 import type { Lease } from './lease-table.ts';
@@ -26,7 +25,7 @@ import {
   hashTransactionMarker,
   hashWithRevision,
 } from './state-parts.ts';
-import { PausedKeyScan, type RevisionPin, type VersionedKeyStore } from './versions.ts';
+import type { RevisionPin, VersionedKeyStore } from './versions.ts';
 
 export interface SnapshotCountsAndHash {
   readonly keys: number;
@@ -82,7 +81,6 @@ class PinnedChunkSource implements SnapshotChunkSource {
   readonly #pin: RevisionPin;
   readonly #chunkBytes: number;
   readonly #writer = new SnapshotChunkEncoder();
-  readonly #walk: ReturnType<VersionedKeyStore['packedWalkAt']>;
   readonly #sessionSnapshot: ClientSessionTableSnapshot;
   readonly #sessions: Iterator<ClientSessionRecord>;
   #sessionsDone = false;
@@ -110,7 +108,6 @@ class PinnedChunkSource implements SnapshotChunkSource {
     this.#versions = versions;
     this.#chunkBytes = chunkBytes;
     this.#pin = versions.pin(at, true);
-    this.#walk = versions.packedWalkAt(this.#pin);
     this.#sessionSnapshot = sessions.snapshot();
     this.#sessions = this.#sessionSnapshot.records();
     this.#leases = [...leases.all.values()];
@@ -146,8 +143,13 @@ class PinnedChunkSource implements SnapshotChunkSource {
       if (this.#writer.size > LIMITS.turnBytes) return EMPTY_CHUNK;
     }
 
-    while (this.#writer.size < this.#chunkBytes && this.#nextKey !== null) {
-      if (!this.#writeKey(this.#nextKey)) return EMPTY_CHUNK;
+    if (this.#writer.size < this.#chunkBytes && this.#nextKey !== null) {
+      this.#nextKey = this.#versions.scanPacked(this.#pin, this.#nextKey, (key, version) => {
+        this.#writer.key(key, version);
+        return this.#writer.size < this.#chunkBytes;
+      });
+      // The scan has paused after skipping many keys that are newer than the snapshot.
+      if (this.#writer.size < this.#chunkBytes && this.#nextKey !== null) return EMPTY_CHUNK;
     }
 
     while (this.#writer.size < this.#chunkBytes && this.#leasesDone < this.#leases.length) {
@@ -185,18 +187,6 @@ class PinnedChunkSource implements SnapshotChunkSource {
     if (lease === undefined && this.#usesEtcd) this.#writer.etcd();
     if (lease?.alias !== undefined) this.#writer.alias(lease.id, lease.alias);
     this.#leasesDone += 1;
-  }
-
-  /** Returns false if the scan paused after skipping many keys that are newer than the snapshot. */
-  #writeKey(from: string): boolean {
-    const packed = this.#walk(from, null);
-    if (packed instanceof PausedKeyScan) {
-      this.#nextKey = packed.from;
-      return false;
-    }
-    if (packed !== null) this.#writer.key(packed);
-    this.#nextKey = packed === null ? null : smallestKeyAfter(packed.key);
-    return true;
   }
 }
 

@@ -13,14 +13,13 @@ import { asRevision, type Revision } from '../../base/brand.ts';
 import type { StateHashSum } from '../../base/state-hash.ts';
 import type { KeyChangeOrigin } from '../../protocol/keys/history.ts';
 import type { KeyRangeBounds } from '../../protocol/keys/key-range.ts';
-import { countKeyChangeUtf16Units } from './change.ts';
 import type {
   BulkPut,
   EtcdTransactionCommand,
   KvCommandRefusalReason,
   TransactionCommand,
 } from './commands.ts';
-import { type KeyChange, KvHistory } from './history.ts';
+import { KvHistory } from './history.ts';
 import type { EndedLease, LeaseTable } from './lease-table.ts';
 import type { KvMachineParts } from './machine-parts.ts';
 import type { StoredValue } from './memory/value-bytes.ts';
@@ -32,7 +31,7 @@ import {
   evaluateTransaction,
   type TransactionWrite,
 } from './transaction.ts';
-import type { VersionedKeyStore } from './versions.ts';
+import type { OnKeyChange, VersionedKeyStore } from './versions.ts';
 
 /** A revision whose reply is decided, but whose keys are not all changed yet. */
 interface UnfinishedRevision {
@@ -43,17 +42,10 @@ interface UnfinishedRevision {
   readonly origin: KeyChangeOrigin;
   /** Ranges that contain all deleted keys. */
   readonly deletes: readonly KeyRangeBounds[];
-  /**
-   * The changes so far. It is emptied if the history has no room for them, so that the deleted
-   * values do not fill the heap.
-   */
-  readonly changes: KeyChange[];
   doneKeys: number;
-  doneUnits: number;
 }
 
 const EVERY_KEY: UnfinishedRevision['deletes'] = [{ start: '', end: null }];
-export const NO_CHANGES: readonly KeyChange[] = [];
 
 export class KvState {
   readonly versions: VersionedKeyStore;
@@ -74,6 +66,7 @@ export class KvState {
     this.#revision = restored.revision;
     const isFirstEmpty = this.#revision === 1 && this.versions.newest.size === 0;
     this.#history = new KvHistory(isFirstEmpty ? asRevision(0) : this.#revision);
+    this.#history.attach(this.versions);
     if (isFirstEmpty) this.#history.addEmptyFirst();
   }
 
@@ -95,8 +88,9 @@ export class KvState {
   }
 
   /** Writes one key as the next revision. */
-  put(key: string, value: StoredValue, origin: KeyChangeOrigin): readonly KeyChange[] {
-    return this.#recordRevision([this.#put(key, value, origin)]);
+  put(key: string, value: StoredValue, origin: KeyChangeOrigin): void {
+    this.#put(key, value, 0, this.#onChangeBy(origin));
+    this.#endRevision();
   }
 
   /** Writes keys in order. A revision ends after `perRevision` keys, and before a repeated one. */
@@ -106,21 +100,25 @@ export class KvState {
     lease: number,
     origin: KeyChangeOrigin,
   ): void {
-    const changes = new Map<string, KeyChange>();
+    const onChange = this.#onChangeBy(origin);
+    const keys = new Set<string>();
     for (const { key, value } of puts) {
-      if (changes.size === perRevision || changes.has(key)) {
-        this.#recordRevision([...changes.values()]);
-        changes.clear();
+      if (keys.size === perRevision || keys.has(key)) {
+        this.#endRevision();
+        keys.clear();
       }
-      changes.set(key, this.#put(key, value, origin, lease));
+      this.#put(key, value, lease, onChange);
+      if (perRevision === 1) this.#endRevision();
+      else keys.add(key);
     }
-    this.#recordRevision([...changes.values()]);
+    if (keys.size > 0) this.#endRevision();
   }
 
   /** Deletes one key as the next revision. If the key does not exist, there is no new revision. */
-  delete(key: string, origin: KeyChangeOrigin): readonly KeyChange[] {
-    const change = this.#delete(key, origin);
-    return change === null ? NO_CHANGES : this.#recordRevision([change]);
+  delete(key: string, origin: KeyChangeOrigin): boolean {
+    const existed = this.versions.delete(key, this.nextRevision, this.#onChangeBy(origin));
+    if (existed) this.#endRevision();
+    return existed;
   }
 
   /** Gives an empty store revision 1, without changes. */
@@ -139,50 +137,42 @@ export class KvState {
     );
   }
 
-  /**
-   * Returns the revision that the store will have after these keys are changed, and the list that
-   * collects their changes.
-   */
+  /** Returns the revision that the store will have after these keys are changed. */
   beginRevision(
     keys: readonly string[],
     writes: UnfinishedRevision['writes'],
     origin: KeyChangeOrigin,
     deletes: UnfinishedRevision['deletes'] = EVERY_KEY,
-  ): { readonly revision: Revision; readonly changes: readonly KeyChange[] } {
-    if (keys.length === 0) return { revision: this.#revision, changes: NO_CHANGES };
-    this.#unfinished = { keys, writes, origin, deletes, changes: [], doneKeys: 0, doneUnits: 0 };
-    return { revision: this.nextRevision, changes: this.#unfinished.changes };
+  ): Revision {
+    if (keys.length === 0) return this.#revision;
+    this.#unfinished = { keys, writes, origin, deletes, doneKeys: 0 };
+    this.#history.beginRevision(keys.length);
+    return this.nextRevision;
   }
 
-  /**
-   * Changes up to `maxKeys` more keys of the unfinished revision, if there is one. The last key
-   * adds it to the history.
-   */
+  /** Changes up to `maxKeys` more keys of the unfinished revision, if there is one. */
   continueRevision(maxKeys: number): void {
     const unfinished = this.#unfinished;
     if (unfinished === null) return;
 
-    const { keys, writes, deletes, origin, changes, doneKeys } = unfinished;
+    const { keys, writes, deletes, origin, doneKeys } = unfinished;
+    const onChange = this.#onChangeBy(origin);
     this.versions.inBulk(() => {
       for (const key of keys.slice(doneKeys, doneKeys + maxKeys)) {
-        const write = writes.get(key) ?? null;
-        const change =
-          write === null
-            ? this.#delete(key, origin)
-            : this.#put(key, write.value, origin, write.lease);
-        assert(change !== null, 'a revision deletes only keys that exist');
+        const write = writes.get(key);
+        if (write === undefined) {
+          const existed = this.versions.delete(key, this.nextRevision, onChange);
+          assert(existed, 'a revision deletes only keys that exist');
+        } else {
+          this.#put(key, write.value, write.lease, onChange);
+        }
         unfinished.doneKeys += 1;
-        unfinished.doneUnits += countKeyChangeUtf16Units(change);
-        if (this.#history.hasRoomFor(keys.length, unfinished.doneUnits)) changes.push(change);
-        else changes.length = 0;
       }
     });
 
     if (unfinished.doneKeys < keys.length) return;
     this.#unfinished = null;
-    this.#revision = this.nextRevision;
-    if (changes.length === keys.length) this.#history.add(changes, deletes);
-    else this.#history.skip(deletes);
+    this.#endRevision(deletes);
   }
 
   finishRevision(): void {
@@ -191,6 +181,7 @@ export class KvState {
 
   restoreHistory(history: KvHistory, endedLeases: readonly EndedLease[]): void {
     this.#history = history;
+    history.attach(this.versions);
     this.leases.restoreEnded(endedLeases);
   }
 
@@ -214,62 +205,25 @@ export class KvState {
     return hashWithRevision(this.#sum, this.#revision);
   }
 
-  /**
-   * Writes a key. This is a change even if the value stays the same. The key is detached from its
-   * previous lease.
-   */
-  #put(key: string, value: StoredValue, origin: KeyChangeOrigin, lease = 0): KeyChange {
-    const revision = this.nextRevision;
-    const { kv, previous } = this.versions.put(key, value, revision, lease);
-    if (previous?.lease !== undefined) this.leases.detach(previous.lease, kv.key);
-    if (lease !== 0) this.leases.attach(lease, kv.key);
-    if (previous !== null) {
-      return {
-        type: 'put',
-        revision,
-        origin,
-        kv,
-        previous: this.#history.shared(previous),
-        deletedAt: null,
-      };
-    }
+  /** Writes a key in the next revision. This is a change even if the value stays the same. */
+  #put(key: string, value: StoredValue, lease: number, onChange: OnKeyChange): void {
+    this.versions.put(key, value, this.nextRevision, lease, onChange);
+  }
 
-    if (this.#isBinary(key)) this.#sum.add(hashKeyBytes(key));
-    return {
-      type: 'put',
-      revision,
-      origin,
-      kv,
-      previous,
-      deletedAt: this.#history.deletionOf(key),
+  /** Keeps the history, the leases and the hash in step with each change of a key. */
+  #onChangeBy(origin: KeyChangeOrigin): OnKeyChange {
+    return (key, previous, written, length) => {
+      this.#history.add(key, previous, written, length, origin);
+      if (previous !== null && previous.lease !== 0) this.leases.detach(previous.lease, key);
+      if (written !== null && written.lease !== 0) this.leases.attach(written.lease, key);
+      if (previous === null && this.#isBinary(key)) this.#sum.add(hashKeyBytes(key));
+      if (written === null && this.#isBinary(key)) this.#sum.remove(hashKeyBytes(key));
     };
   }
 
-  /**
-   * Deletes a key from the store, and detaches it from its lease. Returns null if the key does not
-   * exist.
-   */
-  #delete(key: string, origin: KeyChangeOrigin): KeyChange | null {
-    const revision = this.nextRevision;
-    const previous = this.versions.delete(key, revision);
-    if (previous === null) return null;
-
-    if (this.#isBinary(key)) this.#sum.remove(hashKeyBytes(key));
-    if (previous.lease !== undefined) this.leases.detach(previous.lease, previous.key);
-    return {
-      type: 'delete',
-      revision,
-      origin,
-      key: previous.key,
-      previous: this.#history.shared(previous),
-    };
-  }
-
-  /** Adds the command's key changes to the history as the next revision. */
-  #recordRevision(changes: readonly KeyChange[]): readonly KeyChange[] {
+  #endRevision(deletes: UnfinishedRevision['deletes'] = EVERY_KEY): void {
     this.#revision = this.nextRevision;
-    this.#history.add(changes);
-    return changes;
+    this.#history.endRevision(deletes);
   }
 
   #isBinary(key: string): boolean {

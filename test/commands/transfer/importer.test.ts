@@ -11,6 +11,7 @@ async function importAll(
   kv: KvClient,
   records: readonly Omit<ImportRecord, 'type'>[],
   inFlight = 256,
+  hasPutAll = true,
 ): Promise<Importer> {
   const { signal } = new AbortController();
   const importer = new Importer(kv, {
@@ -18,7 +19,7 @@ async function importAll(
     deadlineMs: 5_000,
     signal,
     transactions: true,
-    hasPutAll: true,
+    hasPutAll,
   });
 
   for (const [at, record] of records.entries()) {
@@ -82,6 +83,6 @@ it('does not count the records of a failed transaction, or any after it, as fini
     vi.spyOn(kv, 'transaction')
       .mockImplementationOnce(transaction)
       .mockRejectedValueOnce(new RpcError('STORAGE_FULL'));
-    const { line, failedRecord } = await importAll(kv, numbered(500));
+    const { line, failedRecord } = await importAll(kv, numbered(500), 256, false);
     expect([line, failedRecord?.line]).toEqual([128, 129]);
   }));

@@ -54,9 +54,9 @@ export const PRESSURE_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/kv/history.ts',
-        find: 'while (this.#units > limits.units || this.bytes > maxBytes) this.#raiseFloor();',
+        find: 'while (this.#units > units || this.#bytes > this.#maxBytes) this.#raiseFloor();',
         replace:
-          'while (this.#units > limits.units || this.bytes > maxBytes) this.#raiseFloor(this.#units <= limits.units);',
+          'while (this.#units > units || this.#bytes > this.#maxBytes) this.#raiseFloor(this.#units <= units);',
       },
       {
         file: 'store/kv/history.ts',
@@ -65,8 +65,9 @@ export const PRESSURE_BUGS: readonly Bug[] = [
       },
       {
         file: 'store/kv/history.ts',
-        find: 'this.#noteDeletedRanges(at, count);',
-        replace: 'if (!isTrim) this.#noteDeletedRanges(at, count);',
+        find: 'this.#noteDeletedRanges(at, this.#count(at, -1));',
+        replace:
+          'const count = this.#count(at, -1);\n if (!isTrim) this.#noteDeletedRanges(at, count);',
       },
     ],
     caught: {

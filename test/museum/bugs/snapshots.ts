@@ -134,8 +134,8 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/kv/versions.ts',
-        find: 'if (slot !== null && this.#values.modRevision(slot) <= pin.revision) {',
-        replace: 'if (slot !== null) {',
+        find: 'if (present !== null && present.modRevision <= pin.revision) return present;',
+        replace: 'if (present !== null) return present;',
       },
     ],
     caught: {

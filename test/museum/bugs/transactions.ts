@@ -45,12 +45,12 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/kv/state.ts',
-        find: 'changes.push(change);',
-        replace: 'changes.push(...this.#recordRevision([change]));',
+        find: 'unfinished.doneKeys += 1;',
+        replace: 'unfinished.doneKeys += 1;\n this.#endRevision();',
       },
       {
         file: 'store/kv/state.ts',
-        find: 'this.#revision = this.nextRevision;\n    if (changes.length === keys.length) this.#history.add(changes, deletes);\n    else this.#history.skip(deletes);',
+        find: 'this.#endRevision(deletes);',
         replace: '',
       },
     ],

@@ -8,7 +8,7 @@ import { AppliedStore } from '../../support/applied-store.ts';
 const KEYS = ['a', 'b', 'b\udcff', 'c'];
 const RANGES = [...KEYS.map(singleKeyRange), { start: 'b', end: 'c' }, { start: 'b', end: null }];
 const step = fc.tuple(fc.constantFrom('put', 'put', 'delete', 'restart'), fc.constantFrom(...KEYS));
-const limits = fc.record({ changes: fc.nat(6), units: fc.constantFrom(1, 1e9), loose: fc.nat(2) });
+const limits = fc.record({ changes: fc.nat(6), units: fc.constantFrom(1, 1e9) });
 
 it('proves that a range is unchanged exactly if it is, also after restarts', async () => {
   await fc.assert(

@@ -128,7 +128,7 @@ describe.each([
   it('is neither decoded nor copied for metadata or a delete', () => {
     const store = new AppliedStore();
     const { machine } = store;
-    machine.limitHistory({ changes: 100, units: 1e9, loose: 0 });
+    machine.limitHistory({ changes: 100, units: 1e9 });
     store.put(['a', 'b'], unit.repeat(10_000));
     const stored = machine.get('a')?.value;
     using decode = vi.spyOn(ValueBytes.prototype, 'toString');

@@ -25,14 +25,8 @@ it.each(['written', 'restored'])('a %s history holds and counts each large value
   }
 
   const { history } = machine;
-  const values = Array.from(
-    { length: WRITES },
-    (_, at) => history.packedChangeOf(at + 1, 0).values ?? [],
-  ).flat();
-
-  expect(new Set(values.filter((value) => value !== '')).size).toBe(WRITES);
-  expect(history.bytes / (WRITES * VALUE_BYTES)).toBeCloseTo(1, 1);
-  machine.limitHistory(undefined, history.bytes / 2 + VALUE_BYTES / 2);
+  expect(history.bytes / ((WRITES - 3) * VALUE_BYTES)).toBeCloseTo(1, 1);
+  machine.limitHistory(undefined, (WRITES / 2) * (VALUE_BYTES + 100));
   expect(history.compactedBelow).toBe(WRITES / 2);
   machine.limitHistory(undefined, 0);
   expect(history.bytes).toBe(0);
@@ -52,4 +46,35 @@ it('a history is shortened to its limits as it is read', () => {
   for (let chunk = encoder.next(); chunk !== null; chunk = encoder.next()) restorer.add(chunk);
   restorer.finish(machine);
   expect(machine.getAt('k', machine.compactedBelow)?.value).toBe('20');
+});
+
+it('holds no value that its key still has, in memory or from level 7 on in its file', () => {
+  const machine = new KvMachine();
+  const write = (command: Parameters<typeof encodeKvCommand>[0]) =>
+    machine.apply(asLogIndex(machine.revision + 1), encodeKvCommand(command));
+  const fileBytes = () => new HistoryEncoder(machine, 1e9).next()?.length ?? 0;
+  for (let at = 0; at < 100; at += 1) {
+    write({ type: 'put', key: `k${at}`, value: 'v'.repeat(at % 2 ? 2_000 : 3_000), request: null });
+  }
+
+  expect(machine.history.bytes).toBeLessThan(100 * 100);
+  expect(fileBytes()).toBeGreaterThan(100 * 2_500);
+  write({ type: 'raise-level', level: 7, request: null });
+  expect(fileBytes()).toBeLessThan(100 * 100);
+});
+
+it('counts UTF-16 units, so that it reaches as far back for Chinese text as for English', () => {
+  const [english, chinese] = ['v', '漢'].map((letter) => {
+    const machine = new KvMachine();
+    machine.limitHistory({ changes: 1_000, units: 50_000 });
+    for (let index = 1; index <= 200; index += 1) {
+      const value = letter.repeat(index % 2 ? 500 : 1_000);
+      machine.apply(
+        asLogIndex(index),
+        encodeKvCommand({ type: 'put', key: 'k', value, request: null }),
+      );
+    }
+    return machine.compactedBelow;
+  });
+  expect([english, chinese]).toEqual([167, 167]);
 });

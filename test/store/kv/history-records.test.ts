@@ -31,7 +31,6 @@ const commands = fc.array(command, { maxLength: 30, size: 'max' });
 const limits = fc.record({
   changes: fc.nat({ max: 60 }),
   units: fc.constantFrom(50, 10_000, 1e9),
-  loose: fc.nat({ max: 5 }),
 });
 
 function put(keys: readonly string[], value: string): KvCommand {

@@ -57,7 +57,6 @@ const query: fc.Arbitrary<RangeQuery> = fc.record({
 const limits: fc.Arbitrary<RevisionHistoryLimits> = fc.record({
   changes: fc.nat({ max: 70 }),
   units: fc.nat({ max: 1_800 }),
-  loose: fc.nat({ max: 30 }),
 });
 const KEYS = ['a', 'ab', 'b', '\uffff', '😀', '😀a'];
 const EVERYTHING: RangeQuery = {

@@ -30,21 +30,17 @@ describe.each([
   ['a revocation', REVOKE],
   ['a delete', deleteFrom('')],
 ])('%s of thousands of keys', (_, command) => {
-  it('is packed over several writes, and its changes stay the same', () => {
-    const store = filledStore();
+  it('is packed slice by slice, while a watch still reads the written values', () => {
+    const { machine } = filledStore();
+    const written = JSON.stringify(filledStore().machine.history.changesOf(2));
     using push = vi.spyOn(PackedChanges.prototype, 'push');
-    store.apply(command);
-    expect(push.mock.calls.length).toBeLessThanOrEqual(1_024);
-    const { history, revision } = store.machine;
-    const changes = JSON.stringify(history.changesOf(revision));
-    for (let round = 0; round < 4; round += 1) {
-      store.put(['a'], '');
-      expect(JSON.stringify(history.changesOf(revision))).toBe(changes);
-    }
-    expect(push.mock.calls.length).toBeGreaterThan(KEYS);
+    machine.beginEntry(asLogIndex(99), encodeKvCommand(command), asWallClockTime(0), 512);
+    machine.continueRevision(512);
+    expect(push).toHaveBeenCalledTimes(512);
+    expect(JSON.stringify(machine.history.changesOf(2))).toBe(written);
   });
 
-  it('can be dropped from the history while partly packed', () => {
+  it('can be dropped from the history', () => {
     const store = filledStore(KEYS);
     store.apply(command);
     const { history, revision } = store.machine;

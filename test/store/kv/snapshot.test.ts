@@ -235,7 +235,7 @@ describe('a snapshot', () => {
       }, `${length} bytes`).toThrow();
     }
 
-    expect(() => new SnapshotRestorer().add(Buffer.from([11]))).toThrow('kind 11');
+    expect(() => new SnapshotRestorer().add(Buffer.from([99]))).toThrow('kind 99');
     expect(() => new SnapshotRestorer().add(chunk.subarray(7))).toThrow('the state comes first');
     expect(() => new SnapshotRestorer().finish({ keys: 0, sessions: 0, hash: 0 })).toThrow(
       'no state',

@@ -127,7 +127,6 @@ const command: fc.Arbitrary<KvCommand> = fc.oneof(
 const limits: fc.Arbitrary<RevisionHistoryLimits> = fc.record({
   changes: fc.nat({ max: 40 }),
   units: fc.oneof(fc.constant(1e9), fc.nat({ max: 800 })),
-  loose: fc.nat({ max: 12 }),
 });
 
 function copyOf(machine: KvMachine, chunkBytes: number): KvMachine {
@@ -159,11 +158,14 @@ class Pair {
   } {
     this.#index += 1;
     const before = this.model.revision;
+    this.machine.history.hold(this.machine.revision);
     const applied = this.machine.apply(
       asLogIndex(this.#index),
       encodeKvCommand(each),
       asWallClockTime(this.#index),
     );
+
+    this.machine.history.hold(null);
 
     expect(applied.reply).toEqual(this.model.apply(this.#index, each));
     expect(this.machine.revision).toBe(this.model.revision);

@@ -61,13 +61,11 @@ class Pair {
       }
       case 'put':
         this.#revision += 1;
-        state.set(
-          step.key,
-          versions.put(step.key, `v${this.#revision}`, asRevision(this.#revision)).kv,
-        );
+        versions.put(step.key, `v${this.#revision}`, asRevision(this.#revision));
+        state.set(step.key, versions.get(step.key) ?? expect.unreachable());
         return;
       case 'delete':
-        if (versions.delete(step.key, asRevision(this.#revision + 1)) === null) return;
+        if (!versions.delete(step.key, asRevision(this.#revision + 1))) return;
         this.#revision += 1;
         state.delete(step.key);
     }
@@ -139,12 +137,13 @@ describe('versions', () => {
 
     const view = versions.pin(asRevision(2));
     const pin = versions.pin(asRevision(4), true);
-    const next = versions.packedWalkAt(pin);
     const valueFrom = (from: string): string | null => {
-      const found = next(from, null);
-      return found !== null && 'bytes' in found
-        ? found.bytes.toString('utf8', found.valueAt, found.valueAt + found.valueBytes)
-        : null;
+      let value: string | null = null;
+      versions.scanPacked(pin, from, (_, { bytes, valueAt, valueBytes }) => {
+        value = bytes.toString('utf8', valueAt, valueAt + valueBytes);
+        return false;
+      });
+      return value;
     };
 
     expect(valueFrom('')).toBe('old');
@@ -160,7 +159,7 @@ describe('versions', () => {
     versions.delete('b', asRevision(7));
     expect(versions.pastVersions).toBe(2);
     expect(valueFrom('c\0')).toBe('old');
-    expect(next('d\0', null)).toBeNull();
+    expect(valueFrom('d\0')).toBeNull();
   });
 
   it('of a released pin are removed a few with each write, unless other pins need them', () => {

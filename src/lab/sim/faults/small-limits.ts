@@ -25,7 +25,7 @@ export const DEFAULT_SIM_REPLICA_LIMITS: SimReplicaResourceLimits = {
   sessionLimits: { sessions, sessionReplies, sessionReplyUnits },
   // Shorter than on a real node: simulated nodes take snapshots every few entries, and each one
   // writes the history.
-  historyLimits: { changes: 20, units: 8_000, loose: 4 },
+  historyLimits: { changes: 20, units: 8_000 },
   queueLimits: { proposalQueue, readQueue },
   tailEntries: LIMITS.logTailKept,
 };
@@ -134,7 +134,6 @@ function smallMemory(
   const historyLimits = {
     changes: pick(random, [1, 5, 30]),
     units: pick(random, [50, 500, 50_000]),
-    loose: pick(random, [0, 2]),
   };
   return {
     memberLimits: { ...memberLimits, historyLimits },

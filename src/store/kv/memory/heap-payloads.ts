@@ -8,7 +8,6 @@ import { assert } from '../../../base/assert.ts';
 export interface SkipListPayloadStore<T extends object> {
   /** Returns the payload of the key in a slot, which must have one. */
   get(slot: number, key: string): T;
-  set(slot: number, payload: T): void;
   clear(slot: number): void;
 }
 

@@ -1,33 +1,38 @@
 /**
- * Stores the older key changes of the store's history as bytes outside of V8's heap, in the order
- * of their revisions, so the garbage collector does not visit them. A change is read as it was
- * added. Numbers are little-endian; -1 means null. Each field has this byte offset:
+ * Stores the key changes of the store's history as bytes outside of V8's heap, in the order of their
+ * revisions, so the garbage collector does not visit them. A change has only the value that it
+ * replaced. Numbers are little-endian; -1 means null. Each field has this byte offset:
  *
  *     0 index   8 time   16 session   24 deleted at   32 created   40 version, f64 each
  *     48 previous version: created, or -1 if there was none   56 changed   64 version, f64 each
- *     72 units   76 size of key   80 of value   84 of previous value, u32 each
- *     88 kind u8   89 key, value, previous value
+ *     72 units   76 size of key   80 link   84 size of previous value, u32 each
+ *     88 kind u8   89 key, previous value
  *
- * If the written or the previous version has a lease, `kind` has a flag for it, and the ids of both
- * leases follow the texts, f64 each; 0 means none. Large and binary values are not copied into the
- * record: `#values` refers to them.
+ * The link counts the records from this one to the key's next change, and is 0 until a reader has
+ * looked for that. If the written or the previous version has a lease, `kind` has a flag for it, and
+ * the ids of both leases follow the texts, f64 each; 0 means none. A large value is not copied into
+ * the record: `#shared` refers to it.
  *
  * History files store these records as they are (../history-records.ts), so a change of the layout
- * is a new stored format.
+ * is a new stored format. Up to format 6, the link is the size of the written value, which follows
+ * the key.
  */
 import { assert } from '../../../base/assert.ts';
 import { asLogIndex, asRevision, asWallClockTime, type Revision } from '../../../base/brand.ts';
 import {
   type PackedRecordLocation,
   PackedRecordQueue,
+  packAsciiSize,
   packedByteLength,
   packTextSizeAndEncoding,
   readPackedRecordText,
   writeTextToPackedRecord,
 } from '../../../base/packed-record-queue.ts';
-import { countKeyChangeUtf16Units, type KeyChange } from '../change.ts';
+import type { KeyChangeOrigin } from '../../../protocol/keys/history.ts';
+import type { KeyChange } from '../change.ts';
 import { createKeyValue, type StoredKeyValue } from '../commands.ts';
-import { type StoredValue, sharedUnitsOf } from './value-bytes.ts';
+import type { PackedValueMetadata, PackedVersion } from './packed-key-value.ts';
+import { type StoredValue, ValueBytes } from './value-bytes.ts';
 
 const TIME_AT = 8;
 const SESSION_AT = 16;
@@ -39,7 +44,7 @@ const PREVIOUS_CHANGED_AT = 56;
 const PREVIOUS_VERSION_AT = 64;
 const UNITS_AT = 72;
 const KEY_SIZE_AT = 76;
-const VALUE_SIZE_AT = 80;
+const LINK_AT = 80;
 const FORMER_SIZE_AT = 84;
 const KIND_AT = 88;
 const TEXTS_AT = 89;
@@ -49,94 +54,96 @@ const PUT = 1;
 const DELETE = 2;
 const LEASED = 4;
 const LEASES_BYTES = 16;
+/** Added to the size of an ASCII text, for the other encodings of a previous value. */
+const AS_UTF8 = 1;
+const AS_BYTES = 3;
 
-/** The record of a change, and the values that it does not contain. */
+/** A change as the store makes it. `written` is null for a deletion. */
+export interface NewChange {
+  readonly key: string;
+  readonly previous: PackedVersion | null;
+  readonly written: PackedValueMetadata | null;
+  readonly origin: KeyChangeOrigin;
+  readonly deletedAt: Revision | null;
+  readonly units: number;
+}
+
+/** The record of a change, and the previous value if the record does not contain it. */
 export interface PackedChange {
   readonly record: Buffer;
-  readonly values: readonly [value: StoredValue, former: StoredValue] | undefined;
+  readonly shared: StoredValue | undefined;
 }
 
 export class PackedChanges {
   readonly #rows = new PackedRecordQueue();
   /** Indexed by the record's number since the start. */
-  readonly #values = new Map<number, readonly [value: StoredValue, former: StoredValue]>();
+  readonly #shared = new Map<number, StoredValue>();
   #dropped = 0;
 
   get length(): number {
     return this.#rows.length;
   }
 
-  /** Appends a key's change. Its revision is not stored; the caller of `get` passes it. */
-  push(change: KeyChange): void {
-    const [kv, key] = change.type === 'put' ? [change.kv, change.kv.key] : [null, change.key];
-    const { origin, previous } = change;
-    const values = [kv === null ? '' : kv.value, previous === null ? '' : previous.value] as const;
-    const isShared = typeof values[0] !== 'string' || typeof values[1] !== 'string';
-    if (isShared) this.#values.set(this.#dropped + this.length, values);
-    const value = isShared ? '' : values[0].toString();
-    const former = isShared ? '' : values[1].toString();
-    const keySize = packTextSizeAndEncoding(key);
-    const valueSize = packTextSizeAndEncoding(value);
-    const formerSize = packTextSizeAndEncoding(former);
-    const lease = kv?.lease ?? 0;
-    const formerLease = previous?.lease ?? 0;
-    const leasesAt =
-      TEXTS_AT +
-      packedByteLength(keySize) +
-      packedByteLength(valueSize) +
-      packedByteLength(formerSize);
+  /** How many changes have left. With a place, it gives a number that stays the same. */
+  get dropped(): number {
+    return this.#dropped;
+  }
 
+  /** Appends a key's change. Its revision is not stored; the caller of `get` passes it. */
+  push({ key, previous, written, origin, deletedAt, units }: NewChange): void {
+    if (previous?.shared) this.#shared.set(this.#dropped + this.length, previous.shared);
+    const keySize = packTextSizeAndEncoding(key);
+    const formerSize = previous === null || previous.shared ? 0 : sizeOfValue(previous);
+    const formerAt = TEXTS_AT + packedByteLength(keySize);
+    const leasesAt = formerAt + packedByteLength(formerSize);
+    const lease = written?.lease ?? 0;
+    const formerLease = previous?.lease ?? 0;
     const isLeased = lease !== 0 || formerLease !== 0;
+
     const spot = this.#rows.push(leasesAt + (isLeased ? LEASES_BYTES : 0));
-    const { view, at } = spot;
-    const deletedAt = change.type === 'put' ? change.deletedAt : null;
+    const { bytes, view, at } = spot;
     view.setFloat64(at, origin.index, true);
     view.setFloat64(at + TIME_AT, origin.time, true);
     view.setFloat64(at + SESSION_AT, origin.session ?? NULL, true);
     view.setFloat64(at + DELETED_AT, deletedAt ?? NULL, true);
-    view.setFloat64(at + CREATED_AT, kv?.createRevision ?? 0, true);
-    view.setFloat64(at + VERSION_AT, kv?.version ?? 0, true);
+    view.setFloat64(at + CREATED_AT, written?.createRevision ?? 0, true);
+    view.setFloat64(at + VERSION_AT, written?.version ?? 0, true);
     view.setFloat64(at + PREVIOUS_CREATED_AT, previous?.createRevision ?? NULL, true);
     view.setFloat64(at + PREVIOUS_CHANGED_AT, previous?.modRevision ?? 0, true);
     view.setFloat64(at + PREVIOUS_VERSION_AT, previous?.version ?? 0, true);
-    view.setUint32(at + UNITS_AT, countKeyChangeUtf16Units(change), true);
-    view.setUint8(at + KIND_AT, (kv === null ? DELETE : PUT) + (isLeased ? LEASED : 0));
+    view.setUint32(at + UNITS_AT, units, true);
+    view.setUint32(at + KEY_SIZE_AT, keySize, true);
+    view.setUint32(at + LINK_AT, 0, true);
+    view.setUint32(at + FORMER_SIZE_AT, formerSize, true);
+    view.setUint8(at + KIND_AT, (written === null ? DELETE : PUT) + (isLeased ? LEASED : 0));
+
+    writeTextToPackedRecord(spot, at + TEXTS_AT, key, keySize);
+    if (previous !== null && leasesAt > formerAt) {
+      const { valueAt, valueBytes } = previous;
+      previous.bytes.copy(bytes, at + formerAt, valueAt, valueAt + valueBytes);
+    }
     if (isLeased) {
       view.setFloat64(at + leasesAt, lease, true);
       view.setFloat64(at + leasesAt + 8, formerLease, true);
     }
-
-    view.setUint32(at + KEY_SIZE_AT, keySize, true);
-    view.setUint32(at + VALUE_SIZE_AT, valueSize, true);
-    view.setUint32(at + FORMER_SIZE_AT, formerSize, true);
-    const valueAt = at + TEXTS_AT + packedByteLength(keySize);
-    writeTextToPackedRecord(spot, at + TEXTS_AT, key, keySize);
-    writeTextToPackedRecord(spot, valueAt, value, valueSize);
-    writeTextToPackedRecord(spot, valueAt + packedByteLength(valueSize), former, formerSize);
   }
 
-  /** Appends a copy of the record. */
-  pushPacked({ record, values }: PackedChange): void {
-    if (values !== undefined) this.#values.set(this.#dropped + this.length, values);
-    const { bytes, at } = this.#rows.push(record.length);
+  /** Appends a copy of the record, without its link, which may lead beyond the snapshot. */
+  pushPacked({ record, shared }: PackedChange): void {
+    if (shared !== undefined) this.#shared.set(this.#dropped + this.length, shared);
+    const { bytes, view, at } = this.#rows.push(record.length);
     bytes.set(record, at);
+    view.setUint32(at + LINK_AT, 0, true);
   }
 
   /** The record is valid until the next change is added. */
   packedAt(place: number): PackedChange {
     const spot = this.#rows.spot(place);
-    const end = leasesAtOf(spot) + (hasLeases(spot) ? LEASES_BYTES : 0);
-    return {
-      record: spot.bytes.subarray(spot.at, end),
-      values: this.#values.get(this.#dropped + place),
-    };
+    return { record: spot.bytes.subarray(spot.at, endOf(spot)), shared: this.#sharedAt(place) };
   }
 
-  /**
-   * Returns the key's change at index `place`, which belongs to revision `at`. With `keysOnly` its
-   * values are empty.
-   */
-  get(place: number, at: Revision, keysOnly = false): KeyChange {
+  /** Returns the change at index `place`, which belongs to revision `at`, with these values. */
+  get(place: number, at: Revision, value: StoredValue, former: StoredValue): KeyChange {
     const spot = this.#rows.spot(place);
     const { view, at: from } = spot;
     const number = (offset: number): number => view.getFloat64(from + offset, true);
@@ -149,10 +156,6 @@ export class PackedChanges {
     };
 
     const key = keyOf(spot);
-    const [value, former] = keysOnly
-      ? ['', '']
-      : (this.#values.get(this.#dropped + place) ?? [readValue(spot), formerOf(spot)]);
-
     const previous = previousOf(spot, key, former);
     if (isDeletion(spot)) {
       assert(previous !== null, 'what was deleted was there', () => at);
@@ -175,12 +178,29 @@ export class PackedChanges {
     return keyOf(this.#rows.spot(place));
   }
 
+  /** The value that the change has replaced; empty if it has created its key. */
+  formerAt(place: number): StoredValue {
+    return this.#sharedAt(place) ?? formerOf(this.#rows.spot(place));
+  }
+
   /** The revision of the same key's change before this one; null if none is known. */
   earlierAt(place: number): number | null {
     const { view, at } = this.#rows.spot(place);
     const isNew = view.getFloat64(at + PREVIOUS_CREATED_AT, true) === NULL;
     const revision = view.getFloat64(at + (isNew ? DELETED_AT : PREVIOUS_CHANGED_AT), true);
     return revision === NULL ? null : revision;
+  }
+
+  /** The place of the same key's next change; null until `link` has noted it. */
+  laterAt(place: number): number | null {
+    const { view, at } = this.#rows.spot(place);
+    const distance = view.getUint32(at + LINK_AT, true);
+    return distance === 0 ? null : place + distance;
+  }
+
+  link(place: number, later: number): void {
+    const { view, at } = this.#rows.spot(place);
+    view.setUint32(at + LINK_AT, later - place, true);
   }
 
   isDelete(place: number): boolean {
@@ -198,24 +218,44 @@ export class PackedChanges {
     return view.getUint32(at + UNITS_AT, true);
   }
 
-  sharedUnitsAt(place: number): number {
-    const values = this.#values.get(this.#dropped + place);
-    return sharedUnitsOf(values?.[0], values?.[1]);
+  /** The memory that the change at index `place` takes. */
+  bytesAt(place: number): number {
+    const spot = this.#rows.spot(place);
+    return endOf(spot) - spot.at + (this.#sharedAt(place)?.length ?? 0);
   }
 
   dropFirst(): void {
-    if (this.#values.size > 0) this.#values.delete(this.#dropped);
+    if (this.#shared.size > 0) this.#shared.delete(this.#dropped);
     this.#dropped += 1;
     this.#rows.drop(1);
   }
+
+  #sharedAt(place: number): StoredValue | undefined {
+    return this.#shared.size === 0 ? undefined : this.#shared.get(this.#dropped + place);
+  }
 }
 
-export function keyOfRecord(record: Buffer): string {
-  return keyOf({
-    bytes: record,
-    view: new DataView(record.buffer, record.byteOffset, record.length),
-    at: 0,
-  });
+/** Turns a record of format 6 into one of today. */
+export function withoutWrittenValue(record: Buffer): Buffer {
+  const keyEnd = TEXTS_AT + packedByteLength(record.readUInt32LE(KEY_SIZE_AT));
+  const valueEnd = keyEnd + packedByteLength(record.readUInt32LE(LINK_AT));
+  return Buffer.concat([record.subarray(0, keyEnd), record.subarray(valueEnd)]);
+}
+
+/** Turns a record of today into one of format 6, with these texts as its values. */
+export function withBothValues(record: Buffer, value: string, former: string): Buffer {
+  const keyEnd = TEXTS_AT + packedByteLength(record.readUInt32LE(KEY_SIZE_AT));
+  const formerEnd = keyEnd + packedByteLength(record.readUInt32LE(FORMER_SIZE_AT));
+  const texts = Buffer.from(value + former);
+  const old = Buffer.concat([record.subarray(0, keyEnd), texts, record.subarray(formerEnd)]);
+  old.writeUInt32LE(packTextSizeAndEncoding(value), LINK_AT);
+  old.writeUInt32LE(packTextSizeAndEncoding(former), FORMER_SIZE_AT);
+  return old;
+}
+
+function sizeOfValue({ isAscii, isText, valueBytes }: PackedVersion): number {
+  if (isAscii) return packAsciiSize(valueBytes);
+  return packAsciiSize(valueBytes) + (isText ? AS_UTF8 : AS_BYTES);
 }
 
 function isDeletion({ view, at }: PackedRecordLocation): boolean {
@@ -234,10 +274,17 @@ function hasLeases({ view, at }: PackedRecordLocation): boolean {
   return (view.getUint8(at + KIND_AT) & LEASED) !== 0;
 }
 
-/** The offset in the page at which the texts of a record end. */
-function leasesAtOf({ view, at }: PackedRecordLocation): number {
-  const bytesAt = (sizeAt: number): number => packedByteLength(view.getUint32(at + sizeAt, true));
-  return at + TEXTS_AT + bytesAt(KEY_SIZE_AT) + bytesAt(VALUE_SIZE_AT) + bytesAt(FORMER_SIZE_AT);
+/** The offset in the page at which the key of a record ends. */
+function formerAtOf({ view, at }: PackedRecordLocation): number {
+  return at + TEXTS_AT + packedByteLength(view.getUint32(at + KEY_SIZE_AT, true));
+}
+
+function leasesAtOf(spot: PackedRecordLocation): number {
+  return formerAtOf(spot) + packedByteLength(spot.view.getUint32(spot.at + FORMER_SIZE_AT, true));
+}
+
+function endOf(spot: PackedRecordLocation): number {
+  return leasesAtOf(spot) + (hasLeases(spot) ? LEASES_BYTES : 0);
 }
 
 function keyOf(spot: PackedRecordLocation): string {
@@ -248,26 +295,15 @@ function keyOf(spot: PackedRecordLocation): string {
   );
 }
 
-function readValue(spot: PackedRecordLocation): string {
-  const { view, at } = spot;
-  const keyBytes = packedByteLength(view.getUint32(at + KEY_SIZE_AT, true));
-  return readPackedRecordText(
-    spot,
-    at + TEXTS_AT + keyBytes,
-    view.getUint32(at + VALUE_SIZE_AT, true),
-  );
-}
+function formerOf(spot: PackedRecordLocation): StoredValue {
+  const from = formerAtOf(spot);
+  const size = spot.view.getUint32(spot.at + FORMER_SIZE_AT, true);
+  const bytes = packedByteLength(size);
+  if (size !== packAsciiSize(bytes) + AS_BYTES) return readPackedRecordText(spot, from, size);
 
-function formerOf(spot: PackedRecordLocation): string {
-  const { view, at } = spot;
-  const before =
-    packedByteLength(view.getUint32(at + KEY_SIZE_AT, true)) +
-    packedByteLength(view.getUint32(at + VALUE_SIZE_AT, true));
-  return readPackedRecordText(
-    spot,
-    at + TEXTS_AT + before,
-    view.getUint32(at + FORMER_SIZE_AT, true),
-  );
+  const copy = Buffer.allocUnsafe(bytes);
+  spot.bytes.copy(copy, 0, from, from + bytes);
+  return new ValueBytes(copy, false);
 }
 
 function previousOf(

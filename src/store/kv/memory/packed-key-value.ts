@@ -1,4 +1,5 @@
 import type { StoredKeyValue } from '../commands.ts';
+import type { ValueBytes } from './value-bytes.ts';
 import { bytesOf, isBinary } from './value-bytes.ts';
 
 /**
@@ -21,6 +22,23 @@ export interface PackedValueMetadata {
 export interface PackedKeyValue extends PackedValueMetadata {
   readonly key: string;
   readonly bytes: Buffer;
+}
+
+/** A version of a key in its block. It is valid until the next change of the store. */
+export interface PackedVersion extends PackedValueMetadata {
+  readonly bytes: Buffer;
+  /** Whether the value is known to be ASCII. */
+  readonly isAscii: boolean;
+  /** A large value, which is not in the block. */
+  readonly shared: ValueBytes | undefined;
+}
+
+/** What `length` would be for the value as a `StoredValue`. */
+export function lengthOfPacked(version: PackedVersion): number {
+  const { bytes, isAscii, isText, shared, valueAt, valueBytes } = version;
+  if (shared !== undefined) return shared.length;
+  if (isAscii || !isText) return valueBytes;
+  return bytes.toString('utf8', valueAt, valueAt + valueBytes).length;
 }
 
 export function packKeyValue(kv: StoredKeyValue): PackedKeyValue {

@@ -6,30 +6,21 @@
  *     0 slot u32   4 size of value u32   8 create   16 mod   24 version, f64 each
  *     32 checksum of the key's part of the state hash, two i32   40 value
  *
- * The two highest bits of the size are flags: one for a value that is not UTF-8, and one for a key
- * with a lease, whose id is before the value as f64. A value above MAX_COPIED_BYTES is not in its
- * block, but in its own buffer.
+ * The three highest bits of the size are flags: for a value that is known to be ASCII, for one that
+ * is not UTF-8, and for a key with a lease, whose id is before the value as f64. A value above
+ * MAX_COPIED_BYTES is not in its block, but in its own buffer.
  */
 
 import { asRevision } from '../../../base/brand.ts';
 import type { StateHasher, StateHashSum } from '../../../base/state-hash.ts';
 import { createKeyValue, type StoredKeyValue } from '../commands.ts';
 import type { SnapshotKeyRecord } from '../snapshot-records.ts';
-import {
-  type HashedKeyMetadata,
-  hashKeyWithPackedValue,
-  hashPackedKeyValue,
-} from '../state-parts.ts';
-import {
-  BlockAllocator,
-  blockSizeClass,
-  createMemoryPageFromBuffer,
-  type OffHeapMemoryPage,
-} from './block-allocator.ts';
+import { hashKeyWithPackedValue, hashPackedKeyValue } from '../state-parts.ts';
+import { BlockAllocator, blockSizeClass, type OffHeapMemoryPage } from './block-allocator.ts';
 import { growArrayBuffer } from './growing.ts';
 import type { SkipListPayloadStore } from './heap-payloads.ts';
-import type { PackedKeyValue } from './packed-key-value.ts';
-import { MAX_COPIED_BYTES, type StoredValue, toStoredValue, ValueBytes } from './value-bytes.ts';
+import type { PackedVersion } from './packed-key-value.ts';
+import { MAX_COPIED_BYTES, type StoredValue, ValueBytes } from './value-bytes.ts';
 
 const BYTES_AT = 4;
 const CREATE_AT = 8;
@@ -41,11 +32,17 @@ const VALUE_AT = 40;
 const LEASE_BYTES = 8;
 const HAS_LEASE = 2 ** 31;
 const IS_BINARY = 2 ** 30;
-const SIZE_BITS = IS_BINARY - 1;
+const IS_ASCII = 2 ** 29;
+const SIZE_BITS = IS_ASCII - 1;
 const FIRST_SLOTS = 16;
 const MAX_SLOTS = 2 ** 27;
 /** Marks a key's slot that has no block of memory, and thus no value. */
 const NO_ROW = 0;
+
+export interface WrittenRecord extends SnapshotKeyRecord {
+  /** Default: it is not known. */
+  readonly isAscii?: boolean;
+}
 
 export class PackedValues implements SkipListPayloadStore<StoredKeyValue> {
   readonly #blocks = new BlockAllocator((slot, place) => {
@@ -89,26 +86,6 @@ export class PackedValues implements SkipListPayloadStore<StoredKeyValue> {
     );
   }
 
-  set(slot: number, kv: StoredKeyValue): void {
-    const { key, createRevision, modRevision, version, lease = 0 } = kv;
-    const value = toStoredValue(kv.value);
-    const isString = typeof value === 'string';
-    const valueBytes = isString ? Buffer.byteLength(value) : value.bytes.length;
-    const { bytes, view } = this.#renew(slot, valueBytes, lease);
-    const at = this.#offset(slot);
-    const valueAt = at + VALUE_AT + (lease === 0 ? 0 : LEASE_BYTES);
-    const meta = { createRevision, modRevision, version, valueBytes, lease };
-    if (isString) bytes.write(value, valueAt, valueBytes, 'utf8');
-    else if (valueBytes > MAX_COPIED_BYTES) this.#shared.set(slot, value);
-    else value.bytes.copy(bytes, valueAt);
-
-    const part = isString
-      ? hashKeyWithPackedValue(key, view, valueAt, meta)
-      : hashKeyWithPackedValue(key, createMemoryPageFromBuffer(value.bytes).view, 0, meta);
-
-    this.#seal(view, at, meta, isString || value.isText, part);
-  }
-
   clear(slot: number): void {
     this.#forget(slot);
     this.#blocks.remove(this.#row(slot), this.#place(slot));
@@ -127,33 +104,41 @@ export class PackedValues implements SkipListPayloadStore<StoredKeyValue> {
     return this.#page(slot).view.getFloat64(this.#offset(slot) + MOD_AT, true);
   }
 
-  restore(slot: number, key: string, record: SnapshotKeyRecord, chunk: OffHeapMemoryPage): void {
+  /**
+   * Writes a key's value from `page`, and replaces the one that the slot has. `shared` is a large
+   * value that has its own buffer already.
+   */
+  write(
+    slot: number,
+    key: string,
+    record: WrittenRecord,
+    page: OffHeapMemoryPage,
+    shared?: ValueBytes,
+  ): void {
     const { keyAt, valueAt, valueBytes, lease, isText } = record;
     const { bytes, view } = this.#renew(slot, valueBytes, lease);
     const at = this.#offset(slot);
-    const to = at + VALUE_AT + (lease === 0 ? 0 : LEASE_BYTES);
+    const end = valueAt + valueBytes;
     if (valueBytes <= MAX_COPIED_BYTES) {
-      chunk.bytes.copy(bytes, to, valueAt, valueAt + valueBytes);
+      page.bytes.copy(bytes, at + VALUE_AT + (lease === 0 ? 0 : LEASE_BYTES), valueAt, end);
     } else {
-      this.#shared.set(
-        slot,
-        new ValueBytes(Buffer.from(chunk.bytes.subarray(valueAt, valueAt + valueBytes)), isText),
-      );
+      const copy = (): Buffer => Buffer.from(page.bytes.subarray(valueAt, end));
+      this.#shared.set(slot, shared ?? new ValueBytes(copy(), isText));
     }
 
     const part =
       keyAt === null
-        ? hashKeyWithPackedValue(key, chunk.view, valueAt, record)
-        : hashPackedKeyValue(chunk.view, keyAt, key.length, chunk.view, valueAt, record);
+        ? hashKeyWithPackedValue(key, page.view, valueAt, record)
+        : hashPackedKeyValue(page.view, keyAt, key.length, page.view, valueAt, record);
 
-    this.#seal(view, at, record, isText, part);
+    this.#seal(view, at, record, part);
   }
 
-  /**
-   * Returns a key's metadata and the buffer with its value, for a snapshot. The result is valid
-   * until the next change.
-   */
-  record(slot: number): Omit<PackedKeyValue, 'key'> {
+  has(slot: number): boolean {
+    return this.#row(slot) !== NO_ROW;
+  }
+
+  record(slot: number): PackedVersion {
     const { bytes, view } = this.#page(slot);
     const at = this.#offset(slot);
     const size = view.getUint32(at + BYTES_AT, true);
@@ -166,7 +151,9 @@ export class PackedValues implements SkipListPayloadStore<StoredKeyValue> {
       valueAt: shared === undefined ? valueAfter(at, size) : 0,
       valueBytes: size & SIZE_BITS,
       isText: (size & IS_BINARY) === 0,
+      isAscii: (size & IS_ASCII) !== 0,
       bytes: shared?.bytes ?? bytes,
+      shared,
     };
   }
 
@@ -198,13 +185,15 @@ export class PackedValues implements SkipListPayloadStore<StoredKeyValue> {
   #seal(
     view: DataView,
     at: number,
-    { createRevision, modRevision, version, valueBytes, lease }: HashedKeyMetadata,
-    isText: boolean,
+    { createRevision, modRevision, version, valueBytes, lease, isAscii, isText }: WrittenRecord,
     part: StateHasher,
   ): void {
     view.setUint32(
       at + BYTES_AT,
-      valueBytes + (isText ? 0 : IS_BINARY) + (lease === 0 ? 0 : HAS_LEASE),
+      valueBytes +
+        (isAscii ? IS_ASCII : 0) +
+        (isText ? 0 : IS_BINARY) +
+        (lease === 0 ? 0 : HAS_LEASE),
       true,
     );
 

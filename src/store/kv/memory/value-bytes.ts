@@ -81,13 +81,3 @@ export function bytesOf(value: StoredValue): Buffer {
 export function unitsOf(value: StoredValue): number {
   return typeof value === 'string' ? value.length : value.units;
 }
-
-/**
- * When one large value replaces another, each is in memory once, although two changes of the
- * history count it.
- */
-export function sharedUnitsOf(value: StoredValue = '', former: StoredValue = ''): number {
-  return typeof value === 'string' || typeof former === 'string'
-    ? 0
-    : Math.min(value.length, former.length);
-}

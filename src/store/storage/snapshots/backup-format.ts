@@ -78,7 +78,7 @@ export class BackupEncoder {
     const frames: Buffer[] = [];
     for (const kv of keys) {
       const packed = packKeyValue(kv);
-      this.#chunk.key(packed);
+      this.#chunk.key(kv.key, packed);
       if (packed.lease !== 0) this.#leases.add(packed.lease);
       if (packed.lease !== 0 || !packed.isText) this.#hasOtherKeys = true;
       this.#sum.add(hashKeyValue(kv));

@@ -3,7 +3,9 @@ import { describe, expect, it } from 'vitest';
 import { asRevision } from '../../../../src/base/brand.ts';
 import { StateHashSum } from '../../../../src/base/state-hash.ts';
 import type { KeyValue } from '../../../../src/protocol/keys/key-value.ts';
+import type { StoredKeyValue } from '../../../../src/store/kv/commands.ts';
 import { createMemoryPageFromBuffer } from '../../../../src/store/kv/memory/block-allocator.ts';
+import { packKeyValue } from '../../../../src/store/kv/memory/packed-key-value.ts';
 import { PackedValues } from '../../../../src/store/kv/memory/packed-values.ts';
 import { hashKeyValue } from '../../../../src/store/kv/state-parts.ts';
 import { anyKey, anyText } from '../text-arbitraries.ts';
@@ -24,6 +26,13 @@ const steps = fc.array(fc.tuple(fc.nat({ max: 20 }), fc.option(kv, { freq: 4 }))
   maxLength: 100,
 });
 
+const asText = (found: StoredKeyValue): KeyValue => ({ ...found, value: String(found.value) });
+
+function set(packed: PackedValues, slot: number, payload: KeyValue): void {
+  const { bytes, ...record } = packKeyValue(payload);
+  packed.write(slot, payload.key, { ...record, keyAt: null }, createMemoryPageFromBuffer(bytes));
+}
+
 describe('packed values', () => {
   it('are what was put in, whatever is put in and taken out beside them; the sum is that of their parts', async () => {
     await fc.assert(
@@ -33,7 +42,7 @@ describe('packed values', () => {
         const expected = new Map<number, KeyValue>();
         for (const [slot, payload] of todo) {
           if (payload !== null) {
-            packed.set(slot, payload);
+            set(packed, slot, payload);
             expected.set(slot, payload);
           } else if (expected.delete(slot)) {
             packed.clear(slot);
@@ -42,7 +51,7 @@ describe('packed values', () => {
 
         const parts = new StateHashSum();
         for (const [slot, payload] of expected) {
-          expect(packed.get(slot, payload.key)).toEqual(payload);
+          expect(asText(packed.get(slot, payload.key))).toEqual(payload);
           expect(packed.modRevision(slot)).toBe(payload.modRevision);
           parts.add(hashKeyValue(payload));
         }
@@ -60,16 +69,11 @@ describe('packed values', () => {
         const other = new StateHashSum();
         const from = new PackedValues(one);
         const to = new PackedValues(other);
-        from.set(3, payload);
+        set(from, 3, payload);
         const { bytes, ...record } = from.record(3);
-        to.restore(
-          slot,
-          payload.key,
-          { ...record, keyAt: null },
-          createMemoryPageFromBuffer(bytes),
-        );
+        to.write(slot, payload.key, { ...record, keyAt: null }, createMemoryPageFromBuffer(bytes));
 
-        expect(to.get(slot, payload.key)).toEqual(payload);
+        expect(asText(to.get(slot, payload.key))).toEqual(payload);
         expect(other.value()).toBe(one.value());
       }),
     );
