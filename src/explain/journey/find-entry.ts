@@ -56,7 +56,11 @@ function hasRequest(
 }
 
 function mayBeSessionlessWrite({ kind, request, commands }: LogRow, key: string | null): boolean {
-  const command = commands?.[0];
-  if (kind !== 'command' || request !== null || command?.type === 'open-session') return false;
-  return key === null || command === undefined || command.isCut === true || command.key === key;
+  if (kind !== 'command' || request !== null) return false;
+  if (commands === undefined) return true;
+  return commands.some(
+    (command) =>
+      command.type !== 'open-session' &&
+      (key === null || command.isCut === true || command.key === key),
+  );
 }
