@@ -22,6 +22,8 @@ export type LogIndex = Brand<number, 'LogIndex'>;
 export type Revision = Brand<number, 'Revision'>;
 /** A duration or a monotonic time, in milliseconds. */
 export type Millis = Brand<number, 'Millis'>;
+/** Milliseconds on the cluster's clock, by which keys expire. It stops while no member runs. */
+export type ClusterTime = Brand<number, 'ClusterTime'>;
 /**
  * The leader's wall-clock time in a log entry, in milliseconds since 1970. It is used for display
  * and expiry, never for safety.
@@ -32,6 +34,7 @@ export const asNodeId = (name: string): NodeId => name as NodeId;
 export const asTerm = (value: number): Term => value as Term;
 export const asLogIndex = (value: number): LogIndex => value as LogIndex;
 export const asRevision = (value: number): Revision => value as Revision;
+export const asClusterTime = (value: number): ClusterTime => value as ClusterTime;
 export const asMillis = (value: number): Millis => value as Millis;
 export const asWallClockTime = (value: number): WallClockTime => value as WallClockTime;
 

@@ -1,6 +1,14 @@
 /** Schemas of single values that RPC methods, fault plans and recordings share. */
 import { z } from 'zod';
-import type { LogIndex, Millis, NodeId, Revision, Term, WallClockTime } from './brand.ts';
+import type {
+  ClusterTime,
+  LogIndex,
+  Millis,
+  NodeId,
+  Revision,
+  Term,
+  WallClockTime,
+} from './brand.ts';
 import { byteTextLength, isByteText } from './byte-text.ts';
 import type { ErrorKind } from './errors.ts';
 import { LIMITS } from './limits.ts';
@@ -46,6 +54,9 @@ export const revisionSchema = branded<Revision>(
 );
 export const wallClockTimeSchema = branded<WallClockTime>(
   z.number().describe('Milliseconds since 1970.'),
+);
+export const clusterTimeSchema = branded<ClusterTime>(
+  z.int().min(0).describe("Milliseconds on the cluster's clock."),
 );
 export const millisecondsSchema = branded<Millis>(z.number().describe('Milliseconds.'));
 

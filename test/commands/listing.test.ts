@@ -24,7 +24,7 @@ function createStore({ hasViews = true, losesViews = false } = {}) {
   for (let i = 0; i < KEYS; i += 1) write(nameOf(i), 'old');
   const views = createViewHandlers(
     asNodeId('n1'),
-    { read: async () => {}, store: () => machine },
+    { clock: () => undefined, read: async () => {}, store: () => machine },
     (_, answer) => answer(),
     new OverloadCounter({ now: () => 0 }),
   );

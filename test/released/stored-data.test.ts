@@ -34,6 +34,7 @@ const KINDS: Record<Kind, true> = {
   'grant-lease': true,
   'revoke-lease': true,
   compact: true,
+  expire: true,
   'put-all': true,
   'raise-level': true,
   range: true,

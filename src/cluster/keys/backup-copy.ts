@@ -1,8 +1,10 @@
 /** Encodes the keys and leases of a running cluster, or of one of its nodes, as a backup. */
+import type { ClusterTime } from '../../base/brand.ts';
 import { asRevision, asWallClockTime, type NodeId } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import type { KvClient } from '../../client/kv-client.ts';
+import { isDeadlineId } from '../../protocol/keys/deadline.ts';
 import type { KeyValue } from '../../protocol/keys/key-value.ts';
 import { BackupEncoder } from '../../store/storage/snapshots/backup-format.ts';
 import type { ClusterDriver } from '../driver.ts';
@@ -70,11 +72,16 @@ async function writePages(
   let encoder: BackupEncoder | null = null;
   let at = 0;
   let keys = 0;
+  let hasDeadlines = false;
 
   /** The id in the backup of each lease. Hexadecimal ids do not fit, so they are numbered. */
   const leaseIds = new Map<number, number>();
   const withSavedLease = (each: KeyValue): KeyValue => {
     if (each.lease === undefined) return each;
+    if (!dialect?.hasHexLeaseIds && isDeadlineId(each.lease)) {
+      hasDeadlines = true;
+      return each;
+    }
     const lease =
       leaseIds.get(each.lease) ?? (dialect?.hasHexLeaseIds ? leaseIds.size + 1 : each.lease);
     leaseIds.set(each.lease, lease);
@@ -94,9 +101,20 @@ async function writePages(
   }
 
   if (encoder === null) throw new Error('the nodes answered without a page');
-  const { bytes, keysHash } = encoder.end(await readLeaseTtls(work, leaseIds));
+  const clock = hasDeadlines ? await readClock(work) : undefined;
+  const { bytes, keysHash } = encoder.end(await readLeaseTtls(work, leaseIds), clock);
   await target.write(bytes);
   return { keys, revision: at, time, keysHash, mayBeStale };
+}
+
+/** Reads the clock by which keys expire, so that a restored key has the time that it has left now. */
+async function readClock({ kv, from, signal }: BackupCopy): Promise<ClusterTime | undefined> {
+  const options = { signal, deadlineMs: PAGE_DEADLINE_MS };
+  const noLeases = { after: Number.MAX_SAFE_INTEGER };
+  const { clockMs } = await (from === null
+    ? kv.call('lease.list', noLeases, options)
+    : kv.call('view.leases', noLeases, { ...options, node: from }));
+  return clockMs;
 }
 
 /**

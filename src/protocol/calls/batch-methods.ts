@@ -12,6 +12,7 @@ import { clamp } from '../../base/numbers.ts';
 import {
   base64ValueSchema,
   commonRpcParamSchemas,
+  ttlSchema,
   WRITE_CALL_ERROR_KINDS,
   writeParamsSchema,
 } from './call-fields.ts';
@@ -39,7 +40,18 @@ export const BATCH_METHOD_SPECS = {
           .default(1)
           .describe('How many puts share a revision. A repeated key begins the next one earlier.'),
         lease: positiveIntSchema.optional().describe('All keys expire with this lease.'),
-      }).refine(({ keys, values }) => keys.length === values.length, 'each key needs one value'),
+        ttlsMs: z
+          .array(ttlSchema.nullable())
+          .max(LIMITS.bulkPuts)
+          .optional()
+          .describe('Instead of `lease`: the time to live of each key, or null for none.'),
+      })
+        .refine(({ keys, values }) => keys.length === values.length, 'each key needs one value')
+        .refine(
+          ({ keys, lease, ttlsMs }) =>
+            ttlsMs === undefined || (lease === undefined && ttlsMs.length === keys.length),
+          '`ttlsMs` excludes `lease`, and needs one item for each key',
+        ),
     result: () => z.object({ revision: revisionSchema.describe('That of the last put.') }),
     role: 'client',
     summary: 'Makes all of these puts or none, in order. It needs a cluster at level 7.',

@@ -119,6 +119,23 @@ export function requireExactlyOneValueField(context: z.core.ParsePayload<ValueFi
   context.issues.push({ code: 'custom', input: context.value, message });
 }
 
+export const ttlSchema = z.int().min(LIMITS.minLeaseTtlMs).max(LIMITS.maxLeaseTtlMs);
+export const keyTtlSchema = ttlSchema
+  .optional()
+  .describe('The key is deleted after this time. It needs a cluster at level 7.');
+
+interface ExpiryFields {
+  readonly lease?: number | undefined;
+  readonly ttlMs?: number | undefined;
+}
+
+export function rejectLeaseWithTtl(context: z.core.ParsePayload<ExpiryFields>): void {
+  const { lease, ttlMs } = context.value;
+  if (lease === undefined || ttlMs === undefined) return;
+  const message = '`lease` and `ttlMs` exclude each other';
+  context.issues.push({ code: 'custom', input: context.value, message });
+}
+
 export const keyRangeParamSchemas = {
   start: keyRangeBoundSchema.optional().describe('First key, included.'),
   end: keyRangeBoundSchema.optional().describe('The end of the range, exclusive.'),

@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import type { ErrorKind } from '../../base/errors.ts';
 import {
+  clusterTimeSchema,
   millisecondsSchema,
   nonNegativeIntSchema,
   positiveIntSchema,
@@ -10,7 +11,12 @@ import {
 } from '../../base/field-schemas.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { lazyValue } from '../../base/once.ts';
-import { commonRpcParamSchemas, WRITE_CALL_ERROR_KINDS, writeParamsSchema } from './call-fields.ts';
+import {
+  commonRpcParamSchemas,
+  ttlSchema,
+  WRITE_CALL_ERROR_KINDS,
+  writeParamsSchema,
+} from './call-fields.ts';
 import { keyValueSchema } from './history-schema.ts';
 import { method } from './lazy-method.ts';
 
@@ -39,11 +45,9 @@ export const LEASE_METHOD_SPECS = {
   'lease.grant': method({
     params: () =>
       writeParamsSchema({
-        ttlMs: z
-          .int()
-          .min(LIMITS.minLeaseTtlMs)
-          .max(LIMITS.maxLeaseTtlMs)
-          .describe('Time to live: the lease expires this long after the last keep-alive.'),
+        ttlMs: ttlSchema.describe(
+          'Time to live: the lease expires this long after the last keep-alive.',
+        ),
         alias: z
           .string()
           .regex(/^[5-8]\d{18}$/)
@@ -128,6 +132,9 @@ export const LEASE_METHOD_SPECS = {
         leases: z.array(z.object(leaseRow)),
         more: z.boolean(),
         count: nonNegativeIntSchema.describe('The total number of leases.'),
+        clockMs: clusterTimeSchema
+          .optional()
+          .describe("The leader's reading of the clock by which keys expire, from level 7 on."),
       }),
     role: 'client',
     summary: 'Lists the leases by their ids.',

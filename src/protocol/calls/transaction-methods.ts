@@ -1,4 +1,5 @@
 /** Schemas of the RPC methods for transactions and compaction. */
+
 import { z } from 'zod';
 import {
   kvKeySchema,
@@ -10,8 +11,10 @@ import { LIMITS } from '../../base/limits.ts';
 import { lazyValue } from '../../base/once.ts';
 import {
   keyRangeParamSchemas,
+  keyTtlSchema,
   kvValueParamSchemas,
   rejectKeyCombinedWithRange,
+  rejectLeaseWithTtl,
   requireExactlyOneValueField,
   WRITE_CALL_ERROR_KINDS,
   writeParamsSchema,
@@ -46,8 +49,9 @@ const putOperation = lazyValue(() =>
       key: kvKeySchema,
       ...kvValueParamSchemas,
       lease: positiveIntSchema.optional().describe('The key expires with this lease.'),
+      ttlMs: keyTtlSchema,
     })
-    .check(requireExactlyOneValueField),
+    .check(requireExactlyOneValueField, rejectLeaseWithTtl),
 );
 const deleteOperation = lazyValue(() =>
   z
@@ -117,7 +121,7 @@ export const TRANSACTION_METHOD_SPECS = {
               '`result` is `equal` (default), `not-equal`, `greater` or `less`. For a key that does not exist, numbers are 0 and no comparison of the value holds.',
           ),
         success: operationsSchema().describe(
-          'Run if all comparisons hold: `put` of `key`, `value` or `base64`, `lease`?; `delete` and `range` of a `key`, or of keys as in `kv.range`. No key may change twice.',
+          'Run if all comparisons hold: `put` of `key`, `value` or `base64`, `lease`? or `ttlMs`?; `delete` and `range` of a `key`, or of keys as in `kv.range`. No key may change twice.',
         ),
         failure: operationsSchema().describe('Run otherwise.'),
       }),

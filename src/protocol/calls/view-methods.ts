@@ -1,6 +1,8 @@
 /** The RPC methods with which `backup`, `export` and long listings read one revision. */
+
 import { z } from 'zod';
 import {
+  clusterTimeSchema,
   keyRangeBoundSchema,
   nodeIdSchema,
   nonNegativeIntSchema,
@@ -52,6 +54,9 @@ export const VIEW_METHOD_SPECS = {
       z.object({
         leases: z.array(z.object({ id: nonNegativeIntSchema, ttlMs: nonNegativeIntSchema })),
         more: z.boolean(),
+        clockMs: clusterTimeSchema
+          .optional()
+          .describe("This node's reading of the clock by which keys expire, from level 7 on."),
       }),
     role: 'client',
     summary:

@@ -1,4 +1,5 @@
 import { formatCountWithNoun } from '../../base/text/wording.ts';
+import { isDeadlineId } from '../../protocol/keys/deadline.ts';
 import { smallestKeyAfter } from '../../protocol/keys/key-order.ts';
 import type { RangeQuery } from '../../protocol/keys/key-value.ts';
 import { decodeKvCommand } from './command-text.ts';
@@ -32,7 +33,10 @@ export function describeKvCommand(
       return cut(`delete ${command.key}`, max);
     case 'cas': {
       const expect = command.expect === null ? 'absent' : quoted(command.expect, max >>> 2);
-      return cut(`cas ${command.key} ${expect} -> ${quoted(command.value, max)}`, max);
+      return cut(
+        `cas ${command.key} ${expect} -> ${quoted(command.value, max)}${describeTtl(command)}`,
+        max,
+      );
     }
     case 'transaction':
     case 'etcd-transaction':
@@ -46,6 +50,8 @@ export function describeKvCommand(
       return cut(`revoke lease ${command.lease}`, max);
     case 'compact':
       return cut(`compact to revision ${command.revision}`, max);
+    case 'expire':
+      return cut('delete expired keys', max);
     case 'raise-level':
       return cut(`use format ${command.level}`, max);
   }
@@ -104,7 +110,7 @@ export function describeOperation(operation: EtcdStep, max: number): string {
       const id =
         operation.keepsLease === true ? 'unchanged' : (operation.publicLease ?? operation.lease);
       const value = operation.keepsValue === true ? '(same value)' : quoted(operation.value, max);
-      return `put ${operation.key} ${value}${id === null ? '' : ` with lease ${id}`}`;
+      return `put ${operation.key} ${value}${describeLease(id)}${describeTtl(operation)}`;
     }
     case 'nested':
       return `(${describeTransaction(operation, max)})`;
@@ -114,6 +120,14 @@ export function describeOperation(operation: EtcdStep, max: number): string {
       return `${operation.query.countOnly ? 'count' : 'get'} ${describeRange(operation.query)}`;
   }
 }
+
+function describeLease(id: string | number | null): string {
+  if (id === null) return '';
+  return isDeadlineId(Number(id)) ? ' with a deadline' : ` with lease ${id}`;
+}
+
+const describeTtl = ({ ttlMs }: { readonly ttlMs?: number }): string =>
+  ttlMs === undefined ? '' : ` for ${ttlMs / 1_000} s`;
 
 function describeRange({
   start,

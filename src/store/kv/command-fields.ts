@@ -90,6 +90,11 @@ export class CommandFields {
     return this.skips('- ');
   }
 
+  /** Reads the number after `mark`, if that comes next. */
+  markedNumber(mark: string): number | undefined {
+    return this.skips(mark) ? this.number() : undefined;
+  }
+
   numberOrDash(): number | null {
     return this.dash() ? null : this.number();
   }
@@ -155,3 +160,9 @@ export class CommandFields {
     return null;
   }
 }
+
+/** Precedes the time to live of a put. */
+export const TTL_MARK = '+ ';
+
+export const encodeMarkedNumber = (mark: string, number: number | undefined): string =>
+  number === undefined ? '' : `${mark}${number} `;

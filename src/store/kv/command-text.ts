@@ -15,19 +15,27 @@
  *     u <request> ...                                                etcd-transaction that may delete any number of keys
  *     m <request> ...                                                put-all (put-all-text.ts)
  *     l 0 0 0 <level>                                                raise-level
+ *     n 0 0 0 <reading>                                              expire
  *
  * <request> is <session> <sequence> <acknowledged>, or 0 0 0 for a client without a session.
- * From `t` on, each number ends with a space. batch-text.ts puts several commands
+ * In a `c`, `t` or `m` that has a time to live, `@ <reading> ` follows the request, and
+ * `+ <ttl in ms> ` precedes the fields of each such put. From `t` on, each number ends with a space. batch-text.ts puts several commands
  * into one entry, and binary-key-text.ts wraps one whose keys are not UTF-8.
  */
 
-import { asRevision } from '../../base/brand.ts';
+import { asClusterTime, asRevision } from '../../base/brand.ts';
 import type { SessionRequestId } from '../../protocol/calls/session-numbers.ts';
 import { type ClusterLevel, toClusterLevel } from '../../protocol/raft/level.ts';
 import { countBatch, isBatch } from './batch-text.ts';
 import { hasBinaryKeys, unwrapBinaryKeys, wrapBinaryKeys } from './binary-key-text.ts';
-import { CommandFields, createFlatKeyString } from './command-fields.ts';
+import {
+  CommandFields,
+  createFlatKeyString,
+  encodeMarkedNumber,
+  TTL_MARK,
+} from './command-fields.ts';
 import type { KvCommand } from './commands.ts';
+import { type CasCommand, type CommandWithTtl, hasTimeToLive } from './commands.ts';
 import { decodePutAllBody, encodePutAllBody } from './put-all-text.ts';
 import {
   decodeEtcdTransactionBody,
@@ -36,6 +44,7 @@ import {
 } from './transaction-text.ts';
 
 const REQUEST_FIELDS = 3;
+const READING_MARK = '@ ';
 
 /** The values of `put` and `cas` must be UTF-8; only a transaction can write other bytes. */
 export function encodeKvCommand(command: KvCommand): string {
@@ -62,6 +71,7 @@ export function countWrites(entry: string): number {
 
   const fields = new CommandFields(text);
   for (let field = 0; field < REQUEST_FIELDS; field += 1) fields.number();
+  fields.markedNumber(READING_MARK);
   return Math.max(1, fields.number());
 }
 
@@ -72,15 +82,16 @@ function commandText(command: KvCommand): string {
     case 'put':
       return `p ${request} ${command.key.length} ${command.key}${command.value}`;
     case 'put-all':
-      return `m ${request} ${encodePutAllBody(command)}`;
+      return `m ${request} ${readingText(command)}${encodePutAllBody(command)}`;
     case 'delete':
       return `d ${request} ${command.key}`;
     case 'cas': {
-      const { key, expect, value } = command;
-      return `c ${request} ${key.length} ${expect === null ? '-' : expect.length} ${key}${expect ?? ''}${value}`;
+      const { key, expect, ttlMs, value } = command;
+      const expiry = readingText(command) + encodeMarkedNumber(TTL_MARK, ttlMs);
+      return `c ${request} ${expiry}${key.length} ${expect === null ? '-' : expect.length} ${key}${expect ?? ''}${value}`;
     }
     case 'transaction':
-      return `t ${request} ${encodeTransactionBody(command)}`;
+      return `t ${request} ${readingText(command)}${encodeTransactionBody(command)}`;
     case 'etcd-transaction':
       return `${command.isUnbounded === true ? 'u' : 'e'} ${request} ${encodeTransactionBody(command)}`;
     case 'grant-lease':
@@ -91,10 +102,15 @@ function commandText(command: KvCommand): string {
       return `r ${request} ${command.lease} `;
     case 'compact':
       return `k ${request} ${command.revision} `;
+    case 'expire':
+      return `n ${request} ${command.reading} `;
     case 'raise-level':
       return `l ${request} ${command.level} `;
   }
 }
+
+const readingText = ({ reading }: CommandWithTtl): string =>
+  encodeMarkedNumber(READING_MARK, reading);
 
 function requestText(request: SessionRequestId | null): string {
   return request === null
@@ -125,13 +141,17 @@ export function decodeKvCommand(entry: string): KvCommand | null {
     case 'p':
       return bodyOfPut(fields, request);
     case 'm':
-      return decodePutAllBody(fields, request);
+      return withReading(fields, request, decodePutAllBody);
     case 'd':
       return bodyOfDelete(fields, request);
     case 'c':
-      return bodyOfCas(fields, request);
+      return withReading(fields, request, bodyOfCas);
     case 't':
-      return decodeTransactionBody(fields, request);
+      return withReading(fields, request, decodeTransactionBody);
+    case 'n': {
+      const reading = asClusterTime(fields.number());
+      return request === null && fields.isComplete ? { type: 'expire', reading, request } : null;
+    }
     case 'e':
       return decodeEtcdTransactionBody(fields, request);
     case 'u': {
@@ -161,6 +181,17 @@ export function decodeKvCommand(entry: string): KvCommand | null {
   }
 }
 
+function withReading(
+  fields: CommandFields,
+  request: SessionRequestId | null,
+  decodeBody: (fields: CommandFields, request: SessionRequestId | null) => CommandWithTtl | null,
+): KvCommand | null {
+  const reading = fields.markedNumber(READING_MARK);
+  const command = decodeBody(fields, request);
+  if (command === null || reading === undefined) return command;
+  return hasTimeToLive(command) ? { ...command, reading: asClusterTime(reading) } : null;
+}
+
 /** Null for a client without a session, and undefined if the numbers are invalid. */
 function requestOf(
   session: number,
@@ -188,7 +219,8 @@ function bodyOfDelete(fields: CommandFields, request: SessionRequestId | null): 
     : { type: 'delete', key: createFlatKeyString(key), request };
 }
 
-function bodyOfCas(fields: CommandFields, request: SessionRequestId | null): KvCommand | null {
+function bodyOfCas(fields: CommandFields, request: SessionRequestId | null): CasCommand | null {
+  const ttlMs = fields.markedNumber(TTL_MARK);
   const keyLength = fields.number();
   const absent = fields.dash();
   const expectLength = absent ? 0 : fields.number();
@@ -203,6 +235,7 @@ function bodyOfCas(fields: CommandFields, request: SessionRequestId | null): KvC
     expect: absent ? null : expect,
     value,
     request,
+    ...(ttlMs !== undefined && { ttlMs }),
   };
 }
 

@@ -4,11 +4,13 @@ import { asRevision, type Revision } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { StateHashSum } from '../../base/state-hash.ts';
 import { type ClusterLevel, FIRST_LEVEL } from '../../protocol/raft/level.ts';
+import { Deadlines } from './deadlines.ts';
 import { LeaseTable } from './lease-table.ts';
 import { type ClientSessionLimits, SessionTable } from './session-table.ts';
 import {
   hashBinaryKeysMarker,
   hashClientSession,
+  hashClock,
   hashEtcdMarker,
   hashKeyBytes,
   hashKeyValue,
@@ -31,6 +33,7 @@ export interface KvMachineParts {
   readonly sum: StateHashSum;
   readonly revision: Revision;
   readonly leases: LeaseTable;
+  readonly deadlines: Deadlines;
   /**
    * A user has compacted the revisions before this one; null until the first extended command is
    * applied.
@@ -51,6 +54,7 @@ export function createEmptyParts(limits: ClientSessionLimits = LIMITS): KvMachin
     sum,
     revision: asRevision(0),
     leases: new LeaseTable(sum),
+    deadlines: new Deadlines(sum),
     userCompactedBelow: null,
     level: FIRST_LEVEL,
     usesEtcd: false,
@@ -78,6 +82,7 @@ export function recomputeHash(parts: KvMachineParts): number {
     if (alias !== undefined) sum.add(hashLeaseAlias(id, alias));
   }
 
+  if (parts.deadlines.clock > 0) sum.add(hashClock(parts.deadlines.clock));
   if (parts.level > FIRST_LEVEL) sum.add(hashLevel(parts.level));
   if (parts.usesBinaryKeys) sum.add(hashBinaryKeysMarker());
   if (parts.usesEtcd) sum.add(hashEtcdMarker());

@@ -24,6 +24,7 @@ import { FIRST_LEVEL } from '../../protocol/raft/level.ts';
 import { splitBatch } from './batch-text.ts';
 import { decodeKvCommand } from './command-text.ts';
 import type {
+  CasCommand,
   EtcdTransactionCommand,
   KvCommand,
   KvCommandRefusalReason,
@@ -141,6 +142,7 @@ export class KvMachine extends KvReader {
     }
 
     this.#state.marks.noteFeatures(command, data);
+    if ('reading' in command) this.#state.deadlines.advance(command.reading);
 
     const { request } = command;
     const origin = { index, time, session: request?.session ?? null };
@@ -174,6 +176,8 @@ export class KvMachine extends KvReader {
         return this.#grant(command, origin);
       case 'revoke-lease':
         return this.#revoke(command.lease, origin);
+      case 'expire':
+        return this.#expire(origin);
       case 'compact':
         return this.#compact(command.revision);
       case 'raise-level':
@@ -197,7 +201,7 @@ export class KvMachine extends KvReader {
   }
 
   #compareAndSwap(
-    { key, expect, value }: Extract<Write, { type: 'cas' }>,
+    { key, expect, ttlMs, value }: CasCommand,
     origin: KeyChangeOrigin,
   ): KvCommandReply {
     const kv = this.#state.versions.get(key);
@@ -207,7 +211,7 @@ export class KvMachine extends KvReader {
         : unitsOf(kv.value) === expect?.length && kv.value.toString() === expect;
 
     if (isExpected) {
-      this.#state.put(key, value, origin);
+      this.#state.put(key, value, origin, ttlMs);
       return { type: 'cas', swapped: true, current: value, revision: this.revision };
     }
     return { type: 'cas', swapped: false, current: kv?.value ?? null, revision: this.revision };
@@ -227,7 +231,7 @@ export class KvMachine extends KvReader {
     { alias, ttlMs }: Extract<Write, { type: 'grant-lease' }>,
     origin: KeyChangeOrigin,
   ): KvCommandReply {
-    if (alias !== undefined && this.#state.leases.find(alias) !== null) {
+    if (alias !== undefined && this.#state.findLeaseOrDeadline(alias) !== null) {
       return this.#refuse('lease-exists');
     }
     if (this.leases.size >= LIMITS.leases) return this.#refuse('too-many-leases');
@@ -245,6 +249,12 @@ export class KvMachine extends KvReader {
     this.#state.leases.remove(id, this.#state.nextRevision);
     const revision = this.#state.beginRevision(keys, NO_WRITES, origin);
     return { type: 'revoked', revoked: lease !== undefined, deleted: keys.length, revision };
+  }
+
+  #expire(origin: KeyChangeOrigin): KvCommandReply {
+    const keys = this.#state.versions.inOrder(this.#state.deadlines.due());
+    const revision = this.#state.beginRevision(keys, NO_WRITES, origin);
+    return { type: 'revoked', revoked: false, deleted: keys.length, revision };
   }
 
   #compact(revision: Revision): KvCommandReply {

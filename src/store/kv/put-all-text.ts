@@ -5,17 +5,21 @@
  *
  * Each put is `<key length> <key>` and a value as command-fields.ts writes it.
  */
+
 import type { SessionRequestId } from '../../protocol/calls/session-numbers.ts';
 import {
   type CommandFields,
   createFlatKeyString,
   encodeKvCommandValueField,
+  encodeMarkedNumber,
+  TTL_MARK,
 } from './command-fields.ts';
 import type { BulkPut, PutAllCommand } from './commands.ts';
 
 export function encodePutAllBody({ lease, perRevision, puts }: PutAllCommand): string {
   const texts = puts.map(
-    ({ key, value }) => `${key.length} ${key}${encodeKvCommandValueField(value)}`,
+    ({ key, ttlMs, value }) =>
+      `${encodeMarkedNumber(TTL_MARK, ttlMs)}${key.length} ${key}${encodeKvCommandValueField(value)}`,
   );
   return `${puts.length} ${perRevision} ${lease ?? '-'} ${texts.join('')}`;
 }
@@ -31,9 +35,11 @@ export function decodePutAllBody(
 
   const puts: BulkPut[] = [];
   while (puts.length < count) {
+    const ttlMs = fields.markedNumber(TTL_MARK);
     const key = fields.key(fields.number());
     if (key === null) return null;
-    puts.push({ key: createFlatKeyString(key), value: fields.value() });
+    const put = { key: createFlatKeyString(key), value: fields.value() };
+    puts.push(ttlMs === undefined ? put : { ...put, ttlMs });
   }
 
   return fields.isComplete ? { type: 'put-all', puts, perRevision, lease, request } : null;

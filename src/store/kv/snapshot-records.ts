@@ -24,14 +24,16 @@
  *
  *    binary keys   10; after the state, and not in backups
  *
- * This occurs from level 7 on.
+ * These occur from level 7 on.
  *
  *    level   11, level u48; after the state, and not in backups
+ *    clock   12, the cluster's clock u48; only once a key had a time to live
  *
  * A record with a counter above 48 bits has 128 added to its kind, and all its counters are u64.
  */
 
 import { isAscii } from '../../base/ascii.ts';
+import { asClusterTime, type ClusterTime } from '../../base/brand.ts';
 import {
   bytesToText,
   isUtf8,
@@ -72,6 +74,7 @@ export interface SnapshotRecordVisitor {
   etcd(): void;
   binaryKeys(): void;
   level(level: ClusterLevel): void;
+  clock(clock: ClusterTime): void;
   alias(id: number, alias: string): void;
 }
 
@@ -86,6 +89,7 @@ const ETCD = 8;
 const ALIAS = 9;
 const BINARY_KEYS = 10;
 const LEVEL = 11;
+const CLOCK = 12;
 const WIDE = 128;
 const SHORT_BYTES = 6;
 const WIDE_BYTES = 8;
@@ -190,6 +194,11 @@ export class SnapshotChunkEncoder {
 
   binaryKeys(): void {
     this.#begin(BINARY_KEYS, 0);
+  }
+
+  clock(clock: ClusterTime): void {
+    this.#begin(CLOCK, clock);
+    this.#count(clock);
   }
 
   level(level: ClusterLevel): void {
@@ -321,6 +330,9 @@ function readOther(
     case BINARY_KEYS:
       reader.binaryKeys();
       return at;
+    case CLOCK:
+      reader.clock(asClusterTime(countAt(view, width, at)));
+      return at + width;
     case LEVEL: {
       const level = toClusterLevel(countAt(view, width, at));
       if (level === null) throw new RangeError('the snapshot is of a later format');

@@ -1,10 +1,12 @@
 import { StateHashSum } from '../../base/state-hash.ts';
+import { isDeadlineId } from '../../protocol/keys/deadline.ts';
 import { compareKeys } from '../../protocol/keys/key-order.ts';
 import { KEY_OVERHEAD_BYTES } from '../../protocol/keys/usage.ts';
 import { decodeSnapshotChunk } from './snapshot-records.ts';
 import {
   hashBinaryKeysMarker,
   hashClientSession,
+  hashClock,
   hashEtcdMarker,
   hashKeyBytes,
   hashKeyWithPackedValue,
@@ -81,10 +83,11 @@ export class SnapshotSummarizer {
         this.#sum.add(hashBinaryKeysMarker());
       },
       level: (level) => this.#sum.add(hashLevel(level)),
+      clock: (clock) => this.#sum.add(hashClock(clock)),
       etcd: () => this.#sum.add(hashEtcdMarker()),
       alias: (id, alias) => this.#sum.add(hashLeaseAlias(id, alias)),
       lease: (id, ttlMs) => {
-        this.#leases += 1;
+        if (!isDeadlineId(id)) this.#leases += 1;
         this.#sum.add(hashLease(id, ttlMs));
       },
     });

@@ -6,6 +6,7 @@
 
 import { asRevision, type Revision } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
+import { isDeadlineId } from '../../protocol/keys/deadline.ts';
 import { type ClusterLevel, FIRST_LEVEL } from '../../protocol/raft/level.ts';
 import { HistoryEncoder } from './history-records.ts';
 import type { Lease } from './lease-table.ts';
@@ -21,6 +22,7 @@ import {
   hashBinaryKeysMarker,
   hashEtcdMarker,
   hashKeyBytes,
+  hashLease,
   hashLevel,
   hashTransactionMarker,
   hashWithRevision,
@@ -128,6 +130,7 @@ class PinnedChunkSource implements SnapshotChunkSource {
     this.level = parts.level;
     this.#writer.state(at);
     if (this.level > FIRST_LEVEL) this.#writer.level(this.level);
+    if (parts.deadlines.clock > 0) this.#writer.clock(parts.deadlines.clock);
     if (this.usesBinaryKeys) this.#writer.binaryKeys();
   }
 
@@ -203,6 +206,9 @@ export class SnapshotRestorer {
   #usesEtcd = false;
   #hasBinaryKeysRecord = false;
   readonly #binaryKeys: string[] = [];
+  readonly #expiring = { keys: [] as string[], ids: [] as number[] };
+  /** Release 0.15.0 takes a deadline for a lease, and its backups have a record of that lease. */
+  readonly #falseLeases: (readonly [id: number, ttlMs: number])[] = [];
   /**
    * Whether a key has a lease or a binary value. Only a store that has used extended commands can
    * have such keys.
@@ -222,7 +228,7 @@ export class SnapshotRestorer {
    * in the wrong order.
    */
   add(bytes: Buffer): void {
-    const { leases, sessions, sum, versions } = this.#parts;
+    const { deadlines, leases, sessions, sum, versions } = this.#parts;
     decodeSnapshotChunk(bytes, {
       state: (at) => {
         if (this.#revision !== null) throw new RangeError('the state comes first, and once');
@@ -242,7 +248,7 @@ export class SnapshotRestorer {
         this.#checkState();
         versions.restore(key, record, chunk);
         if (record.keyAt === null && !key.isWellFormed()) this.#binaryKeys.push(key);
-        if (record.lease !== 0) leases.attach(record.lease, key);
+        if (record.lease !== 0) this.#attach(record.lease, key);
         if (record.lease !== 0 || !record.isText) this.#hasExtendedKeys = true;
       },
       transactions: (below) => {
@@ -257,8 +263,10 @@ export class SnapshotRestorer {
         if (this.#userCompactedBelow === null) {
           throw new RangeError('leases come after the use of transactions');
         }
-        leases.restore(id, ttlMs);
+        if (isDeadlineId(id)) this.#falseLeases.push([id, ttlMs]);
+        else leases.restore(id, ttlMs);
       },
+      clock: (clock) => deadlines.advance(clock),
       binaryKeys: () => {
         this.#hasBinaryKeysRecord = true;
       },
@@ -287,29 +295,59 @@ export class SnapshotRestorer {
       throw new RangeError('the transactions record is missing');
     }
 
-    const state = {
-      revision: this.#revision,
-      userCompactedBelow: this.#userCompactedBelow,
-      level: this.#level,
-      usesEtcd: this.#usesEtcd,
-    };
-
-    const { sum } = this.#parts;
-    const backupHash = hashWithRevision(sum, this.#revision);
-    const usesBinaryKeys = this.#hasBinaryKeysRecord || this.#binaryKeys.length > 0;
-    if (usesBinaryKeys) sum.add(hashBinaryKeysMarker());
-    for (const key of this.#binaryKeys) sum.add(hashKeyBytes(key));
-    const machine = new KvMachine({ ...this.#parts, ...state, usesBinaryKeys });
-    if (machine.size !== keys || machine.sessionCount !== sessions) {
+    const size = this.#parts.versions.newest.size;
+    if (size !== keys || this.#parts.sessions.size !== sessions) {
       throw new RangeError(
         `the snapshot does not contain the ${keys} keys and ${sessions} sessions that it declares`,
       );
     }
+    this.#checkHash(this.#revision, hash);
+    this.#restoreDeadlines();
 
-    const actualHash = this.#hasBinaryKeysRecord ? machine.hash() : backupHash;
-    if (actualHash !== hash) throw new RangeError("the state does not match the snapshot's hash");
+    return new KvMachine({
+      ...this.#parts,
+      revision: this.#revision,
+      userCompactedBelow: this.#userCompactedBelow,
+      level: this.#level,
+      usesEtcd: this.#usesEtcd,
+      usesBinaryKeys: this.#usesBinaryKeys,
+    });
+  }
 
-    return machine;
+  #attach(id: number, key: string): void {
+    if (!isDeadlineId(id)) {
+      this.#parts.leases.attach(id, key);
+      return;
+    }
+    this.#expiring.keys.push(key);
+    this.#expiring.ids.push(id);
+  }
+
+  /** The hash of a backup leaves out binary keys, and includes all its records of leases. */
+  #checkHash(revision: Revision, declared: number): void {
+    const { sum } = this.#parts;
+    for (const lease of this.#falseLeases) sum.add(hashLease(...lease));
+    const backupHash = hashWithRevision(sum, revision);
+    for (const lease of this.#falseLeases) sum.remove(hashLease(...lease));
+
+    if (this.#usesBinaryKeys) sum.add(hashBinaryKeysMarker());
+    for (const key of this.#binaryKeys) sum.add(hashKeyBytes(key));
+    const actual = this.#hasBinaryKeysRecord ? hashWithRevision(sum, revision) : backupHash;
+    if (actual !== declared) throw new RangeError("the state does not match the snapshot's hash");
+  }
+
+  get #usesBinaryKeys(): boolean {
+    return this.#hasBinaryKeysRecord || this.#binaryKeys.length > 0;
+  }
+
+  /** A backup names no level, but only a cluster of level 7 can let its keys expire. */
+  #restoreDeadlines(): void {
+    const { deadlines, sum } = this.#parts;
+    deadlines.restore(this.#expiring.keys, this.#expiring.ids);
+    if (this.#level > FIRST_LEVEL || (deadlines.size === 0 && deadlines.clock === 0)) return;
+
+    this.#level = 7;
+    sum.add(hashLevel(this.#level));
   }
 
   #checkState(): void {

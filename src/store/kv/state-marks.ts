@@ -8,7 +8,12 @@ import { asRevision, type Revision } from '../../base/brand.ts';
 import type { StateHashSum } from '../../base/state-hash.ts';
 import { type ClusterLevel, FIRST_LEVEL } from '../../protocol/raft/level.ts';
 import { hasBinaryKeys } from './binary-key-text.ts';
-import { isEtcdCommand, isTransactionalCommand, type KvCommand } from './commands.ts';
+import {
+  hasTimeToLive,
+  isEtcdCommand,
+  isTransactionalCommand,
+  type KvCommand,
+} from './commands.ts';
 import type { KvMachineParts } from './machine-parts.ts';
 import {
   hashBinaryKeysMarker,
@@ -50,7 +55,10 @@ export class StateMarks {
 
   /** Marks the features that a command uses. `data` is its text in the log. */
   noteFeatures(command: KvCommand, data: string): void {
-    if (this.#userCompactedBelow === null && isTransactionalCommand(command)) {
+    if (
+      this.#userCompactedBelow === null &&
+      (isTransactionalCommand(command) || hasTimeToLive(command))
+    ) {
       this.setCompactedBelow(asRevision(0));
     }
     if (!this.#usesEtcd && isEtcdCommand(command)) {

@@ -23,6 +23,7 @@ const KIND = {
   binaryKeys: 9,
   keyBytes: 10,
   level: 11,
+  clock: 12,
 } as const;
 const REPLY = {
   put: 1,
@@ -173,6 +174,12 @@ export function hashBinaryKeysMarker(): StateHasher {
 export function hashKeyBytes(key: string): StateHasher {
   begin(KIND.keyBytes);
   addValue(key);
+  return hash;
+}
+
+export function hashClock(clock: number): StateHasher {
+  begin(KIND.clock);
+  hash.number(clock);
   return hash;
 }
 

@@ -10,15 +10,19 @@
 
 import { assert } from '../../base/assert.ts';
 import { asRevision, type Revision } from '../../base/brand.ts';
+import { LIMITS } from '../../base/limits.ts';
 import type { StateHashSum } from '../../base/state-hash.ts';
+import { isDeadlineId } from '../../protocol/keys/deadline.ts';
 import type { KeyChangeOrigin } from '../../protocol/keys/history.ts';
 import type { KeyRangeBounds } from '../../protocol/keys/key-range.ts';
+import { FIRST_LEVEL } from '../../protocol/raft/level.ts';
 import type {
   BulkPut,
   EtcdTransactionCommand,
   KvCommandRefusalReason,
   TransactionCommand,
 } from './commands.ts';
+import type { Deadlines } from './deadlines.ts';
 import { KvHistory } from './history.ts';
 import type { EndedLease, LeaseTable } from './lease-table.ts';
 import type { KvMachineParts } from './machine-parts.ts';
@@ -51,6 +55,7 @@ export class KvState {
   readonly versions: VersionedKeyStore;
   readonly sessions: SessionTable;
   readonly leases: LeaseTable;
+  readonly deadlines: Deadlines;
   readonly marks: StateMarks;
   readonly #sum: StateHashSum;
   #revision: Revision;
@@ -61,6 +66,7 @@ export class KvState {
     this.versions = restored.versions;
     this.sessions = restored.sessions;
     this.leases = restored.leases;
+    this.deadlines = restored.deadlines;
     this.marks = new StateMarks(restored);
     this.#sum = restored.sum;
     this.#revision = restored.revision;
@@ -88,8 +94,13 @@ export class KvState {
   }
 
   /** Writes one key as the next revision. */
-  put(key: string, value: StoredValue, origin: KeyChangeOrigin): void {
-    this.#put(key, value, 0, this.#onChangeBy(origin));
+  put(key: string, value: StoredValue, origin: KeyChangeOrigin, ttlMs?: number): void {
+    this.#put(
+      key,
+      value,
+      ttlMs === undefined ? 0 : this.deadlines.idAfter(ttlMs),
+      this.#onChangeBy(origin),
+    );
     this.#endRevision();
   }
 
@@ -102,12 +113,12 @@ export class KvState {
   ): void {
     const onChange = this.#onChangeBy(origin);
     const keys = new Set<string>();
-    for (const { key, value } of puts) {
+    for (const { key, ttlMs, value } of puts) {
       if (keys.size === perRevision || keys.has(key)) {
         this.#endRevision();
         keys.clear();
       }
-      this.#put(key, value, lease, onChange);
+      this.#put(key, value, ttlMs === undefined ? lease : this.deadlines.idAfter(ttlMs), onChange);
       if (perRevision === 1) this.#endRevision();
       else keys.add(key);
     }
@@ -131,10 +142,22 @@ export class KvState {
   evaluate(
     command: TransactionCommand | EtcdTransactionCommand,
   ): EvaluatedTransaction | KvCommandRefusalReason {
-    return evaluateTransaction(
-      { versions: this.versions, leases: this.leases, next: this.nextRevision },
-      command,
-    );
+    return evaluateTransaction(this, command);
+  }
+
+  /**
+   * Whether a key may be written with this deadline. A past one is accepted, since an update keeps
+   * that of a key that is due but not deleted yet. At the first level, it is the id of a missing lease.
+   */
+  acceptsDeadline(id: number): boolean {
+    if (this.marks.level === FIRST_LEVEL || !isDeadlineId(id)) return false;
+    return id <= this.deadlines.idAfter(LIMITS.maxLeaseTtlMs);
+  }
+
+  /** The lease or deadline with this id in etcd's API; null if there is none. */
+  findLeaseOrDeadline(publicId: string): number | null {
+    const id = Number(publicId);
+    return this.leases.find(publicId) ?? (this.acceptsDeadline(id) ? id : null);
   }
 
   /** Returns the revision that the store will have after these keys are changed. */
@@ -193,6 +216,7 @@ export class KvState {
       sum: this.#sum,
       revision: this.#revision,
       leases: this.leases,
+      deadlines: this.deadlines,
       userCompactedBelow: this.marks.userCompactedBelow,
       level: this.marks.level,
       usesEtcd: this.marks.usesEtcd,
@@ -214,11 +238,19 @@ export class KvState {
   #onChangeBy(origin: KeyChangeOrigin): OnKeyChange {
     return (key, previous, written, length) => {
       this.#history.add(key, previous, written, length, origin);
-      if (previous !== null && previous.lease !== 0) this.leases.detach(previous.lease, key);
-      if (written !== null && written.lease !== 0) this.leases.attach(written.lease, key);
+      if (previous !== null && previous.lease !== 0) {
+        this.#tableOf(previous.lease).detach(previous.lease, key);
+      }
+      if (written !== null && written.lease !== 0) {
+        this.#tableOf(written.lease).attach(written.lease, key);
+      }
       if (previous === null && this.#isBinary(key)) this.#sum.add(hashKeyBytes(key));
       if (written === null && this.#isBinary(key)) this.#sum.remove(hashKeyBytes(key));
     };
+  }
+
+  #tableOf(lease: number): Deadlines | LeaseTable {
+    return isDeadlineId(lease) ? this.deadlines : this.leases;
   }
 
   #endRevision(deletes: UnfinishedRevision['deletes'] = EVERY_KEY): void {

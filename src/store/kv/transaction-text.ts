@@ -18,12 +18,15 @@
  *                  S <sort by: k n c m v> <least created> <most created> <least modified> <most modified> <range>
  *                  T <transaction>
  */
+
 import type { SessionRequestId } from '../../protocol/calls/session-numbers.ts';
 import type { RangeQuery } from '../../protocol/keys/key-value.ts';
 import {
   type CommandFields,
   createFlatKeyString,
   encodeKvCommandValueField,
+  encodeMarkedNumber,
+  TTL_MARK,
 } from './command-fields.ts';
 import type {
   EtcdComparison,
@@ -108,7 +111,7 @@ function stepText(step: EtcdStep): string {
 function operationText(operation: TransactionOperation): string {
   switch (operation.type) {
     case 'put':
-      return `p ${operation.lease ?? '-'} ${operation.key.length} ${operation.key}${encodeKvCommandValueField(operation.value)}`;
+      return `p ${encodeMarkedNumber(TTL_MARK, operation.ttlMs)}${operation.lease ?? '-'} ${operation.key.length} ${operation.key}${encodeKvCommandValueField(operation.value)}`;
     case 'delete':
       return `d ${operation.start.length} ${operation.end?.length ?? '-'} ${operation.start}${operation.end ?? ''}`;
     case 'range': {
@@ -242,10 +245,14 @@ function readOperation(fields: CommandFields): TransactionOperation | null {
 }
 
 function readPut(fields: CommandFields): TransactionOperation | null {
+  const ttlMs = fields.markedNumber(TTL_MARK);
   const lease = fields.numberOrDash();
   const key = fields.key(fields.number());
   const value = fields.value();
-  return key === null ? null : { type: 'put', key: createFlatKeyString(key), lease, value };
+  if (key === null) return null;
+
+  const put = { type: 'put', key: createFlatKeyString(key), lease, value } as const;
+  return ttlMs === undefined ? put : { ...put, ttlMs };
 }
 
 function readDelete(fields: CommandFields): TransactionOperation | null {

@@ -58,7 +58,10 @@ export interface StoreStateBeforeTransaction {
   readonly versions: VersionedKeyStore;
   readonly leases: ReadonlyLeaseTable;
   /** The revision that the transaction's changes will have. */
-  readonly next: Revision;
+  readonly nextRevision: Revision;
+  readonly deadlines: { idAfter(ttlMs: number): number };
+  acceptsDeadline(id: number): boolean;
+  findLeaseOrDeadline(publicId: string): number | null;
 }
 
 export interface TransactionWrite {
@@ -259,16 +262,13 @@ class TransactionEvaluation {
   }
 
   #put(put: EtcdPut): TransactionOperationResult | KvCommandRefusalReason {
-    const { key, publicLease, keepsValue = false, keepsLease = false } = put;
+    const { key, keepsValue = false, keepsLease = false } = put;
     const leases = this.#state.leases.all;
     const before = keepsValue || keepsLease ? this.#state.versions.get(key, !keepsValue) : null;
     if (before === null && (keepsValue || keepsLease)) return 'key-not-found';
 
-    // No lease has the number 0.
-    const named =
-      publicLease === undefined ? put.lease : (this.#state.leases.find(publicLease) ?? 0);
-    const lease = keepsLease ? (before?.lease ?? null) : named;
-    if (lease !== null) {
+    const lease = keepsLease ? (before?.lease ?? null) : this.#leaseOf(put);
+    if (lease !== null && !this.#state.acceptsDeadline(lease)) {
       const held = leases.get(lease);
       if (held === undefined) return 'lease-not-found';
       const attached = (this.#attached.get(lease) ?? 0) + (held.keys.has(key) ? 0 : 1);
@@ -286,6 +286,12 @@ class TransactionEvaluation {
     this.writes.set(key, write);
     this.#unread.push(write);
     return { type: 'put' };
+  }
+
+  #leaseOf({ lease, publicLease, ttlMs }: EtcdPut): number | null {
+    if (ttlMs !== undefined) return this.#state.deadlines.idAfter(ttlMs);
+    // No lease has the number 0.
+    return publicLease === undefined ? lease : (this.#state.findLeaseOrDeadline(publicLease) ?? 0);
   }
 
   #delete(range: KeyRangeBounds): TransactionOperationResult {
@@ -312,7 +318,7 @@ class TransactionEvaluation {
     query: RangeQuery,
     selection?: RowSelection,
   ): TransactionOperationResult | KvCommandRefusalReason {
-    const { versions, next } = this.#state;
+    const { versions, nextRevision: next } = this.#state;
     const list = versions.newest;
     for (const { key, value, lease } of this.#unread.splice(0)) {
       this.#written.push(createKeyValueAfterPut(versions.get(key, true), key, value, next, lease));

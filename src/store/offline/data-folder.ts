@@ -53,5 +53,6 @@ export function* encodeMachine(machine: KvMachine, time: number): Generator<Buff
   }
   const ttlMsOf = (id: number): number =>
     Math.min(machine.leases.get(id)?.ttlMs ?? 0, LIMITS.maxLeaseTtlMs);
-  yield encoder.end(new Map([...machine.leases.keys()].map((id) => [id, ttlMsOf(id)]))).bytes;
+  const ttlsMs = new Map([...machine.leases.keys()].map((id) => [id, ttlMsOf(id)]));
+  yield encoder.end(ttlsMs, machine.deadlines.clock).bytes;
 }

@@ -128,7 +128,10 @@ function fieldsOfOnlyWrite({ compares, success }: EtcdTransaction, max: number):
     return { type: 'delete', key: cut(step.start, max) };
   }
   if (step?.type !== 'put' || step.keepsValue === true) return null;
-  const hasLease = step.keepsLease === true || (step.publicLease ?? step.lease) !== null;
+  const hasLease =
+    step.keepsLease === true ||
+    step.ttlMs !== undefined ||
+    (step.publicLease ?? step.lease) !== null;
   return { type: 'put', ...keyAndValue(step, max), ...(hasLease && { hasLease }) };
 }
 

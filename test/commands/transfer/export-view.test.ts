@@ -14,7 +14,7 @@ function storeWithViews(historyChanges: number, losesConnection = false) {
   for (let i = 0; i < 2_500; i += 1) write(`k${i}`, 'old');
   const handlers = createViewHandlers(
     asNodeId('n1'),
-    { read: async () => {}, store: () => machine },
+    { clock: () => undefined, read: async () => {}, store: () => machine },
     (_, answer) => answer(),
     new OverloadCounter({ now: () => 0 }),
   );

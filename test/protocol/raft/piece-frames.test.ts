@@ -8,7 +8,8 @@ import {
   encodeRaftFrame,
 } from '../../../src/protocol/raft/raft-frames.ts';
 
-const [from, to] = [asNodeId('n1'), asNodeId('n2')];
+const from = asNodeId('n1');
+const to = asNodeId('n2');
 const pieceOf = (data: Buffer): InstallSnapshot => ({
   type: 'install-snapshot',
   from,

@@ -21,6 +21,7 @@ const IGNORE: SnapshotRecordVisitor = {
   etcd: ignore,
   binaryKeys: ignore,
   level: ignore,
+  clock: ignore,
   alias: ignore,
 };
 

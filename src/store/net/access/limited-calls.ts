@@ -15,6 +15,7 @@ import type {
   RpcHandler,
 } from '../../../protocol/connection/rpc/rpc-handler.ts';
 import { buildRpcErrorResponse } from '../../../protocol/connection/rpc/wire-errors.ts';
+import { isDeadlineId } from '../../../protocol/keys/deadline.ts';
 import type { NodeKvService } from '../api/service.ts';
 import { limitEvents } from './limited-events.ts';
 import { RPC_NEEDS } from './rpc-needs.ts';
@@ -182,7 +183,9 @@ export class LimitedCalls {
     return needs.some(
       ([kind, id]) =>
         kind === 'revoke-lease' ||
-        (kind === 'use-lease' && !this.#limits.ownsLease(this.#findLease(id)?.alias)),
+        (kind === 'use-lease' &&
+          !isDeadlineId(id) &&
+          !this.#limits.ownsLease(this.#findLease(id)?.alias)),
     );
   }
 
@@ -228,11 +231,12 @@ export class LimitedCalls {
 
   /**
    * Another client could get a missing id before the call is applied. The call must still run,
-   * since it may be a retry.
+   * since it may be a retry. No client can get the id of a deadline.
    */
   #replaceMissingLeases(params: Params): Params {
     const { lease, leases, success, failure } = params;
-    const replace = (id: number): number => this.#findLease(id)?.id ?? NO_LEASE;
+    const replace = (id: number): number =>
+      isDeadlineId(id) ? id : (this.#findLease(id)?.id ?? NO_LEASE);
     return {
       ...params,
       ...(lease !== undefined && { lease: replace(lease) }),

@@ -35,7 +35,10 @@ type LeaseMethods = {
 };
 
 export function createLeaseRpcHandlers(
-  service: Pick<NodeKvService, 'keepAlive' | 'lease' | 'leases' | 'peek' | 'read' | 'store'>,
+  service: Pick<
+    NodeKvService,
+    'clock' | 'keepAlive' | 'lease' | 'leases' | 'peek' | 'read' | 'store'
+  >,
   calls: ReplicatedCalls,
   pace: PaceRead,
 ): LeaseMethods {
@@ -94,7 +97,7 @@ export function createLeaseRpcHandlers(
       calls.read('lease.list', params, async (deadlineMs) => {
         const { after = 0, limit = LIMITS.leasesPerCall } = params;
         const { count, leases, more } = await service.leases(after, limit, deadlineMs);
-        const page = { leases: leases.map(rowOf), more, count };
+        const page = { leases: leases.map(rowOf), more, count, clockMs: service.clock() };
         return pace(connection, () => page);
       }),
     'lease.claims': async (

@@ -16,29 +16,31 @@ import { expectStoreReplyType, extractSessionRequestId } from './replicated-call
 
 type PutCommand = Extract<KvCommand, { readonly type: 'put' }> | TransactionCommand;
 
-/** A put with a lease, or with a value that is not UTF-8, becomes a transaction. */
+/** A put that expires, or whose value is not UTF-8, becomes a transaction. */
 export function toPutCommand(params: RpcMethodParams<'kv.put'>): PutCommand {
-  const { key, lease = null } = params;
+  const { key, lease = null, ttlMs } = params;
   const value = decodeRequestValue(params);
   const request = extractSessionRequestId(params);
-  if (lease === null && !isBinary(value)) {
+  if (lease === null && ttlMs === undefined && !isBinary(value)) {
     return { type: 'put', key, value: value.toString(), request };
   }
 
   return {
     type: 'transaction',
     compares: [],
-    success: [{ type: 'put', key, lease, value }],
+    success: [{ type: 'put', key, lease, value, ...(ttlMs !== undefined && { ttlMs }) }],
     failure: [],
     request,
   };
 }
 
 export function toPutAllCommand(params: RpcMethodParams<'kv.putAll'>): PutAllCommand {
-  const { keys, lease = null, perRevision, values } = params;
+  const { keys, lease = null, perRevision, ttlsMs, values } = params;
   const puts = keys.map((key, at) => {
     const value = values[at] ?? '';
-    return { key, value: typeof value === 'string' ? value : decodeRequestValue(value) };
+    const put = { key, value: typeof value === 'string' ? value : decodeRequestValue(value) };
+    const ttlMs = ttlsMs?.[at] ?? null;
+    return ttlMs === null ? put : { ...put, ttlMs };
   });
   return { type: 'put-all', puts, perRevision, lease, request: extractSessionRequestId(params) };
 }

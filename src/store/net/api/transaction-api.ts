@@ -88,8 +88,9 @@ function comparisonOf(comparison: TransactionParams['compare'][number]): Transac
 
 function operationOf(operation: TransactionParams['success'][number]): TransactionOperation {
   if (operation.type === 'put') {
-    const { key, lease = null } = operation;
-    return { type: 'put', key, lease, value: decodeRequestValue(operation) };
+    const { key, lease = null, ttlMs } = operation;
+    const put = { type: 'put', key, lease, value: decodeRequestValue(operation) } as const;
+    return ttlMs === undefined ? put : { ...put, ttlMs };
   }
   const { key, start = '', end = null, prefix = null } = operation;
   const range =

@@ -23,7 +23,7 @@ type ViewHandlers = {
 
 export function createViewHandlers(
   node: NodeId,
-  service: Pick<NodeKvService, 'read' | 'store'>,
+  service: Pick<NodeKvService, 'clock' | 'read' | 'store'>,
   pace: PaceRead,
   overloads: OverloadCounter,
   views: ViewTable = new ViewTable(node),
@@ -99,7 +99,7 @@ export function createViewHandlers(
       open(selection, connection, () => service.read(deadlineMs, forward ? 'here' : 'leader')),
     'view.openStale': (selection, connection) => open(selection, connection, async () => {}),
     'view.leases': async ({ after }, connection) =>
-      pace(connection, () => listLeases(service.store(), after)),
+      pace(connection, () => ({ ...listLeases(service.store(), after), clockMs: service.clock() })),
     'view.read': async ({ revision, start }, connection) =>
       pace(connection, () => {
         const { kvs, next } = views.get(connection, revision).page(start);

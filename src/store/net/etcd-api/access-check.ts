@@ -103,8 +103,10 @@ export class AccessCheck {
   ): Promise<Response> {
     const isUnclaimed = (id: Int64): boolean =>
       !limits.ownsLease(String(id)) && this.#findLease(String(id)) === undefined;
+    // No client can be granted the id of a deadline.
+    const isDeadline = (id: Int64): boolean => this.#service.peek().acceptsDeadline(Number(id));
     const replace = (put: PutRequest): PutRequest =>
-      put.lease !== 0 && isUnclaimed(put.lease)
+      put.lease !== 0 && isUnclaimed(put.lease) && !isDeadline(put.lease)
         ? { ...put, lease: BigInt(limits.createLeaseId(this.#randomHex)) }
         : put;
     if (method === 'Put') return respond(replace(request as PutRequest) as never);

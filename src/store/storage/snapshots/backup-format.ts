@@ -6,6 +6,7 @@
 
 import { createHash } from 'node:crypto';
 import {
+  asClusterTime,
   asLogIndex,
   asTerm,
   asWallClockTime,
@@ -14,6 +15,7 @@ import {
 } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { StateHashSum } from '../../../base/state-hash.ts';
+import { isDeadlineId } from '../../../protocol/keys/deadline.ts';
 import type { StoredKeyValue } from '../../kv/commands.ts';
 import type { KvMachine } from '../../kv/machine.ts';
 import { packKeyValue } from '../../kv/memory/packed-key-value.ts';
@@ -25,6 +27,7 @@ import {
   SnapshotSummarizer,
 } from '../../kv/snapshot-summarizer.ts';
 import {
+  hashClock,
   hashKeyValue,
   hashLease,
   hashTransactionMarker,
@@ -53,6 +56,7 @@ export class BackupEncoder {
   /** Ids of the leases to which the backup's keys are attached. */
   readonly #leases = new Set<number>();
   #hasOtherKeys = false;
+  #hasDeadlines = false;
   #chain = 0;
   #keys = 0;
 
@@ -79,7 +83,8 @@ export class BackupEncoder {
     for (const kv of keys) {
       const packed = packKeyValue(kv);
       this.#chunk.key(kv.key, packed);
-      if (packed.lease !== 0) this.#leases.add(packed.lease);
+      if (isDeadlineId(packed.lease)) this.#hasDeadlines = true;
+      else if (packed.lease !== 0) this.#leases.add(packed.lease);
       if (packed.lease !== 0 || !packed.isText) this.#hasOtherKeys = true;
       this.#sum.add(hashKeyValue(kv));
       this.#keys += 1;
@@ -90,14 +95,23 @@ export class BackupEncoder {
 
   /**
    * Completes the backup. `leaseTtlsMs`: time to live of each lease. A missing lease has ended
-   * since the revision of the backup, so its keys are deleted soon after they are restored.
+   * since the revision of the backup, so its keys are deleted soon after they are restored. `clock`
+   * is stored only if a key has a deadline.
    */
-  end(leaseTtlsMs: ReadonlyMap<number, number> = new Map()): {
+  end(
+    leaseTtlsMs: ReadonlyMap<number, number> = new Map(),
+    clock = asClusterTime(0),
+  ): {
     readonly bytes: Buffer;
     readonly keysHash: string;
   } {
     const keysHash = formatKeysHash(this.#sum);
     if (this.#hasOtherKeys) this.#addLeases(leaseTtlsMs);
+    if (this.#hasDeadlines && clock > 0) {
+      this.#chunk.clock(clock);
+      this.#sum.add(hashClock(clock));
+    }
+
     const rest = this.#chunk.size === 0 ? Buffer.alloc(0) : this.#frame();
     const counts = {
       keys: this.#keys,
