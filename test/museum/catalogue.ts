@@ -10,6 +10,7 @@ import { EDGE_BUGS } from './bugs/edges.ts';
 import { ELECTION_BUGS } from './bugs/elections.ts';
 import { ETCD_API_BUGS } from './bugs/etcd-api.ts';
 import { EXPIRING_LEASE_BUGS } from './bugs/expiring-leases.ts';
+import { EXPIRY_BUGS } from './bugs/expiry.ts';
 import { FALSE_MESSAGE_BUGS } from './bugs/false-messages.ts';
 import { LEASE_BUGS } from './bugs/leases.ts';
 import { LEVEL_BUGS } from './bugs/levels.ts';
@@ -47,6 +48,7 @@ export const BUGS: readonly Bug[] = [
   ...ETCD_API_BUGS,
   ...BATCH_BUGS,
   ...LEVEL_BUGS,
+  ...EXPIRY_BUGS,
   ...DEFINITE_ERROR_BUGS,
   ...ANY_KEYS_BUGS,
   ...CLUSTER_BUGS,

@@ -41,6 +41,8 @@ const EXCUSABLE: readonly string[] = [
   'a read returns what was there',
   'a range returns what was there',
   'a lease lives for its whole time after it was renewed',
+  "a leader's clock is not behind those of earlier ones",
+  'a key never expires early',
   'a lock has one holder',
   'the history is linearizable',
 ];

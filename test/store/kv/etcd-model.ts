@@ -42,6 +42,7 @@ export class EtcdModel {
 
     switch (command.type) {
       case 'etcd-transaction':
+      case 'expire':
       case 'put-all':
       case 'raise-level':
         throw new Error('the model of the simulator has these');

@@ -2,9 +2,10 @@
  * Computes the changes of one command in the simulation's reference model of the store. Shares no
  * code with store/kv/transaction.ts. The keys in its ranges are ASCII.
  */
-import { asRevision } from '../../../base/brand.ts';
+import { asClusterTime, asRevision } from '../../../base/brand.ts';
 import { textToBytes } from '../../../base/byte-text.ts';
 import { LIMITS } from '../../../base/limits.ts';
+import { idOfDeadline, isDeadlineId } from '../../../protocol/keys/deadline.ts';
 import type { KeyValue, RangeQuery } from '../../../protocol/keys/key-value.ts';
 import type {
   EtcdComparison,
@@ -23,10 +24,17 @@ export interface ModelOutcome {
   readonly nested?: readonly boolean[];
 }
 
+/** The cluster's clock in milliseconds; null at a level without deadlines. */
+export type ModelClock = number | null;
+
+const idAfter = (clock: ModelClock, ttlMs: number): number =>
+  idOfDeadline(asClusterTime((clock ?? 0) + ttlMs + 1));
+
 export class ModelDraft {
   readonly #keys: ReadonlyMap<string, KeyValue>;
   readonly #leases: ReadonlyMap<number, number>;
   readonly #next: number;
+  readonly #clock: ModelClock;
   /**
    * Keys that the command changes in the reference model, with their new content; null for a
    * deleted key.
@@ -38,7 +46,9 @@ export class ModelDraft {
     keys: ReadonlyMap<string, KeyValue>,
     leases: ReadonlyMap<number, number>,
     next: number,
+    clock: ModelClock,
   ) {
+    this.#clock = clock;
     this.#keys = keys;
     this.#leases = leases;
     this.#next = next;
@@ -49,7 +59,8 @@ export class ModelDraft {
     return changed === undefined ? (this.#keys.get(key) ?? null) : changed;
   }
 
-  put(key: string, value: string, lease: number | null = null): void {
+  put(key: string, value: string, granted: number | null = null, ttlMs?: number): void {
+    const lease = ttlMs === undefined ? granted : idAfter(this.#clock, ttlMs);
     const old = this.#keys.get(key);
     const at = asRevision(this.#next);
     const kv = {
@@ -131,13 +142,26 @@ export class ModelDraft {
     const named =
       put.publicLease === undefined
         ? put.lease
-        : ([...publicIds].find(([, id]) => id === put.publicLease)?.[0] ?? -1);
+        : ([...publicIds].find(([, id]) => id === put.publicLease)?.[0] ??
+          this.#deadlineOr(Number(put.publicLease), -1));
 
     const lease = put.keepsLease === true ? (old?.lease ?? null) : named;
-    if (lease !== null && !this.#leases.has(lease)) return 'lease-not-found';
+    if (lease !== null && !this.#leases.has(lease) && this.#deadlineOr(lease, null) === null) {
+      return 'lease-not-found';
+    }
 
-    this.put(put.key, put.keepsValue === true ? (old?.value ?? '') : String(put.value), lease);
+    this.put(
+      put.key,
+      put.keepsValue === true ? (old?.value ?? '') : String(put.value),
+      lease,
+      put.ttlMs,
+    );
     return null;
+  }
+
+  #deadlineOr<Other>(id: number, other: Other): number | Other {
+    const isInReach = this.#clock !== null && id <= idAfter(this.#clock, LIMITS.maxLeaseTtlMs);
+    return isInReach && isDeadlineId(id) ? id : other;
   }
 
   #range(query: RangeQuery, selection?: RowSelection): TransactionOperationResult {

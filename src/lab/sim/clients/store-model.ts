@@ -9,6 +9,7 @@ import { asRevision, type Revision } from '../../../base/brand.ts';
 import { bytesToText, textToBytes } from '../../../base/byte-text.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { SessionRequestId } from '../../../protocol/calls/session-numbers.ts';
+import { deadlineOf } from '../../../protocol/keys/deadline.ts';
 import type { KeyValue } from '../../../protocol/keys/key-value.ts';
 import type { LogEntry } from '../../../protocol/raft/log-entry.ts';
 import { splitBatch } from '../../../store/kv/batch-text.ts';
@@ -65,6 +66,7 @@ export class StoreModel {
   readonly #limits: ClientSessionLimits;
   #revision = 0;
   #level = 6;
+  #clock = 0;
 
   /**
    * With `valuesRepeat`, two writes may have the same value, so a value does not identify its
@@ -85,6 +87,15 @@ export class StoreModel {
 
   get revision(): Revision {
     return asRevision(this.#revision);
+  }
+
+  /** The highest reading of the cluster's clock in the log. */
+  get clock(): number {
+    return this.#clock;
+  }
+
+  get expiringKeys(): readonly KeyValue[] {
+    return [...this.#newest.values()].filter(({ lease }) => deadlineOf(lease) !== null);
   }
 
   /** The leases that have not ended in the reference model, with their TTLs in milliseconds. */
@@ -163,16 +174,22 @@ export class StoreModel {
   readsTooMuch(command: Extract<Write, { type: 'transaction' }>, floor: number): boolean {
     for (let revision = floor; revision <= this.#revision; revision += 1) {
       const keys = new Map(this.allAt(revision).map((kv) => [kv.key, kv]));
-      if (
-        new ModelDraft(keys, this.#leases, revision + 1).transact(command) === 'reads-too-large'
-      ) {
+      if (this.#draft(revision + 1, keys).transact(command) === 'reads-too-large') {
         return true;
       }
     }
     return false;
   }
 
+  #draft(next: number, keys: ReadonlyMap<string, KeyValue> = this.#newest): ModelDraft {
+    return new ModelDraft(keys, this.#leases, next, this.#level >= 7 ? this.#clock : null);
+  }
+
   #reply(index: number, command: KvCommand): KvCommandReply {
+    if ('reading' in command) {
+      assert(this.#level >= 7, 'an entry is used only from its level on', () => index);
+      this.#clock = Math.max(this.#clock, command.reading);
+    }
     if (command.type === 'open-session') {
       const [leastUsed] = this.#sessions.keys();
       if (this.#sessions.size >= this.#limits.sessions && leastUsed !== undefined) {
@@ -238,7 +255,7 @@ export class StoreModel {
       this.#revision = this.#changes.push(0) - 1;
     }
 
-    const draft = new ModelDraft(this.#newest, this.#leases, this.#revision + 1);
+    const draft = this.#draft(this.#revision + 1);
     switch (command.type) {
       case 'put':
         draft.put(command.key, command.value);
@@ -254,7 +271,7 @@ export class StoreModel {
         if (value !== command.expect) {
           return { type: 'cas', swapped: false, current: value, revision: this.revision };
         }
-        draft.put(command.key, command.value);
+        draft.put(command.key, command.value, null, command.ttlMs);
         return {
           type: 'cas',
           swapped: true,
@@ -283,18 +300,18 @@ export class StoreModel {
     assert(this.#level >= 7, 'an entry is used only from its level on', () => this.index + 1);
     if (lease !== null && !this.#leases.has(lease)) return this.#refused('lease-not-found');
 
-    let draft = new ModelDraft(this.#newest, this.#leases, this.#revision + 1);
-    for (const { key, value } of puts) {
+    let draft = this.#draft(this.#revision + 1);
+    for (const { key, ttlMs, value } of puts) {
       if (draft.changes.size === perRevision || draft.changes.has(key)) {
-        draft = new ModelDraft(this.#newest, this.#leases, this.#commit(draft) + 1);
+        draft = this.#draft(this.#commit(draft) + 1);
       }
-      draft.put(key, String(value), lease);
+      draft.put(key, String(value), lease, ttlMs);
     }
     return { type: 'put', revision: this.#commit(draft) };
   }
 
   #administer(
-    command: Extract<Write, { type: 'grant-lease' | 'revoke-lease' | 'compact' }>,
+    command: Extract<Write, { type: 'grant-lease' | 'revoke-lease' | 'expire' | 'compact' }>,
     draft: ModelDraft,
   ): KvCommandReply {
     switch (command.type) {
@@ -314,7 +331,8 @@ export class StoreModel {
         return { type: 'lease', lease, ttlMs: command.ttlMs };
       }
       case 'revoke-lease': {
-        const deleted = draft.delete(({ lease }) => lease === command.lease);
+        const isGranted = this.#leases.has(command.lease);
+        const deleted = draft.delete(({ lease }) => isGranted && lease === command.lease);
         this.#publicIds.delete(command.lease);
         return {
           type: 'revoked',
@@ -322,6 +340,12 @@ export class StoreModel {
           deleted,
           revision: this.#commit(draft),
         };
+      }
+      case 'expire': {
+        const deleted = draft.delete(
+          ({ lease }) => (deadlineOf(lease) ?? Number.POSITIVE_INFINITY) <= this.#clock,
+        );
+        return { type: 'revoked', revoked: false, deleted, revision: this.#commit(draft) };
       }
       case 'compact':
         if (command.revision > this.#revision) return this.#refused('future-revision');

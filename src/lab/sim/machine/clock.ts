@@ -55,6 +55,21 @@ export class SimClock {
     return this.#at(to) - this.#at(from);
   }
 
+  /** How far this clock has run ahead since the virtual time `from`. Running slow takes nothing off. */
+  gainedSince(from: number): number {
+    const periods = [...this.#earlier, { since: this.#since, base: this.#base, rate: this.#rate }];
+    let gainedMs = 0;
+    for (const [at, { base, rate, since }] of periods.entries()) {
+      const next = periods[at + 1];
+      const until = next?.since ?? this.#queue.now;
+      if (until < from) continue;
+
+      const leapMs = next === undefined ? 0 : next.base - (base + (until - since) * rate);
+      gainedMs += Math.max(0, rate - 1) * (until - Math.max(since, from)) + Math.max(0, leapMs);
+    }
+    return gainedMs;
+  }
+
   wallTime(): WallClockTime {
     return asWallClockTime(Math.floor(EPOCH_MS + this.now() + this.#wallOffsetMs));
   }

@@ -1,0 +1,117 @@
+import { expect, it } from 'vitest';
+import { LIMITS } from '../../../src/base/limits.ts';
+import type { ClusterClient } from '../../../src/client/cluster-client.ts';
+import type { SimCluster } from '../../../src/lab/sim/machine/cluster.ts';
+import { inCluster } from '../../support/in-cluster.ts';
+
+const lastIndexOf = (cluster: SimCluster) => cluster.leader()?.replica?.appliedIndex ?? 0;
+const exists = (cluster: SimCluster, key: string) =>
+  cluster.referee.model.at(key, cluster.referee.model.revision) !== null;
+
+/** Writes a key, and returns a function that awaits its end and gives its lifetime. */
+async function putFor(cluster: SimCluster, kv: ClusterClient, ttlMs: number) {
+  const sentAt = cluster.queue.now;
+  await kv.call('kv.put', { key: 'k', value: 'v', ttlMs });
+  return async () => {
+    await cluster.until(() => !exists(cluster, 'k'), 2 * ttlMs + 20_000);
+    return cluster.queue.now - sentAt;
+  };
+}
+
+it('deletes a key on time although the leader is killed again and again', () =>
+  inCluster(async ({ cluster, kv, pause }) => {
+    const lifetime = await putFor(cluster, kv, 60_000);
+    for (let kills = 0; kills < 4; kills += 1) {
+      const leader = cluster.leader();
+      leader?.crash();
+      await pause(1_000);
+      leader?.start();
+      await pause(12_000);
+    }
+
+    const livedMs = await lifetime();
+    expect(livedMs).toBeGreaterThan(60_000);
+    expect(livedMs).toBeLessThan(61_000);
+  }));
+
+it('stops while all members are stopped, and loses at most ten seconds before that', () =>
+  inCluster(async ({ cluster, kv, pause }) => {
+    const lifetime = await putFor(cluster, kv, 60_000);
+    await pause(35_000);
+    for (const node of cluster.nodes.values()) node.crash();
+    await pause(30_000);
+    for (const node of cluster.nodes.values()) node.start();
+
+    const livedMs = await lifetime();
+    expect(livedMs).toBeGreaterThan(90_000);
+    expect(livedMs).toBeLessThan(101_000);
+  }));
+
+it('counts from the write after a long quiet time, and ignores jumps of wall clocks', () =>
+  inCluster(async ({ cluster, kv, pause }) => {
+    await pause(30_000);
+    const lifetime = await putFor(cluster, kv, 5_000);
+    for (const node of cluster.nodes.values()) node.clock.jump(3_600_000);
+    expect(Math.floor((await lifetime()) / 1_000)).toBe(5);
+  }));
+
+it('writes entries of its own only while a key has a time to live', () =>
+  inCluster(async ({ cluster, kv, pause }) => {
+    const lifetime = await putFor(cluster, kv, 25_000);
+    const written = lastIndexOf(cluster);
+    await lifetime();
+    await pause(30_000);
+    expect(lastIndexOf(cluster) - written).toBe(3);
+  }));
+
+it('deletes keys over the quota', () =>
+  inCluster(
+    async ({ callAt, cluster, kv, leader }) => {
+      const lifetime = await putFor(cluster, kv, 2_000);
+      await kv.put('large', 'x'.repeat(2_000));
+      await expect(callAt(leader, 'kv.put', { key: 'more', value: '' })).rejects.toMatchObject({
+        kind: 'STORAGE_FULL',
+      });
+      expect(await lifetime()).toBeLessThan(3_000);
+    },
+    { quotaBytes: 1_000 },
+  ));
+
+it('answers for a deadline like a lease that cannot be renewed, revoked or listed', () =>
+  inCluster(async ({ kv, pause }) => {
+    await kv.call('kv.cas', { key: 'k', expect: null, value: 'v', ttlMs: 9_000 });
+    const lease = (await kv.get('k')).kv?.lease ?? 0;
+    await pause(4_000);
+
+    const { remainingMs, keys } = await kv.call('lease.timeToLive', { lease, keys: true });
+    expect([Math.round(remainingMs / 1_000), keys]).toEqual([5, ['k']]);
+    expect(await kv.call('lease.keepAlive', { leases: [lease] })).toEqual({
+      leases: [{ lease, ttlMs: null }],
+    });
+    expect(await kv.call('lease.revoke', { lease })).toMatchObject({ revoked: false, deleted: 0 });
+    expect(await kv.call('lease.list', {})).toMatchObject({
+      count: 0,
+      clockMs: expect.any(Number),
+    });
+  }));
+
+it('refuses a time to live beside a lease, or beyond the limit', () =>
+  inCluster(async ({ callAt, leader }) => {
+    for (const expiry of [{ ttlMs: 1_000, lease: 1 }, { ttlMs: LIMITS.maxLeaseTtlMs + 1 }]) {
+      await expect(
+        callAt(leader, 'kv.put', { key: 'k', value: '', ...expiry }),
+      ).rejects.toMatchObject({
+        kind: 'INVALID_PARAMS',
+      });
+    }
+  }));
+
+it('refuses a time to live while a member runs the last release', () =>
+  inCluster(
+    async ({ kv }) => {
+      await expect(kv.call('kv.put', { key: 'k', value: '', ttlMs: 1_000 })).rejects.toMatchObject({
+        kind: 'UPGRADE_NEEDED',
+      });
+    },
+    { beginsOld: true },
+  ));
