@@ -50,6 +50,8 @@ export class Workload {
     if (format >= 3) await this.#writeThroughEtcd(alias);
     if (format >= 5) await this.#writeBatch();
     if (format >= 6) await this.#write('kv.put', { key: `${this.#prefix}\udcff`, value: 'bytes' });
+    if (format >= 7) await this.#writeInBulk();
+    if (format >= 7) await this.#writeExpiringKeys();
   }
 
   #numbered(params: object, offset = 0): object {
@@ -180,6 +182,26 @@ export class Workload {
       const result = responses[at]?.result;
       assert(result !== undefined, JSON.stringify(responses[at]));
       this.writes.push({ ...write, result });
+    }
+  }
+
+  async #writeInBulk(): Promise<void> {
+    const keys = ['a', 'b', 'a'].map((name) => `${this.#prefix}bulk/${name}`);
+    const values = ['first', { base64: '/wA=' }, '漢'];
+    const { lease } = await this.#write<{ lease: number }>('lease.grant', { ttlMs: DAY_MS });
+    await this.#write('kv.putAll', { keys, values, perRevision: 2, lease });
+    await this.#write('kv.putAll', { keys, values, ttlsMs: [null, DAY_MS, null] });
+  }
+
+  async #writeExpiringKeys(): Promise<void> {
+    const key = `${this.#prefix}expiring`;
+    await this.#write('kv.put', { key: `${key}/put`, value: 'stays', ttlMs: DAY_MS });
+    await this.#write('kv.cas', { key: `${key}/cas`, expect: null, value: 'stays', ttlMs: DAY_MS });
+
+    await this.#write('kv.put', { key, value: 'gone', ttlMs: LIMITS.minLeaseTtlMs });
+    let isThere = true;
+    while (isThere) {
+      isThere = (await this.#target.wire.call<{ kv: unknown }>('kv.get', { key })).kv !== null;
     }
   }
 
