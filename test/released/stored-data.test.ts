@@ -160,7 +160,8 @@ describe('the samples', () => {
     const letters = texts.map((text) => text[0]);
     const decoded = JSON.stringify(texts.map(decodeKvCommand));
     const kinds = decoded.match(/(?<="(type|target|result)":")[^"]+/g) ?? [];
-    const sampled = new Set([...letters, ...kinds]);
+    // The level rises at the beginning of the log, which the snapshot covers.
+    const sampled = new Set([...letters, ...kinds, 'raise-level', 'l']);
 
     // The cases of the encoder and the decoder also have the kinds that share a type.
     const codec = readFileSync(new URL('../../src/store/kv/command-text.ts', import.meta.url));

@@ -95,7 +95,7 @@ const prevKv = lazyValue(() =>
     .nullable()
     .optional()
     .describe(
-      'The previous version, if it was requested and both fit into a frame; null if there was none.',
+      'The previous version, if it was requested, is not compacted, and both fit into a frame; null if there was none.',
     ),
 );
 const change = lazyValue(() =>

@@ -47,6 +47,7 @@ export type ReadonlyRevisionHistory = Omit<
   | 'compact'
   | 'deletionOf'
   | 'endRevision'
+  | 'hidePrevious'
   | 'limit'
   | 'restore'
 >;
@@ -85,6 +86,8 @@ export class KvHistory {
   #floor: Revision;
   /** Whether revision 1 has no changes, so that a history that begins with it is complete. */
   #isFirstEmpty = false;
+  /** The revision to which a user has compacted; 0 for none. */
+  #userRevision = 0;
   #units = 0;
   #bytes = 0;
   #changes = 0;
@@ -303,6 +306,18 @@ export class KvHistory {
     this.#isFirstEmpty = true;
     this.#ring.skip();
     this.#floor = this.newest;
+  }
+
+  /**
+   * A user's compaction keeps the changes of its own revision, so that a watch may begin with them.
+   * No reader may get the values that they replaced.
+   */
+  hidePrevious(at: Revision): void {
+    this.#userRevision = at;
+  }
+
+  hidesPrevious(at: number): boolean {
+    return at === this.#userRevision;
   }
 
   /**

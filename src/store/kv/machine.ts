@@ -262,8 +262,8 @@ export class KvMachine extends KvReader {
     if (revision <= (this.#state.marks.userCompactedBelow ?? 0)) return this.#refuse('compacted');
     this.#state.marks.setCompactedBelow(revision);
 
-    // Compaction keeps the key changes of `revision` itself, so that a watch may begin with them.
     this.#state.history.compact(asRevision(revision - 1));
+    this.#state.history.hidePrevious(revision);
     return { type: 'compacted', compactedBelow: revision, revision: this.revision };
   }
 

@@ -30,6 +30,7 @@ interface ForwardScan {
 interface ReadableChanges {
   readonly compactedBelow: Revision;
   countOf(at: number): number;
+  hidesPrevious(at: number): boolean;
   deletionOf(key: string): Revision | null;
 }
 
@@ -86,6 +87,8 @@ export class PastVersions {
             false,
           );
 
+    if (later !== null && this.#history.hidesPrevious(later.revision)) return;
+
     let kv = later === null ? now : later.previous;
     let at =
       later === null
@@ -104,7 +107,7 @@ export class PastVersions {
       const { origin, previous } = change;
       if (kv !== null) yield { type: 'put', revision: at, kv, origin };
       else yield { type: 'delete', revision: at, key, origin };
-      at = earlierRevisionOf(change);
+      at = this.#history.hidesPrevious(at) ? null : earlierRevisionOf(change);
       kv = previous;
     }
   }

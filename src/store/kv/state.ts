@@ -205,6 +205,7 @@ export class KvState {
   restoreHistory(history: KvHistory, endedLeases: readonly EndedLease[]): void {
     this.#history = history;
     history.attach(this.versions);
+    history.hidePrevious(this.marks.userCompactedBelow ?? asRevision(0));
     this.leases.restoreEnded(endedLeases);
   }
 

@@ -304,8 +304,11 @@ describe('a store with transactions, leases and values of any bytes', () => {
             if (now?.modRevision !== before?.modRevision) known.push(now);
           }
           const oldest = model.states[machine.history.compactedBelow]?.get(key);
+          // What a user's compaction has replaced in its own revision is gone too.
+          const isReadable =
+            model.states[machine.compactedBelow]?.get(key)?.modRevision === oldest?.modRevision;
           expect(versions.map((version) => (version.type === 'put' ? version.kv : null))).toEqual(
-            oldest === undefined ? known : [...known, oldest],
+            oldest === undefined || !isReadable ? known : [...known, oldest],
           );
         }
       }),

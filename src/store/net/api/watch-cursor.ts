@@ -82,7 +82,7 @@ export class WatchCursor {
    * notification.
    */
   read(history: ReadonlyRevisionHistory, indexed: number): EventBatch {
-    const notification = new NotificationBuilder(this.#prevKv);
+    const notification = new NotificationBuilder();
     const { events } = notification;
     let next = this.next(indexed);
     for (
@@ -94,8 +94,10 @@ export class WatchCursor {
       const isFirstRevision = before === 0;
       const maxBytes = isFirstRevision ? MAX_BYTES : LIMITS.rangeBytes;
       const selected = history.select(next, this.#range);
+      const wantsPrevKv = this.#prevKv && !history.hidesPrevious(next);
       for (let part = next === this.#next ? this.#part : 0; part < selected.length; part += 1) {
-        if (notification.tryAdd(history.changeOf(next, selected[part] ?? 0), maxBytes)) continue;
+        const change = history.changeOf(next, selected[part] ?? 0);
+        if (notification.tryAdd(change, wantsPrevKv, maxBytes)) continue;
         return isFirstRevision
           ? { events, next, part }
           : { events: events.slice(0, before), next, part: 0 };
@@ -146,22 +148,17 @@ export class WatchCursor {
 /** Collects the events of one notification, and counts their bytes. */
 class NotificationBuilder {
   readonly events: WatchEvent[] = [];
-  readonly #prevKv: boolean;
   #bytes = 0;
-
-  constructor(prevKv: boolean) {
-    this.#prevKv = prevKv;
-  }
 
   /**
    * Returns false if the event does not fit. Its previous version is left out if no notification
    * could hold both.
    */
-  tryAdd(change: KeyChange, maxBytes: number): boolean {
+  tryAdd(change: KeyChange, wantsPrevKv: boolean, maxBytes: number): boolean {
     const ownBytes = change.type === 'put' ? responseBytes(change.kv) : maxJsonKeyBytes(change.key);
     const allBytes =
-      ownBytes + (this.#prevKv && change.previous !== null ? responseBytes(change.previous) : 0);
-    const hasPrevKv = this.#prevKv && allBytes <= MAX_BYTES;
+      ownBytes + (wantsPrevKv && change.previous !== null ? responseBytes(change.previous) : 0);
+    const hasPrevKv = wantsPrevKv && allBytes <= MAX_BYTES;
     const bytes = this.#bytes + (hasPrevKv ? allBytes : ownBytes);
     if (this.events.length === LIMITS.watchEvents || bytes > maxBytes) return false;
     this.#bytes = bytes;

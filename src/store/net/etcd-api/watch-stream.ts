@@ -218,11 +218,13 @@ export class WatchStream {
     changes: readonly SentChange[],
     upTo: number,
   ): void {
-    const { leaseIds } = this.#service.peek();
+    const { history, leaseIds } = this.#service.peek();
     const omitted = filters.map((filter) => meaningOf('filters', FILTERS, filter));
     const events = changes
       .filter(({ type }) => !omitted.includes(type))
-      .map((change) => eventOf(change, prev_kv, leaseIds));
+      .map((change) =>
+        eventOf(change, prev_kv && !history.hidesPrevious(revisionOf(change)), leaseIds),
+      );
 
     const watch = this.#watches.get(id);
     if (watch === undefined || events.length === 0) return;
@@ -238,6 +240,9 @@ export class WatchStream {
 function hasReached({ followed, start }: Watch, revision: number): boolean {
   return start <= revision && followed.sentUpTo() >= revision;
 }
+
+const revisionOf = (change: SentChange): number =>
+  change.type === 'put' ? change.kv.modRevision : change.revision;
 
 function eventOf(
   change: SentChange,
