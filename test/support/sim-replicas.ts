@@ -5,6 +5,7 @@ import { createNodeIsolationFaults } from '../../src/cluster/faults/presets.ts';
 import type { SimCluster, SimClusterOptions } from '../../src/lab/sim/machine/cluster.ts';
 import { type SimNode, simDeadlineFromNow } from '../../src/lab/sim/machine/node.ts';
 import type { LinkFault } from '../../src/protocol/fault/plan.ts';
+import { NEWEST_LEVEL } from '../../src/protocol/raft/level.ts';
 import type { RaftMessage } from '../../src/protocol/raft/messages.ts';
 import type { RaftEvent } from '../../src/protocol/raft/status.ts';
 import type { LinearizableReadMode } from '../../src/store/raft/effects.ts';
@@ -114,6 +115,10 @@ export class SimReplicas {
 
   async elect(): Promise<NodeId> {
     await this.until('a leader', () => this.leader() !== null);
+    // A new cluster holds its writes until it has the newest level.
+    const hasLevel = (id: NodeId | null) =>
+      id !== null && this.replica(id).machine.level === NEWEST_LEVEL;
+    await this.until('the newest level', () => hasLevel(this.leader()));
     return this.leader() ?? expect.fail('there is no leader');
   }
 

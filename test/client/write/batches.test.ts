@@ -32,11 +32,11 @@ describe('writes that leave a client together', () => {
       ]);
 
       expect(outcomes).toMatchObject([
-        { value: { revision: 1, index: 3 } },
+        { value: { revision: 1, index: 4 } },
         { reason: { kind: 'LEASE_NOT_FOUND' } },
         { value: { revision: 1, deleted: false } },
-        { value: { revision: 2, index: 3 } },
-        { value: { revision: 3, index: 3 } },
+        { value: { revision: 2, index: 4 } },
+        { value: { revision: 3, index: 4 } },
         { value: { revision: 4, deleted: true } },
       ]);
 
@@ -46,7 +46,7 @@ describe('writes that leave a client together', () => {
       }
 
       expect(seen).toEqual(['put 1', 'put 3', 'delete 4']);
-      expect(logOf(leader).map(formatRaftLogRow).slice(2)).toMatchObject([
+      expect(logOf(leader).map(formatRaftLogRow).slice(3)).toMatchObject([
         {
           text: expect.stringMatching(/^6 writes: put a "1", put b "x" with lease 999, /),
           sequences: [1, 2, 3, 4, 5, 6],
@@ -86,14 +86,14 @@ describe('writes that leave a client together', () => {
       const counts: number[] = [];
       const counter = new WriteCounter(({ writes }) => counts.push(writes));
       const log = logOf(leader);
-      expect(log, 'the retries have no entries').toHaveLength(3);
+      expect(log, 'the retries have no entries').toHaveLength(4);
 
       // Another leader may append a retry again.
-      const repeated = log.slice(-1).map((entry) => ({ ...entry, index: asLogIndex(4) }));
+      const repeated = log.slice(-1).map((entry) => ({ ...entry, index: asLogIndex(5) }));
       counter.rows([...log, ...repeated].map(formatRaftLogRow));
-      counter.applied(2, 0);
-      counter.applied(3, 3);
+      counter.applied(3, 0);
       counter.applied(4, 3);
+      counter.applied(5, 3);
       expect(counts, 'the writes that the console counts').toEqual([3, 0]);
     }));
 
@@ -137,10 +137,11 @@ describe('writes that leave a client together', () => {
     inCluster(
       async ({ kv, cluster, leader, pause }) => {
         // The revision equals the index after these writes.
-        await putMany(kv, 3);
+        await putMany(kv, 4);
         await pause(200);
         expect(logOf(leader).map(({ kind }) => kind)).toEqual([
           'noop',
+          'command',
           'command',
           'command',
           'noop',
@@ -148,9 +149,9 @@ describe('writes that leave a client together', () => {
 
         expect(
           [...cluster.nodes.values()].map(({ replica }) => replica?.coreStatus().snapshotIndex),
-        ).toEqual([4, 4, 4]);
+        ).toEqual([5, 5, 5]);
       },
-      { snapshotPolicy: { entries: 5, share: 0, first: 1 } },
+      { snapshotPolicy: { entries: 7, share: 0, first: 1 } },
     ));
 });
 
@@ -158,7 +159,7 @@ describe('kv.batch', () => {
   it('is forwarded by a follower, and answers an invalid or premature write with its own error', () =>
     inCluster(async ({ callAt, follower }) => {
       const identity = (sequence: number, after: number[] = []) => ({
-        session: 2,
+        session: 3,
         sequence,
         after,
       });

@@ -98,7 +98,7 @@ describe('import', () => {
 
   it('stops at a write that fails, and says what is known', async () => {
     const cluster = fakeCluster();
-    cluster.failWith = new RpcError('NO_QUORUM');
+    vi.spyOn(cluster.kv, 'put').mockRejectedValueOnce(new RpcError('NO_QUORUM'));
     const run = await cli(['import', file('a.tsv', 'a\t1\nb\t2\n'), '--in-flight', '1'], {
       cluster,
     });

@@ -95,7 +95,7 @@ it('a node may not acknowledge a stored entry that its leader lacks', async () =
   await longer.run(100);
   const monitor = new MessageMonitor(() => shorter.member(n1));
   monitor.sent(longer.member(n1), REPLY);
-  expect(() => monitor.sent(longer.member(n1), { ...REPLY, matched: asLogIndex(2) })).toThrow(
+  expect(() => monitor.sent(longer.member(n1), { ...REPLY, matched: asLogIndex(3) })).toThrow(
     "only its leader's entries",
   );
 });

@@ -355,7 +355,7 @@ describe.each(ROLES)('the clients of a %s are not held up by', (role) => {
 });
 
 it('fires no alert for a restart that catches up within a minute', needs('promtool'), async () => {
-  const { inject, options } = returnFarBehind(50_000);
+  const { inject, options } = returnFarBehind(100_000);
   let scrapes: readonly Scrape[] = [];
   await ServedCluster.run(async (world) => {
     inject(world.find('follower'), world);

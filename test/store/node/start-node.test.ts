@@ -167,7 +167,7 @@ describe('one node alone', () => {
       id: 'n1',
       role: 'leader',
       keys: 1,
-      appliedIndex: 2,
+      appliedIndex: 3,
     });
 
     const log = await socket.request('node.log', { from: 1, limit: 10 });
@@ -177,7 +177,11 @@ describe('one node alone', () => {
     ).toContain('"commands"');
 
     expect(log).toMatchObject({
-      rows: [{ kind: 'noop' }, { kind: 'command', text: 'put user:42 "ann"' }],
+      rows: [
+        { kind: 'noop' },
+        { text: 'use format 7' },
+        { kind: 'command', text: 'put user:42 "ann"' },
+      ],
     });
 
     expect(await socket.request('rpc.discover', {})).toHaveProperty('openrpc');

@@ -15,10 +15,13 @@ const ETCD_PUT: KvCommand = {
   request: null,
 };
 
-async function startCluster(): Promise<{ readonly cluster: SimCluster; readonly leader: SimNode }> {
+/** At the first level, the revision of etcd's API equals the index after each of its puts. */
+async function startCluster(
+  beginsOld = false,
+): Promise<{ readonly cluster: SimCluster; readonly leader: SimNode }> {
   const machines = { latencyMs: [0.5, 1], syncMs: [0.5, 1], segmentBytes: 65_536 } as const;
   const snapshotPolicy = { entries: 20, share: 0 };
-  const cluster = simCluster({ ...machines, snapshotPolicy, valuesRepeat: true });
+  const cluster = simCluster({ ...machines, snapshotPolicy, valuesRepeat: true, beginsOld });
   cluster.start();
   await cluster.pass(1_500);
   return { cluster, leader: cluster.leader() ?? expect.fail('there is no leader') };
@@ -50,7 +53,7 @@ describe('under one steady writer', () => {
   );
 
   it("no snapshot looks restored although etcd's API, which needs no session, has made the revision equal the index", async () => {
-    const { cluster, leader } = await startCluster();
+    const { cluster, leader } = await startCluster(true);
     writeSteadily(leader, ETCD_PUT);
     const lead = (): number =>
       (leader.replica?.appliedIndex ?? 0) - (leader.replica?.machine.revision ?? 0);
@@ -65,7 +68,7 @@ describe('under one steady writer', () => {
 
   it('a snapshot is reported as overdue if the leader never ends that equality, and an election helps', async () => {
     using _olderLeader = vi.spyOn(RaftCore.prototype, 'appendNoop').mockReturnValue(null);
-    const { cluster, leader } = await startCluster();
+    const { cluster, leader } = await startCluster(true);
     const follower = cluster.voters.find((node) => node !== leader) ?? expect.fail();
     writeSteadily(leader, ETCD_PUT);
     expect(

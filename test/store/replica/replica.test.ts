@@ -296,7 +296,7 @@ describe('a replica among others', () => {
     const leader = await world.elect();
     const answer = world.propose(leader, put('a', '1'));
     await world.until('an answer', () => answer.outcome !== null);
-    expect(world.replica(leader).entries(asLogIndex(1), 10).length).toBe(2);
+    expect(world.replica(leader).entries(asLogIndex(1), 10).length).toBe(3);
     expect(hasSynced(world.member(leader), put('a', '1'))).toBe(true);
   });
 

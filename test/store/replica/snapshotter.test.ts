@@ -313,7 +313,7 @@ describe('snapshots and the log', () => {
     manager.stop();
     finish('read', null, Buffer.alloc(2));
     expect(out).toMatchObject([
-      { offset: 0, data: 'AAA=' },
+      { offset: 0, data: Buffer.alloc(2) },
       expect.any(Error),
       { type: 'snapshot-unreadable' },
     ]);

@@ -11,7 +11,7 @@ it.each([5, 6])('takes the mark of format %i with any one flipped bit for its ow
   expect(refused).toEqual([]);
 });
 
-it.each(['{"format":9}\n', '{"format":7,"release":"0.7.0"}\n', 'format = 8', ''])(
+it.each(['{"format":9}\n', '{"format":8,"release":"0.17.0"}\n', 'format = 8', ''])(
   'refuses the mark %j',
   (text) => {
     expect(checkFormatMark(Buffer.from(text), 'format.json')).toBeInstanceOf(Error);

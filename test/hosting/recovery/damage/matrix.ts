@@ -6,7 +6,7 @@
  * 2. The printed advice ends in a serving cluster.
  * 3. `recover` keeps at least what a start serves, and announces any loss beforehand.
  */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { clusterFilePaths } from '../../../../src/hosting/local/folder/directory.ts';
@@ -98,10 +98,8 @@ class Operator {
     ) {
       const { out } = await cluster.run('doctor');
       expect(round, out).toBeLessThan(MAX_ROUNDS_OF_ADVICE);
-      for (const [, file = '', line] of out.matchAll(
-        /(\S+\/format\.json).*write this line into format\.json: (\{.*?\})/g,
-      )) {
-        writeFileSync(file, `${line}\n`);
+      for (const [, file = ''] of out.matchAll(/(\S+\/format\.json): .*delete format\.json/g)) {
+        rmSync(file, { force: true });
       }
       const [firstSteps = ''] = /(^ +-> .*\n)+/m.exec(out) ?? [];
       expect(firstSteps.split('raftkv-tui recover').length, out).toBeLessThan(3);

@@ -83,7 +83,7 @@ it('sends nothing to such a peer and reports it, until that peer is upgraded', a
   peer.on('headers', (headers) => headers.push('x-raftkv-protocol: 1'));
   const opened = once(seen, 'open');
   const [response] = await once(dialAsPeer(node.url, { 'x-raftkv-protocol': '1' }), 'upgrade');
-  expect(response.headers['x-raftkv-protocol']).toBe('1');
+  expect(response.headers['x-raftkv-protocol']).toBe('2');
   await opened;
   expect(transport.links()).toMatchObject([{ connected: true }]);
   expect(transport.links()[0]).not.toHaveProperty('refusal');
