@@ -31,12 +31,16 @@ export interface KeyCondition {
 /** The keys that a transaction step affects: those with a prefix, or in [start, end). */
 export type KeyRange = Pick<Partial<RangeQuery>, 'prefix' | 'start' | 'end'>;
 
+/** When a written key is deleted. The two fields exclude each other. */
+export interface Expiry {
+  /** The key is deleted when this lease expires. `kv.lease` keeps the expiry that a key has. */
+  readonly lease?: number | { readonly id: number } | undefined;
+  /** The key is deleted after this many milliseconds, from 1 s to 365 days. It needs no lease. */
+  readonly ttlMs?: number | undefined;
+}
+
 export type TransactionStep =
-  | {
-      readonly put: string;
-      readonly value: KvValueInput;
-      readonly lease?: number | { readonly id: number };
-    }
+  | ({ readonly put: string; readonly value: KvValueInput } & Expiry)
   | { readonly delete: string | KeyRange }
   | { readonly get: string }
   | { readonly range: Partial<RangeQuery> };

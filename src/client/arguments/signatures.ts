@@ -80,7 +80,8 @@ const RETRY = { retry: boolean('retry') };
 const NODE_CALL = optional(options(RETRY));
 const WRITE_FIELDS = { ordered: boolean('ordered') };
 const WRITE = options(WRITE_FIELDS);
-const PUT = options({ ...WRITE_FIELDS, lease: unchecked });
+const EXPIRY_FIELDS = { lease: unchecked, ttlMs: TTL };
+const PUT = options({ ...WRITE_FIELDS, ...EXPIRY_FIELDS });
 const READ_FIELDS = {
   consistency: unchecked,
   node: NODE,
@@ -163,12 +164,7 @@ export const endingCall = (usage: string): Signature => ({
 });
 
 export const CLIENT_SIGNATURES = {
-  put: call(
-    'await put(key, value, { lease?: await grantLease(ttlMs), deadlineMs? })',
-    KEY,
-    VALUE,
-    PUT,
-  ),
+  put: call('await put(key, value, { ttlMs?, lease?, deadlineMs? })', KEY, VALUE, PUT),
   get: call('const { kv } = await get(key, { revision?, consistency?, deadlineMs? })', KEY, READ),
   getBytes: call('await getBytes(key, { revision?, consistency?, deadlineMs? })', KEY, READ),
   delete: call(
@@ -185,7 +181,7 @@ export const CLIENT_SIGNATURES = {
     WRITE,
   ),
   cas: call(
-    'await cas(key, expect, value, { lease?, deadlineMs? }); expect is null for a key that must not exist',
+    'await cas(key, expect, value, { ttlMs?, lease?, deadlineMs? }); expect is null for a key that must not exist',
     KEY,
     must(
       'The expected value',
@@ -222,10 +218,10 @@ export const CLIENT_SIGNATURES = {
     WATCH,
   ),
   update: call(
-    'await update(key, (value) => newValue, { lease?: await grantLease(ttlMs), deadlineMs? })',
+    'await update(key, (value) => newValue, { ttlMs?, lease?, deadlineMs? })',
     KEY,
     callback('The change'),
-    options({ lease: unchecked }),
+    options(EXPIRY_FIELDS),
   ),
   mirror: call(
     'const copy = await mirror(prefix, { onChange?, signal? })',

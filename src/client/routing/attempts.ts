@@ -85,6 +85,17 @@ function isConclusive({ params }: ClientCall, { kind }: RpcError): boolean {
   return ['TOO_LARGE', 'LEASE_NOT_FOUND', 'COMPACTED', 'INVALID_PARAMS'].includes(kind);
 }
 
+/** A node of release 0.15.0 refuses a time to live as an unknown parameter, also as a follower. */
+function explainOlderRelease(error: RpcError): RpcError {
+  if (error.kind !== 'INVALID_PARAMS' || !/Unrecognized key.*"ttlMs"/.test(error.message)) {
+    return error;
+  }
+  return new RpcError('UPGRADE_NEEDED', {
+    detail:
+      'A member runs a release that has no time to live for keys. Upgrade it, or use a lease.',
+  });
+}
+
 export class Attempts {
   readonly #turns: RoundRobin;
   readonly #finder: LeaderFinder;
@@ -172,7 +183,7 @@ export class Attempts {
   ): Promise<void> | undefined {
     switch (this.#reaction(error.kind)) {
       case 'give-up':
-        throw this.finalError(error);
+        throw this.finalError(explainOlderRelease(error));
       case 'follow-hint':
         return this.#followHint(endpoint, error, wasTried);
       case 'ask-around':

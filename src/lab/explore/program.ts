@@ -6,6 +6,7 @@ import type { RandomSource } from '../../base/random.ts';
 import type { ClientOptions, ClusterClient } from '../../client/cluster-client.ts';
 import type { NodeDialer } from '../../client/connection/connection.ts';
 import type { Mirror } from '../../client/recipes/mirror.ts';
+import { ttlsOfRequest } from '../../protocol/connection/rpc/client-request.ts';
 import { ClientMachine, type RequestTap, withTap } from '../sim/clients/client-machine.ts';
 import type { SimCluster } from '../sim/machine/cluster.ts';
 import { SIM_CLUSTER_ID, SIM_TOKENS } from '../sim/machine/host.ts';
@@ -330,8 +331,8 @@ export class Program implements ProgramContext, CallTracer {
   }
 
   readonly #tap: RequestTap = (node, send) => (method, params, timeoutMs) => {
-    const { key, ttlMs } = propertiesOf(params);
-    if (method === 'lease.grant' && typeof ttlMs === 'number') this.leaseTtlsMs.add(ttlMs);
+    const { key } = propertiesOf(params);
+    for (const ttlMs of ttlsOfRequest(params)) this.leaseTtlsMs.add(ttlMs);
     const decides = [...this.#undecided].filter(
       (call) => call.requests.includes(method) && (key ?? call.key) === (call.key ?? key),
     );

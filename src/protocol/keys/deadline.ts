@@ -4,6 +4,8 @@
  * between the two.
  */
 import { asClusterTime, asMillis, type ClusterTime, type Millis } from '../../base/brand.ts';
+import { LIMITS } from '../../base/limits.ts';
+import { clamp } from '../../base/numbers.ts';
 
 /** All ids from here on have 16 digits, so their texts sort by deadline. */
 const FIRST_DEADLINE_ID = 9e15;
@@ -24,3 +26,7 @@ export const idOfDeadline = (deadline: ClusterTime): number => FIRST_DEADLINE_ID
 /** It is 0 for a key that is due, but not deleted yet. */
 export const timeLeftMs = (deadline: ClusterTime, now: ClusterTime): Millis =>
   asMillis(Math.max(0, deadline - now));
+
+/** The time to live that carries a deadline to another store. */
+export const ttlUntil = (deadline: ClusterTime, now: ClusterTime): number =>
+  clamp(deadline - now, LIMITS.minLeaseTtlMs, LIMITS.maxLeaseTtlMs);

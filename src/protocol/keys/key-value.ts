@@ -11,7 +11,10 @@ export interface KeyValue<Value = string> {
   readonly createRevision: Revision;
   readonly modRevision: Revision;
   readonly version: number;
-  /** Id of the lease whose end deletes the key; absent for a key without a lease. */
+  /**
+   * Id of the lease whose end deletes the key; absent for a key that does not expire. For a key that
+   * was written with `ttlMs`, it stands for the deadline, and cannot be renewed or revoked.
+   */
   readonly lease?: number | undefined;
 }
 

@@ -40,7 +40,7 @@ it.each([
     [{ compare: [{ key: 'k', version: { above: 0, under: 1 } }], success: [PUT] }],
     "'under'",
   ],
-  ['put', ['k', 'new', 'EX', 60], 'grantLease(ttlMs)'],
+  ['put', ['k', 'new', 'EX', 60], 'ttlMs?'],
   ['put', ['k', 'new', 60], 'not a number'],
   ['put', ['k', 'new', () => {}], 'No callback'],
   ['put', ['k', 'new', {}, () => {}], 'No callback'],

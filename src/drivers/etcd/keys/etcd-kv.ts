@@ -23,6 +23,7 @@ import { EtcdKeyHistory } from './key-history.ts';
 import { type EtcdKeyCountWithFirstKey, findStartOfLastEtcdKeys } from './last-keys.ts';
 import { leaseCalls } from './leases.ts';
 import { replayEtcdChanges } from './replay.ts';
+import { withLeasesForTtls } from './time-to-live.ts';
 import { decodeTransaction, encodeTransaction } from './transaction.ts';
 import { watchEtcdKeys } from './watch-keys.ts';
 
@@ -64,7 +65,7 @@ export function etcdClient(caller: EtcdCaller): KvClient {
         watchEtcdKeys(caller, query, { ...options, signal }),
       ),
     hasTransactions: true,
-  });
+  }).wrap(withLeasesForTtls);
 
   const histories = new EtcdKeyHistory({
     get: (key, options) => kv.get(key, options),

@@ -8,6 +8,7 @@ import { toClientWrite } from './client-write.ts';
 interface Step {
   readonly type?: string;
   readonly lease?: number;
+  readonly ttlMs?: number;
 }
 
 /** The parameters that a description reads. Each method has only some of them. */
@@ -16,7 +17,6 @@ interface RequestParams extends Step {
   readonly failure?: readonly Step[];
   readonly leases?: readonly number[];
   readonly revision?: number;
-  readonly ttlMs?: number;
 }
 
 const READS: Readonly<Record<string, string>> = {
@@ -32,6 +32,16 @@ const READS: Readonly<Record<string, string>> = {
   'lease.claims': 'lease-list',
 };
 
+const stepsOf = (params: RequestParams): readonly Step[] => [
+  params,
+  ...(params.success ?? []),
+  ...(params.failure ?? []),
+];
+
+/** The times to live that a call gives to a lease or to keys. `params` must be valid. */
+export const ttlsOfRequest = (params: object): readonly number[] =>
+  stepsOf(params).flatMap(({ ttlMs }) => ttlMs ?? []);
+
 /**
  * Returns null for a call that concerns neither keys nor leases. Throws RpcError if the parameters
  * are invalid.
@@ -41,8 +51,8 @@ export function toClientRequest(method: string, params: object): ClientRequest |
   if (!isWrite && !Object.hasOwn(READS, method)) return null;
 
   const checked = parseRpcParams(method as RpcMethodName, params) as RequestParams;
-  const { success = [], failure = [], leases = [], revision, ttlMs = 0 } = checked;
-  const steps: readonly Step[] = [checked, ...success, ...failure];
+  const { leases = [], revision } = checked;
+  const steps = stepsOf(checked);
 
   const named = toClientWrite({ method, params: propertiesOf(params) });
   return {
@@ -52,6 +62,6 @@ export function toClientRequest(method: string, params: object): ClientRequest |
     deletes: steps.some(({ type }) => type?.startsWith('delete')),
     readsHistory: !isWrite && revision !== undefined,
     leases: [...leases, ...steps.flatMap(({ lease }) => lease ?? [])].map(String),
-    ttlMs,
+    ttlMs: Math.max(0, ...ttlsOfRequest(checked)),
   };
 }
