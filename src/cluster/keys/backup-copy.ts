@@ -1,5 +1,4 @@
 /** Encodes the keys and leases of a running cluster, or of one of its nodes, as a backup. */
-import type { ClusterTime } from '../../base/brand.ts';
 import { asRevision, asWallClockTime, type NodeId } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
@@ -9,6 +8,7 @@ import type { KeyValue } from '../../protocol/keys/key-value.ts';
 import { BackupEncoder } from '../../store/storage/snapshots/backup-format.ts';
 import type { ClusterDriver } from '../driver.ts';
 import { copyRevision, PAGE_DEADLINE_MS, type Pages } from './copy-revision.ts';
+import { readClock } from './read-clock.ts';
 
 export interface BackupSummary {
   readonly keys: number;
@@ -101,20 +101,11 @@ async function writePages(
   }
 
   if (encoder === null) throw new Error('the nodes answered without a page');
-  const clock = hasDeadlines ? await readClock(work) : undefined;
+  const options = { signal: work.signal, deadlineMs: PAGE_DEADLINE_MS };
+  const clock = hasDeadlines ? await readClock(work.kv, options, work.from) : undefined;
   const { bytes, keysHash } = encoder.end(await readLeaseTtls(work, leaseIds), clock);
   await target.write(bytes);
   return { keys, revision: at, time, keysHash, mayBeStale };
-}
-
-/** Reads the clock by which keys expire, so that a restored key has the time that it has left now. */
-async function readClock({ kv, from, signal }: BackupCopy): Promise<ClusterTime | undefined> {
-  const options = { signal, deadlineMs: PAGE_DEADLINE_MS };
-  const noLeases = { after: Number.MAX_SAFE_INTEGER };
-  const { clockMs } = await (from === null
-    ? kv.call('lease.list', noLeases, options)
-    : kv.call('view.leases', noLeases, { ...options, node: from }));
-  return clockMs;
 }
 
 /**

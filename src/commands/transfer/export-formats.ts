@@ -23,7 +23,7 @@ import {
 
 export type ExportFormat = (typeof EXPORT_FORMATS)[number];
 
-/** `ttlMs` is the time to live of the key's lease, if the format has a place for it. */
+/** `ttlMs` is the time to live of the key's lease, or without `lease` the time that it has left. */
 export type ExportedKey = KeyValue & { readonly ttlMs?: number };
 
 export const keepsLeases = (format: ExportFormat): boolean => format === 'ndjson';

@@ -196,7 +196,7 @@ function notesOf(
   skipped: number,
   oversized: number,
 ): readonly string[] {
-  const leases = `${formatCountWithNoun(leased, 'key')} will expire with a lease; only NDJSON keeps leases, so these keys will not expire after an import (the first is ${escapeForTerminal(firstLeased ?? '')}); --skip-leased leaves them out`;
+  const leases = `${formatCountWithNoun(leased, 'key')} will expire with a lease or a TTL; only NDJSON keeps those, so these keys will not expire after an import (the first is ${escapeForTerminal(firstLeased ?? '')}); --skip-leased leaves them out`;
   const skips = `left out ${formatCountWithNoun(skipped, 'key')} with a lease`;
   const sizes = `import will refuse ${formatCountWithNoun(oversized, 'value')} of over 1 MiB; backup keeps such values`;
   return [

@@ -9,13 +9,14 @@ import { ImportPace } from './import-pace.ts';
 import { BulkSender } from './senders/bulk-sender.ts';
 import { PlainSender } from './senders/plain-sender.ts';
 import type { PlacedRecord, Sender } from './senders/sender.ts';
+import { SharedLeases } from './senders/shared-leases.ts';
 
 export interface KeyValueImportOptions {
   /** The most records in flight. */
   readonly inFlight: number;
   /** Whether records may share a revision. */
   readonly transactions?: boolean;
-  /** Whether the store has `kv.putAll`. */
+  /** Whether the store has `kv.putAll`, and with it times to live. */
   readonly hasPutAll: boolean;
   readonly deadlineMs: number;
   readonly signal: AbortSignal;
@@ -47,6 +48,7 @@ export class Importer {
   readonly #options: KeyValueImportOptions;
   readonly #sender: Sender;
   readonly #pace: ImportPace;
+  readonly #sharedLeases = new SharedLeases();
   /** In file order, from the oldest unacknowledged group on. Finished ones after it are included. */
   readonly #slots = new Set<Slot>();
   /** The records that have not been sent yet. */
@@ -114,9 +116,10 @@ export class Importer {
    * The record is sent when its group is full. The caller must await the result, which is a promise
    * only then, since a promise for each record would slow an import down.
    */
-  put(record: PlacedRecord): Promise<void> | undefined {
+  put(given: PlacedRecord): Promise<void> | undefined {
     if (this.stopped) return undefined;
 
+    const record = this.#options.hasPutAll ? given : this.#sharedLeases.attach(given);
     const group = this.#group;
     const units = unitsOf(record);
     if (group === null) {

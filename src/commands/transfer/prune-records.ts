@@ -65,10 +65,10 @@ function refuseIfIncomplete({ stoppedBy }: Tally): void {
   if (stoppedBy !== null) throw new Error(`${describeBad(stoppedBy)}; ${result}`);
 }
 
-function refuseLease({ key, line, lease }: ImportRecord & Place): void {
-  if (lease === undefined) return;
+function refuseLease({ key, line, lease, ttlMs }: ImportRecord & Place): void {
+  if (lease === undefined && ttlMs === undefined) return;
   throw new UsageError(
-    `line ${formatWithCommas(line)}: the key ${excerpt(key)} has a lease, and --prune writes no such keys`,
+    `line ${formatWithCommas(line)}: the key ${excerpt(key)} has ${lease === undefined ? 'a time to live' : 'a lease'}, and --prune writes no such keys`,
     { next: 'export with --skip-leased, or import the file without --prune' },
   );
 }

@@ -2,13 +2,15 @@
  * Reads the keys of a backup. The file is held in memory, so that it is verified before the first
  * key is written.
  */
+import { asClusterTime } from '../../../base/brand.ts';
 import { errorMessageOf } from '../../../base/cluster-error.ts';
+import { deadlineOf, ttlUntil } from '../../../protocol/keys/deadline.ts';
 import {
   decodeSnapshotChunk,
   type SnapshotRecordVisitor,
 } from '../../../store/kv/snapshot-records.ts';
 import { BackupVerifier } from '../../../store/storage/snapshots/backup-format.ts';
-import { fatal, type Item, record, withLease } from './items.ts';
+import { fatal, type Item, record, type SourceExpiry, withExpiry } from './items.ts';
 
 const ignore = (): void => {};
 const IGNORE: SnapshotRecordVisitor = {
@@ -39,9 +41,23 @@ export async function* readBackup(
   }
 
   const ttlsMs = new Map<number, number>();
+  let now = asClusterTime(0);
   for (const chunk of chunks) {
-    decodeSnapshotChunk(chunk, { ...IGNORE, lease: (id, ttlMs) => ttlsMs.set(id, ttlMs) });
+    decodeSnapshotChunk(chunk, {
+      ...IGNORE,
+      lease: (id, ttlMs) => ttlsMs.set(id, ttlMs),
+      clock: (clock) => {
+        now = clock;
+      },
+    });
   }
+
+  const expiryOf = (id: number): SourceExpiry | null => {
+    const deadline = deadlineOf(id);
+    if (deadline !== null) return { ttlMs: ttlUntil(deadline, now) };
+    const ttlMs = ttlsMs.get(id);
+    return ttlMs === undefined ? null : { lease: { id, ttlMs } };
+  };
 
   let line = 0;
   for (const chunk of chunks) {
@@ -49,9 +65,8 @@ export async function* readBackup(
     decodeSnapshotChunk(chunk, {
       ...IGNORE,
       key: (key, { lease: id, valueAt, valueBytes }) => {
-        const ttlMs = ttlsMs.get(id);
         const value = chunk.subarray(valueAt, valueAt + valueBytes);
-        const parsed = withLease(record(key, value), ttlMs === undefined ? null : { id, ttlMs });
+        const parsed = withExpiry(record(key, value), expiryOf(id));
         line += 1;
         items.push({ ...parsed, line });
       },

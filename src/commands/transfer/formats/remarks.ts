@@ -20,6 +20,7 @@ export const REMARKS = {
   lease: 'the key had a lease, and is imported without one: it does not expire',
   'new-lease':
     'the key gets a new lease with the same time to live: it expires unless its owner writes it again',
+  'time-to-live': 'the key has a time to live, which counts from its import',
   duplicate: 'a duplicate key: its last value is kept',
   dropped: 'extra fields or columns are ignored',
   decoded: 'the value was decoded, as a field or column beside it says',

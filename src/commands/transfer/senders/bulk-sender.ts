@@ -90,11 +90,13 @@ export class BulkSender implements Sender {
 
   #write(group: Group, lease: number | undefined): Promise<unknown> {
     const { deadlineMs, kv, transactions } = this.#context;
+    const hasTtls = group.some(({ ttlMs }) => ttlMs !== undefined);
     const params = {
       keys: group.map(({ key }) => key),
       values: group.map(({ value }) => encodeValue(value)),
       perRevision: transactions ? LIMITS.transactionOperations : 1,
       ...(lease !== undefined && { lease }),
+      ...(hasTtls && { ttlsMs: group.map(({ ttlMs }) => ttlMs ?? null) }),
     };
     return kv.call('kv.putAll', params, { deadlineMs, signal: this.#signal });
   }
