@@ -44,7 +44,10 @@ const FLAGS: readonly (readonly [name: string, ForeignFlag])[] = [
   ],
   [
     '--ignore-lease',
-    { of: ['put'], means: () => 'get KEY shows the lease; then write put KEY VALUE --lease ID' },
+    {
+      of: ['put'],
+      means: () => 'get KEY --json shows the lease; then write put KEY VALUE --lease ID',
+    },
   ],
   [
     '--ignore-value',

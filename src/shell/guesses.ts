@@ -54,8 +54,8 @@ export const COMMAND_GUESSES: readonly (readonly [names: RegExp, ...answers: Ans
   ],
   [
     /^p?ttl$/,
-    ['to see the lease of a key, and at a prompt its time left', 'get KEY'],
-    ['for the time left in a script', 'lease ttl ID'],
+    ['to see the time that a key has left', 'get KEY'],
+    ['in a script, with the lease that get --json shows', 'lease ttl ID'],
   ],
   [/^exists$/, ['exists takes one key; to read several', "txn 'get a' 'get b'"]],
   [/^(info|ping|health|leader|whoami)$/, ['to see every node and the leader', 'status']],

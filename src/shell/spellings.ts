@@ -231,27 +231,15 @@ function putOfSet(
 
   const [, before, unit, time, after] = parsed;
   const isNew = before !== undefined || after !== undefined;
-  if (unit === undefined) {
-    return [replaceWord(first, 'cas'), key, value, replaceWord(first, '--absent')];
-  }
-  if (!isNew) {
-    const ttl = `${time}${unit.toLowerCase() === 'ex' ? 's' : 'ms'}`;
-    return [
-      replaceWord(first, 'put'),
-      key,
-      value,
-      replaceWord(option, '--ttl'),
-      replaceWord(option, ttl),
-    ];
-  }
-
-  throw new UsageError(
-    'a conditional create and a time to live cannot be combined in one command',
-    {
-      column: option.start,
-      next: 'lock NAME takes a lock that expires if its holder dies',
-    },
-  );
+  const ttl =
+    unit === undefined ? [] : ['--ttl', `${time}${unit.toLowerCase() === 'ex' ? 's' : 'ms'}`];
+  return [
+    replaceWord(first, isNew ? 'cas' : 'put'),
+    key,
+    value,
+    ...(isNew ? [replaceWord(first, '--absent')] : []),
+    ...ttl.map((text) => replaceWord(option, text)),
+  ];
 }
 
 function putOfSetex(

@@ -11,6 +11,7 @@ import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { pause } from '../../base/wait.ts';
 import type { KvClient, LeaseTimeToLive } from '../../client/kv-client.ts';
+import { isDeadlineId } from '../../protocol/keys/deadline.ts';
 import {
   type CommandArgs,
   type CommandContext,
@@ -43,6 +44,8 @@ const RENEWAL_SHARE = 1 / 3;
 const RETRY_MS = 500;
 const DEFAULT_ROWS = 50;
 const SHOWN_KEYS = 3;
+const NOT_A_LEASE =
+  'This id stands for the time to live of a key, which cannot be renewed or revoked. For that, create a lease with lease grant, and put the key with --lease.';
 
 const EFFECTS = {
   ls: 'reads',
@@ -89,6 +92,7 @@ export const LEASE_COMMAND = defineCommand({
   preview: async (context, args) => {
     if (leaseActionOf(args) !== 'revoke') return null;
     const id = parseLeaseId(getRequiredArgument(args, 'lease'), context.driver.dialect);
+    if (isDeadlineId(id)) return null;
     const { keyCount, keys = [] } = await requireTransactionalStore(context).leaseTimeToLive(id, {
       ...callOptions(context, args),
       keys: true,
@@ -161,12 +165,14 @@ async function revokeLease(
   const json = { revoked, deleted };
   if (!revoked) {
     return {
-      lines: ['(nil)'],
+      lines: ['(nil)', ...(isDeadlineId(id) && context.isInteractive ? [NOT_A_LEASE] : [])],
       raw: '',
       json,
       exit: 3,
       isAnswer: true,
-      trailer: 'no such lease: it has expired, was revoked, or was never granted',
+      ...(isDeadlineId(id)
+        ? { notice: NOT_A_LEASE }
+        : { trailer: 'no such lease: it has expired, was revoked, or was never granted' }),
     };
   }
 
@@ -192,9 +198,11 @@ async function showLease(
 
   const keys = lease.keys ?? [];
   const hidden = withKeys ? lease.keyCount - keys.length : 0;
+  // A deadline does not tell which time to live its keys began with.
+  const whole = isDeadlineId(id) ? '' : ` of ${formatDuration(lease.ttlMs)}`;
   return {
     lines: [
-      `${formatDuration(floorToSecond(lease.remainingMs))} of ${formatDuration(lease.ttlMs)} left, ${formatCountWithNoun(lease.keyCount, 'key')}`,
+      `${formatDuration(floorToSecond(lease.remainingMs))}${whole} left, ${formatCountWithNoun(lease.keyCount, 'key')}`,
       ...keys.map((key) => quoteConsoleShellWord(key)),
       ...(hidden > 0 ? [`and ${hidden} more`] : []),
     ],
@@ -289,7 +297,9 @@ async function keepLeaseAlive(
       const [ttlMs = null] = await store.keepLeasesAlive([id], options);
       if (ttlMs === null) {
         throw new RpcError('LEASE_NOT_FOUND', {
-          detail: `Lease ${id} has expired, was revoked, or was never granted`,
+          detail: isDeadlineId(id)
+            ? NOT_A_LEASE
+            : `Lease ${id} has expired, was revoked, or was never granted`,
         });
       }
       const line = `lease ${id} has ${formatDuration(ttlMs)} again`;

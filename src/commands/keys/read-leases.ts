@@ -1,4 +1,5 @@
 /** Reads the leases of a cluster with their keys. Works with every engine that has leases. */
+import type { ClusterTime } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import type { CallOptions, KvClient, LeaseTimeToLive } from '../../client/kv-client.ts';
@@ -28,6 +29,8 @@ export interface LeaseList {
   readonly leases: readonly ListedLease[];
   /** Total number of leases in the cluster. `leases` may contain only the first of them. */
   readonly count: number;
+  /** The clock by which keys expire, if the store has one. */
+  readonly clockMs?: ClusterTime | undefined;
 }
 
 export async function fetchClusterLeases(
@@ -36,7 +39,7 @@ export async function fetchClusterLeases(
   options: CallOptions,
 ): Promise<LeaseList> {
   const pages = await Array.fromAsync(readLeasePages(store, query, options));
-  return { leases: pages.flatMap(({ leases }) => leases), count: pages.at(-1)?.count ?? 0 };
+  return { count: 0, ...pages.at(-1), leases: pages.flatMap(({ leases }) => leases) };
 }
 
 /** Like `fetchClusterLeases`, page by page. */
@@ -46,7 +49,7 @@ export async function* readLeasePages(
   options: CallOptions,
 ): AsyncGenerator<LeaseList> {
   for (let read = 0, after = 0; read < limit;) {
-    const { leases, count, more } = await store.listLeases({
+    const { leases, more, ...totals } = await store.listLeases({
       ...options,
       limit: Math.min(limit - read, LIMITS.leasesPerCall),
       after,
@@ -62,7 +65,7 @@ export async function* readLeasePages(
         ...(own === undefined ? {} : { keys: own }),
       };
     });
-    yield { leases: listed, count };
+    yield { leases: listed, ...totals };
 
     const last = leases.at(-1);
     if (!more || last === undefined) return;

@@ -16,7 +16,7 @@ import { getRequiredArgument } from '../common-args.ts';
 import { type Flags, flag } from '../flag.ts';
 import { type CommandSyntax, parseCommandArguments } from '../parse-arguments.ts';
 import { assertBoundsNotEmpty } from './empty-bound.ts';
-import { leaseFlag, parseLeaseId } from './transactional-store.ts';
+import { KEY_TTL_FLAG, leaseFlag, parseExpiry, parseLeaseId } from './transactional-store.ts';
 
 type Comparison = NonNullable<TransactionRequest['compare']>[number];
 
@@ -62,7 +62,7 @@ function operation<F extends Flags>(
   return { name: syntax.name, parse };
 }
 
-const PUT_FLAGS = { lease: leaseFlag('') };
+const PUT_FLAGS = { lease: leaseFlag(''), ttl: KEY_TTL_FLAG };
 const DEL_FLAGS = { prefix: SWITCH, fromKey: SWITCH };
 const GET_FLAGS = {
   ...DEL_FLAGS,
@@ -73,14 +73,11 @@ const GET_FLAGS = {
 };
 
 const OPERATIONS = [
-  operation({ name: 'put', params: [key, value], flags: PUT_FLAGS }, (put, args, dialect) => {
-    const { lease } = args.flags;
-    return {
-      put,
-      value: getRequiredArgument(args, 'value'),
-      ...(lease !== null && { lease: parseLeaseId(lease, dialect) }),
-    };
-  }),
+  operation({ name: 'put', params: [key, value], flags: PUT_FLAGS }, (put, args, dialect) => ({
+    put,
+    value: getRequiredArgument(args, 'value'),
+    ...parseExpiry(args.flags, dialect),
+  })),
   operation(
     { name: 'get', params: [key, end], flags: GET_FLAGS },
     (start, { values, flags: { prefix, fromKey, ...query } }) => {

@@ -5,12 +5,17 @@ import { formatDuration, parseDuration } from '../../base/text/duration.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { hexLeaseId } from '../../client/lease-id.ts';
+import type { WireExpiry } from '../../client/transaction-codec.ts';
 import type { Dialect } from '../../cluster/driver.ts';
 import type { CommandContext } from '../command.ts';
 import { flag, type OptionalFlag, parseIntegerInRange } from '../flag.ts';
 
 export const ttlFlag = (summary: string): OptionalFlag<number> =>
   flag.custom({ kind: 'duration', summary }, parseTimeToLive);
+
+export const KEY_TTL_FLAG = ttlFlag(
+  'delete the key after this time: 30s, 5m, 2d; a number alone is in seconds',
+);
 
 /**
  * Returns the key-value client if the cluster has transactions and leases. Otherwise throws a
@@ -42,6 +47,18 @@ export function parseTimeToLive(text: string): number {
 }
 
 export const leaseFlag = (summary: string): OptionalFlag<string> => flag.text(summary, 'id');
+
+/** Reads `--ttl` and `--lease` of a put. As in etcdctl, the lease 0 means no lease. */
+export function parseExpiry(
+  { lease, ttl }: { readonly lease: string | null; readonly ttl: number | null },
+  dialect?: Dialect,
+): WireExpiry {
+  if (lease === null || lease === '0') return ttl === null ? {} : { ttlMs: ttl };
+  if (ttl === null) return { lease: parseLeaseId(lease, dialect) };
+  throw new UsageError('--ttl and --lease exclude each other', {
+    next: 'a key with --ttl expires without a lease',
+  });
+}
 
 export function parseLeaseId(text: string, { hasHexLeaseIds }: Dialect = {}): number {
   if (!hasHexLeaseIds && /^(?=0|.*[a-f])[\da-f]{16}$/.test(text)) {

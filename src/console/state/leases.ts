@@ -14,6 +14,7 @@ import {
   type LockOrElectionClaims,
   readHeldLocksAndElections,
 } from '../../commands/keys/read-locks.ts';
+import { deadlineOf, timeLeftMs } from '../../protocol/keys/deadline.ts';
 import {
   describeReadError,
   type Loading,
@@ -54,6 +55,17 @@ export function loadLeases(state: State, isDetailed: boolean): State {
     run: ({ driver }) => readLeases(driver, isDetailed),
     done: (later, loaded) => leaseData.set(later, { ...loaded, isDetailed }),
   });
+}
+
+/** Null unless the id is a deadline and the clock has been loaded. One reading serves all keys. */
+export function findTimeToDeadline(state: State, id: number | string | undefined): number | null {
+  const { overview, loadedAt } = leaseData.get(state);
+  const deadline = typeof id === 'number' ? deadlineOf(id) : null;
+  if (deadline === null || overview?.clockMs === undefined) return null;
+  return Math.max(
+    0,
+    timeLeftMs(deadline, overview.clockMs) - (state.now - (loadedAt ?? state.now)),
+  );
 }
 
 export const MOST_LEASES = 1_000;

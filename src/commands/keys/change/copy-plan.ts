@@ -3,6 +3,7 @@
  * those, so they are read at one revision, and the plan guards only the keys that it writes.
  */
 
+import type { ClusterTime } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { quoteConsoleShellWord } from '../../../base/text/quote.ts';
@@ -11,7 +12,9 @@ import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type { CallOptions, KvClient } from '../../../client/kv-client.ts';
 import type { Dialect } from '../../../cluster/driver.ts';
+import { readClockFor } from '../../../cluster/keys/read-clock.ts';
 import { describeReadablePart } from '../../../cluster/keys/readable-prefixes.ts';
+import { deadlineOf, isDeadlineId, ttlUntil } from '../../../protocol/keys/deadline.ts';
 import { findKeyProblem, singleKeyRange } from '../../../protocol/keys/key-order.ts';
 import type { KeyValue } from '../../../protocol/keys/key-value.ts';
 import { type Exclusion, Exclusions, unmatchedError } from '../exclusions.ts';
@@ -44,6 +47,7 @@ interface SourceKeys {
   readonly unmatched: readonly Exclusion[];
   /** The revision of the written cluster at which the plan begins. */
   readonly revision: number;
+  readonly clock: ClusterTime | undefined;
 }
 
 /** Throws a UsageError if the new names cannot work. */
@@ -57,7 +61,7 @@ export async function planCopy(
   const keys = await (fromCluster === null
     ? readOwnKeys(kv, request, options)
     : readForeignKeys(reach, fromCluster, request, options));
-  const { moves, excepted, leased, revision } = keys;
+  const { clock, moves, excepted, leased, revision } = keys;
   await refuseUnmatched(kv, request, keys.unmatched, options);
   checkTargets(request, moves, dialect);
 
@@ -68,12 +72,15 @@ export async function planCopy(
     options,
     createPlanBudget(),
   );
-  const changes = moves.flatMap((move) => toChange(request, move, existing.get(move.target)) ?? []);
+  const changes = moves.flatMap(
+    (move) => toChange(request, move, existing.get(move.target), clock) ?? [],
+  );
 
   return {
     verb,
     changes,
     revision,
+    clock,
     ...(fromCluster === null && { selections }),
     dropsLeases,
     unchanged: moves.length - changes.length,
@@ -119,7 +126,9 @@ async function readSelection(
     }
   });
 
-  return { moves, excepted, leased, unmatched: exclusions.listUnmatched(), revision };
+  const leases = moves.flatMap(({ source }) => source.lease ?? []);
+  const clock = await readClockFor(kv, leases, options);
+  return { moves, excepted, leased, unmatched: exclusions.listUnmatched(), revision, clock };
 }
 
 function readOwnKeys(
@@ -162,7 +171,9 @@ async function readForeignKeys(
 
 /** A lease exists only in its own cluster, and a silent copy would turn a lock into a lasting key. */
 function refuseLeased(cluster: string, moves: readonly Move[]): void {
-  const names = moves.flatMap(({ source }) => (source.lease === undefined ? [] : source.key));
+  const names = moves.flatMap(({ source }) =>
+    source.lease === undefined || isDeadlineId(source.lease) ? [] : source.key,
+  );
   if (names.length === 0) return;
   throw new UsageError(
     `${formatCountWithNoun(names.length, 'key expires', 'keys expire')} in ${cluster}, and a lease cannot be copied: ${listSome(names)}`,
@@ -226,9 +237,17 @@ function toChange(
   { verb, dropsLeases, skipsEqual, resumes, fromCluster = null }: CopyRequest,
   { source, from, target }: Move,
   old: KeyValue | undefined,
+  clock: ClusterTime | undefined,
 ): PlannedChange | null {
-  const put = putStep(target, source, dropsLeases);
-  if ((skipsEqual || resumes !== null) && verb === 'copy' && isResultOf(put, old)) return null;
+  // A deadline means nothing in another cluster, so the copy gets the time that is left.
+  const deadline = fromCluster === null || dropsLeases ? null : deadlineOf(source.lease);
+  const ttlMs = deadline === null || clock === undefined ? null : ttlUntil(deadline, clock);
+  const put =
+    ttlMs === null
+      ? putStep(target, source, dropsLeases)
+      : { put: target, value: source.value, ttlMs };
+  const maySkip = resumes !== null || (skipsEqual && ttlMs === null);
+  if (maySkip && verb === 'copy' && isResultOf(put, old)) return null;
 
   const deletion = deletionOf(source, from);
   const sourceGuards = fromCluster === null ? deletion.expected : [];

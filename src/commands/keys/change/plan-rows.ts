@@ -3,6 +3,9 @@
 import { describeChanges, type KeyChange } from '../../../base/text/change-rows.ts';
 import { quoteWordIfNeeded } from '../../../base/text/quote.ts';
 import { formatCountWithNoun } from '../../../base/text/wording.ts';
+import type { WireExpiry } from '../../../client/transaction-codec.ts';
+import { isDeadlineId } from '../../../protocol/keys/deadline.ts';
+import type { KeyValue } from '../../../protocol/keys/key-value.ts';
 import { keyOfStep, type Plan, type PlannedChange, type Step } from './plan.ts';
 
 /** A question must not push its first rows far off the screen. */
@@ -32,7 +35,6 @@ function toKeyChange(
 ): KeyChange {
   const key = keyOfStep(step);
   const old = replaced?.find((kv) => kv.key === key);
-  const changesLease = 'put' in step && old !== undefined && old.lease !== step.lease;
   const subject = source === key ? '' : `${quoteWordIfNeeded(source)} `;
   return {
     key,
@@ -40,10 +42,16 @@ function toKeyChange(
     after: 'put' in step ? step.value : null,
     remark: [
       ...remarks,
-      ...(changesLease ? ['its lease changes'] : []),
+      ...('put' in step && old !== undefined ? describeExpiryChange(old, step) : []),
       ...(unseenRevision === undefined ? [] : [`${subject}changed at rev ${unseenRevision}`]),
     ].join(', '),
   };
+}
+
+function describeExpiryChange(old: KeyValue, { lease, ttlMs }: WireExpiry): readonly string[] {
+  if (ttlMs === undefined && old.lease === lease) return [];
+  const hasTtl = ttlMs !== undefined || isDeadlineId(lease ?? old.lease ?? 0);
+  return [hasTtl ? 'its TTL changes' : 'its lease changes'];
 }
 
 export const listPlanRows = (plan: Plan): readonly string[] =>

@@ -4,6 +4,7 @@
  * holds only if that key is still as the plan saw it.
  */
 
+import type { ClusterTime } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { storedByteLength } from '../../../base/text/stored-value.ts';
@@ -11,6 +12,7 @@ import { UsageError } from '../../../base/usage-error.ts';
 import type { CallOptions, KvClient } from '../../../client/kv-client.ts';
 import { readRangePages } from '../../../client/reading/range-reader.ts';
 import type { KeyRange } from '../../../client/transaction.ts';
+import type { WireExpiry } from '../../../client/transaction-codec.ts';
 import { resolveKeyRange } from '../../../protocol/keys/key-range.ts';
 import type { KeyValue } from '../../../protocol/keys/key-value.ts';
 import { type KeySelection, visitSelection } from './selection.ts';
@@ -40,8 +42,7 @@ export interface KeptKey {
 }
 
 export type Step =
-  | { readonly delete: string }
-  | { readonly put: string; readonly value: string; readonly lease?: number };
+  { readonly delete: string } | ({ readonly put: string; readonly value: string } & WireExpiry);
 
 /** What happens to one key, or to one range. Its steps are never split between transactions. */
 export interface PlannedChange {
@@ -60,7 +61,7 @@ export interface PlannedChange {
   readonly reverts?: readonly PastWrite[];
   /** For a preview, the versions that its steps replace; absent if the plan does not hold them. */
   readonly replaced?: readonly KeyValue[];
-  /** The lease of each key that has one. */
+  /** The lease or the deadline of each key that has one. */
   readonly leases: readonly number[];
   readonly keyCount: number;
   /** The size of the versions that it deletes or replaces. */
@@ -73,6 +74,8 @@ export interface Plan {
   /** The revision at which it was read; 0 if nothing was read. */
   readonly revision: number;
   readonly selections?: readonly KeySelection[];
+  /** The clock of the cluster whose deadlines the written keys get, if they get any. */
+  readonly clock?: ClusterTime | undefined;
   /** Copies get no lease. A revert restores a key without its lease if that has expired. */
   readonly dropsLeases?: boolean;
   /** The number of keys that are left out, because they are already as they should be. */
@@ -162,9 +165,12 @@ export const putStep = (key: string, { value, lease }: KeyValue, dropsLease: boo
   ...(lease !== undefined && !dropsLease && { lease }),
 });
 
-/** Whether the step would leave the key as it is. */
-export const isResultOf = (step: Step, kv: KeyValue | undefined): boolean =>
-  'put' in step ? kv?.value === step.value && kv.lease === step.lease : kv === undefined;
+/** Whether the key is as the step would leave it. A time to live may have made any deadline. */
+export function isResultOf(step: Step, kv: KeyValue | undefined): boolean {
+  if (!('put' in step)) return kv === undefined;
+  if (kv?.value !== step.value) return false;
+  return step.ttlMs === undefined ? kv.lease === step.lease : kv.lease !== undefined;
+}
 
 export function deletionOf(
   kv: KeyValue,

@@ -1,7 +1,10 @@
 /** The sentences of previews and results, which the console and the commands share. */
 
+import type { ClusterTime } from '../../../base/brand.ts';
+import { formatAge } from '../../../base/text/measured-time.ts';
 import { quoteConsoleShellWord, quoteWordIfNeeded } from '../../../base/text/quote.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
+import { deadlineOf, isDeadlineId } from '../../../protocol/keys/deadline.ts';
 import { countDone, type Outcome, type Run, revertsOf } from './executor.ts';
 import type { Journal, JournalEntry } from './journal.ts';
 import { type Batch, countKeys, type KeptKey, type PastWrite, type Plan } from './plan.ts';
@@ -36,8 +39,8 @@ export const REVERT_PHRASES: Readonly<
     'are not restored, because they were deleted since',
   ],
   'lease-expired': [
-    'is not restored, because its lease has expired',
-    'are not restored, because their leases have expired',
+    'is not restored, because its TTL or lease has expired',
+    'are not restored, because their TTLs or leases have expired',
   ],
   compacted: [
     'is not restored, because its history is compacted',
@@ -99,19 +102,42 @@ export const describePassed = (passed: Journal): readonly string[] =>
 export const hasExpiredLeases = ({ kept = [] }: Plan): boolean =>
   kept.some(({ reason }) => reason === 'lease-expired');
 
-/** Empty if none of the keys has a lease. */
-export function describeLeases({ verb, dropsLeases }: Plan, changes: Batch): readonly string[] {
-  const leases = changes.flatMap((change) => change.leases);
-  if (leases.length === 0) return [];
+/** Empty if none of the keys expires. */
+export function describeLeases(plan: Plan, changes: Batch): readonly string[] {
+  const ids = changes.flatMap((change) => change.leases);
+  const leases = ids.filter((id) => !isDeadlineId(id));
+  const deadlines = ids.flatMap((id) => deadlineOf(id) ?? []);
+  return [
+    ...(leases.length === 0 ? [] : [describeGranted(plan, leases)]),
+    ...(deadlines.length === 0 ? [] : [describeDeadlines(plan, deadlines)]),
+  ];
+}
+
+const countWritten = ({ verb }: Plan, count: number): string =>
+  verb === 'copy'
+    ? formatCountWithNoun(count, 'copy', 'copies')
+    : formatCountWithNoun(count, 'key');
+
+function describeGranted(plan: Plan, leases: readonly number[]): string {
+  const { verb, dropsLeases } = plan;
   const ids = [...new Set(leases)].map(String);
   const named = `${ids.length === 1 ? 'lease' : 'leases'} ${listSome(ids)}`;
-  const keys =
-    verb === 'copy'
-      ? formatCountWithNoun(leases.length, 'copy', 'copies')
-      : formatCountWithNoun(leases.length, 'key');
-  if (verb === 'delete') return [`This includes ${keys} with ${named}.`];
-  if (dropsLeases && verb !== 'revert') return [`${keys} will outlast ${named}.`];
-  return [`${keys} will expire with ${named}.`];
+  const keys = countWritten(plan, leases.length);
+  if (verb === 'delete') return `This includes ${keys} with ${named}.`;
+  if (dropsLeases && verb !== 'revert') return `${keys} will outlast ${named}.`;
+  return `${keys} will expire with ${named}.`;
+}
+
+function describeDeadlines(plan: Plan, deadlines: readonly ClusterTime[]): string {
+  const { verb, dropsLeases, clock } = plan;
+  const keys = countWritten(plan, deadlines.length);
+  if (clock === undefined) return `This includes ${keys} with a time to live.`;
+  if (dropsLeases && verb !== 'revert') return `${keys} will not expire.`;
+
+  const times = deadlines
+    .toSorted((one, other) => one - other)
+    .map((deadline) => formatAge(deadline - clock));
+  return `${keys} will expire in ${[...new Set([times[0], times.at(-1)])].join(' to ')}.`;
 }
 
 /** Says how far a run got, and why it stopped. */

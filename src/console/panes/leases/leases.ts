@@ -185,7 +185,7 @@ function leaseRows(
     ],
   );
   if (loaded.length === 0) {
-    return [title, textRow(' There are no leases. put KEY VALUE --ttl 30s creates one.', 'dim')];
+    return [title, textRow(' There are no leases. lease grant 30s creates one.', 'dim')];
   }
   if (leases.length === 0) {
     return [title, textRow(' No lease matches. Esc clears the filter.', 'dim')];

@@ -299,7 +299,7 @@ it('goes past a change whose lease has expired', async () => {
   await kv.put('leased', 'v', { lease: id });
   await session.press('e', '!', 'ctrl-s', ':', 'del leased', 'enter');
   await kv.revokeLease(id);
-  expect(await session.press('U')).toContain('its lease has expired');
+  expect(await session.press('U')).toContain('its TTL or lease has expired');
   await session.press('escape', 'U', 'enter');
   expect(await stored()).toEqual(START);
 });
