@@ -126,7 +126,6 @@ describe('the spellings of redis-cli and etcdctl', () => {
     ['expire k 10', 'put KEY VALUE --ttl 30s'],
     ['ttl k', 'lease ttl ID'],
     ['setex k 10', 'takes a key, a time and a value'],
-    ['set k v nx ex 10', 'lock NAME'],
     ['set k v keepttl', 'unexpected argument "keepttl"'],
     ['get city: --prefix --sort-by MODIFY', 'get has no --sort-by MODIFY'],
     ['get city: --prefix --order up', 'choose ASCEND or DESCEND'],

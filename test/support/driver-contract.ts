@@ -177,6 +177,23 @@ export function describeDriverContract(
     expect(await subject.run(kv.deleteRange({ prefix: 't/' }))).toMatchObject({ deleted: 2 });
   });
 
+  it.runIf(isWritable)('gives keys a time to live, and leaves no unused lease', async () => {
+    const { kv } = driver;
+    const ttlMs = 60_000;
+    await subject.run(kv.put('t/a', '1', { ttlMs }));
+    await subject.run(kv.cas('t/b', null, '1', { ttlMs }));
+    expect(await subject.run(kv.cas('t/b', null, '2', { ttlMs }))).toMatchObject({ swapped: false });
+
+    const { kvs } = await subject.run(kv.range({ prefix: 't/' }));
+    expect((await subject.run(kv.listLeases())).leases.filter(({ keyCount }) => keyCount === 0)).toEqual([]);
+    for (const { lease = 0 } of kvs) {
+      expect((await subject.run(kv.leaseTimeToLive(lease))).remainingMs).toBeGreaterThan(ttlMs / 2);
+      await subject.run(kv.revokeLease(lease));
+    }
+    expect(kvs).toHaveLength(2);
+    await subject.run(kv.deleteRange({ prefix: 't/' }));
+  });
+
   it.runIf(isWritable)('grants a lock to one holder at a time', async () => {
     const locks = new Locks(driver.kv);
     const first = await subject.run(locks.acquire('job', '', { deadlineMs: PATIENCE_MS }));

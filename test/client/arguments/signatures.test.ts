@@ -13,7 +13,7 @@ const PUT = { put: 'k', value: 'new' };
 
 it.each([
   ['put', ['k', 'new', { if: { exists: false } }], "'if'"],
-  ['put', ['k', 'new', { ttlMs: 1_000 }], "'ttlMs'"],
+  ['put', ['k', 'new', { ttlMs: 30 }], 'in milliseconds'],
   ['put', ['k', 'new', { NX: true }], "'NX'"],
   ['put', ['k', 'new', { lease: Promise.resolve(1) }], 'await'],
   ['put', ['k', 'new', { deadlineMs: '5s' }], 'milliseconds'],
@@ -31,7 +31,7 @@ it.each([
   ['transaction', [{ success: [PUT] }, { lease: 1 }], "'lease'"],
   ['transaction', [[PUT]], 'must be an object'],
   ['transaction', [{ compares: [], success: [PUT] }], "'compares'"],
-  ['transaction', [{ success: [{ ...PUT, ttlMs: 1_000 }] }], "'ttlMs'"],
+  ['transaction', [{ success: [{ ...PUT, ttl: 1_000 }] }], "'ttl'"],
   ['transaction', [{ success: [{ ...PUT, delete: 'other' }] }], "'delete'"],
   ['transaction', [{ success: [{ range: { prefix: 'k', type: 'delete' } }] }], "'type'"],
   ['transaction', [{ compare: [{ key: 'k', exists: 'false' }], success: [PUT] }], 'true or false'],
@@ -99,7 +99,7 @@ it.each([
   [
     'put',
     ['k', 'new', { overwrite: false }],
-    "'overwrite', only ordered, lease, deadlineMs, signal",
+    "'overwrite', only ordered, lease, ttlMs, deadlineMs, signal",
   ],
   ['put', ['k', 'new', { if: undefined }], "'if'"],
   ['get', ['k', { rev: 1 }], 'revision, deadlineMs'],
@@ -108,7 +108,7 @@ it.each([
   ['history', ['k', { max: 1 }], 'only limit, before'],
   ['watch', [{ prefix: 'k', startRevision: 1 }], 'fromRevision'],
   ['watch', [{ prefix: 'k' }, { filters: [] }], "'filters'"],
-  ['update', ['k', String, { ttlMs: 5_000 }], 'only lease'],
+  ['update', ['k', String, { ttl: 5_000 }], 'only lease, ttlMs'],
   ['mirror', ['k', { onError: String }], 'only onChange, onTrouble'],
   ['lock', ['k', { isBackground: true }], 'only ttlMs, owner'],
   ['delete', ['k', { ifModRevision: 7 }], 'only ordered, if'],

@@ -72,7 +72,7 @@ describe('lease', () => {
     ).toContain('"366d" is too long');
   });
 
-  it('puts a key with a lease of its own, and leaves none behind when the key is refused', async () => {
+  it('grants a lease for --ttl below level 7, and leaves none behind when the key is refused', async () => {
     const cluster = fakeCluster();
     const context = contextOf(cluster);
     const put = await runShellLine('put k v --ttl 30s', context);

@@ -128,6 +128,15 @@ describe('a lease that nothing renews', () => {
   });
 });
 
+it('counts the time to live of a key as a lease that nothing renews', async () => {
+  const test: Test = async (world) => {
+    await world.spawn('web', (client) => client.update('session', () => '', { ttlMs: 60_000 }));
+    await world.heal();
+    assert.ok((await world.client().get('session')).kv, 'expired');
+  };
+  await expect(search(test, PAUSES)).rejects.toThrow(/lasted 62s.*lease of 1m .*outageMs/);
+});
+
 describe('an outage', () => {
   const other: Main = (client) => void setInterval(() => client.get('k').catch(() => null), 8_000);
 
