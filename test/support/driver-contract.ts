@@ -182,10 +182,14 @@ export function describeDriverContract(
     const ttlMs = 60_000;
     await subject.run(kv.put('t/a', '1', { ttlMs }));
     await subject.run(kv.cas('t/b', null, '1', { ttlMs }));
-    expect(await subject.run(kv.cas('t/b', null, '2', { ttlMs }))).toMatchObject({ swapped: false });
+    expect(await subject.run(kv.cas('t/b', null, '2', { ttlMs }))).toMatchObject({
+      swapped: false,
+    });
 
     const { kvs } = await subject.run(kv.range({ prefix: 't/' }));
-    expect((await subject.run(kv.listLeases())).leases.filter(({ keyCount }) => keyCount === 0)).toEqual([]);
+    expect(
+      (await subject.run(kv.listLeases())).leases.filter(({ keyCount }) => keyCount === 0),
+    ).toEqual([]);
     for (const { lease = 0 } of kvs) {
       expect((await subject.run(kv.leaseTimeToLive(lease))).remainingMs).toBeGreaterThan(ttlMs / 2);
       await subject.run(kv.revokeLease(lease));

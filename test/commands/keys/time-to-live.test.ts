@@ -12,7 +12,11 @@ interface Typed extends CommandResult {
 }
 
 /** Types a line at a prompt, and checks that the screen shows no id of a deadline. */
-async function type(kv: KvClient, line: string, more: Partial<CommandContext> = {}): Promise<Typed> {
+async function type(
+  kv: KvClient,
+  line: string,
+  more: Partial<CommandContext> = {},
+): Promise<Typed> {
   const context = contextOf(driverWithHistory(kv, 1_000), { isInteractive: true, ...more });
   const result = await runShellLine(line, context);
   const text = [...result.lines, result.trailer ?? ''].join('\n');

@@ -82,7 +82,11 @@ it.each([
   ['"lease":9000000000001234,"ttlMs":5000', 5_000],
   ['"ttlMs":-1', undefined],
 ])('reads %s as the time to live %s', (members, ttlMs) => {
-  const { lease, ...rest } = { lease: null, ttlMs: undefined, ...parseRecord(`{"key":"k","value":"",${members}}`) };
+  const { lease, ...rest } = {
+    lease: null,
+    ttlMs: undefined,
+    ...parseRecord(`{"key":"k","value":"",${members}}`),
+  };
   expect([lease, rest.ttlMs]).toEqual([null, ttlMs]);
 });
 
