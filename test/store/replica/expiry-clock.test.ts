@@ -77,6 +77,28 @@ it('deletes keys over the quota', () =>
     { quotaBytes: 1_000 },
   ));
 
+it('deletes keys while all disks are full, and writes nothing before that', () =>
+  inCluster(async ({ callAt, cluster, kv, leader, pause }) => {
+    const lifetime = await putFor(cluster, kv, 25_000);
+    for (const { disk } of cluster.nodes.values()) disk.fill(true);
+    await pause(8_000);
+    await expect(callAt(leader, 'kv.put', { key: 'more', value: '' })).rejects.toMatchObject({
+      kind: 'STORAGE_FULL',
+    });
+    const before = cluster.referee.model.clock;
+    await pause(15_000);
+    expect(cluster.referee.model.clock).toBe(before);
+    expect(await lifetime()).toBeLessThan(26_000);
+  }));
+
+it('reports an expiry to a watch as an ordinary delete', () =>
+  inCluster(async ({ kv }) => {
+    const { revision } = await kv.put('k', 'v', { ttlMs: 1_000 });
+    await using watch = kv.watch({ key: 'k', fromRevision: revision + 1 });
+    const { value } = await watch[Symbol.asyncIterator]().next();
+    expect(value).toMatchObject({ type: 'delete', revision: revision + 1 });
+  }));
+
 it('answers for a deadline like a lease that cannot be renewed, revoked or listed', () =>
   inCluster(async ({ kv, pause }) => {
     await kv.call('kv.cas', { key: 'k', expect: null, value: 'v', ttlMs: 9_000 });

@@ -124,3 +124,15 @@ it('names only the lost locks that the token may read, once for each connection'
     await kv.subscribe(leader.id, ['lease'], listener);
     expect(events).toMatchObject([expected, expected]);
   }, LIMITED));
+
+it('gives a key a time to live, and keeps its deadline in an update, with the right to write it', () =>
+  inCluster(async ({ kv }) => {
+    await kv.put('app/a', '1', { ttlMs: 60_000 });
+    const before = await kv.get('app/a');
+    await kv.update('app/a', () => '2');
+    expect(before.kv?.lease).toBeDefined();
+    expect((await kv.get('app/a')).kv).toMatchObject({ value: '2', lease: before.kv?.lease });
+    await expect(kv.put('other', '', { ttlMs: 60_000 })).rejects.toMatchObject({
+      kind: 'FORBIDDEN',
+    });
+  }, LIMITED));
