@@ -19,6 +19,7 @@ export const BENCHMARKS: ReadonlyMap<string, string> = new Map([
   ['messages', 'messages.ts'],
   ['million', 'million.ts'],
   ['narrow-links', 'etcd/narrow-links.ts'],
+  ['nats', 'nats/compare.ts'],
   ['overload', 'overload/run.ts'],
   ['reads', 'reads.ts'],
   ['report', 'report.ts'],

@@ -5,7 +5,9 @@
  * with:
  *
  *     npm run bench -- builds OTHER_CLONE [--load put|put-2k|get] [--etcd-api] [--clients 64]
- *       [--connections 1] [--calls 3000] [--turns 10] [--sets 20]
+ *       [--connections 1] [--at leader|follower|all] [--calls 3000] [--turns 10] [--sets 20]
+ *
+ * `--at` selects the nodes that the connections of `--etcd-api` go to.
  */
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -24,6 +26,7 @@ const { values, positionals } = argumentsOf(import.meta.filename, {
   connections: { type: 'string', default: '1' },
   load: { type: 'string', default: 'put' },
   'etcd-api': { type: 'boolean', default: false },
+  at: { type: 'string', default: 'leader' },
   calls: { type: 'string', default: '3000' },
   turns: { type: 'string', default: '10' },
   sets: { type: 'string', default: '20' },
@@ -39,6 +42,11 @@ const NODES = ['n1', 'n2', 'n3'].map(asNodeId);
 
 if (!['put', 'put-2k', 'get'].includes(values.load)) {
   console.error(`There is no load ${values.load}: put, put-2k, get.`);
+  process.exit(2);
+}
+
+if (!(values['etcd-api'] ? ['leader', 'follower', 'all'] : ['leader']).includes(values.at)) {
+  console.error('--at takes leader, and with --etcd-api also follower or all.');
   process.exit(2);
 }
 
@@ -65,9 +73,13 @@ async function startCluster(
   await promisify(execFile)(process.execPath, [resolve(build, 'bin/raftkv-tui.js'), ...start]);
   const client = await RaftKvClient.local({ home });
   const statuses = () => Promise.all(NODES.map((id) => client.status(id)));
-  const etcdUrl = (await statuses()).find(({ role }) => role === 'leader')?.etcdApi?.url ?? '';
-  const open = async () =>
-    values['etcd-api'] ? new EtcdClient(etcdUrl) : RaftKvClient.local({ home });
+  const etcdUrls = (await statuses())
+    .filter(({ role }) => values.at === 'all' || role === values.at)
+    .map(({ etcdApi }) => etcdApi?.url);
+  const open = async (_: unknown, at: number) =>
+    values['etcd-api']
+      ? new EtcdClient(etcdUrls[at % etcdUrls.length] ?? '')
+      : RaftKvClient.local({ home });
   const targets = await Promise.all(Array.from({ length: Number(values.connections) }, open));
   const close = (): void => {
     for (const each of [client, ...targets]) each.close();

@@ -1,6 +1,6 @@
 /**
  * Measures the tables of bench/results.md and writes each into the page as soon as it is complete.
- * Needs Linux, etcd, a build and an idle machine. Run with:
+ * Needs Linux, etcd, a build and an idle machine, and nats-server for the section `nats`. Run with:
  *
  *     npm run bench -- report [--only SECTION,...] [--rounds 5] [--seconds 3] [--keys 1000000]
  *       [--page FILE] [--plan]

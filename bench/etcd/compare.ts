@@ -5,9 +5,10 @@
  *
  *     npm run bench -- etcd [--nodes 3,5] [--rounds 20] [--seconds 0.4] [--only put,get]
  *       [--clients 1,64,256,256/16] [--value-size 256] [--large-puts 50000] [--etcd-api]
- *       [--json FILE]
+ *       [--spread] [--json FILE]
  *
- * `--etcd-api`: this store gets the same gRPC client as etcd, apart from watches. `--clients`:
+ * `--etcd-api`: this store gets the same gRPC client as etcd, apart from watches. `--spread`: the
+ * connections of that client go to all nodes in turn, instead of to the leader. `--clients`:
  * CLIENTS with a connection each, or CLIENTS/CONNECTIONS. `--only put:64` gives one load its own.
  * Loads: the mixes of `raftkv-tui bench`, and
  * - cold: one client's first 2,500 puts, with a new cluster for each round
@@ -23,14 +24,7 @@ import { BENCH_MIXES } from '../../src/commands/programs/lab.ts';
 import { argumentsOf } from '../arguments.ts';
 import { Cleanup } from '../cleanup.ts';
 import { describeMachine } from '../machine.ts';
-import {
-  formatFigure,
-  formatRatios,
-  median,
-  printMarkdown,
-  tableHead,
-  tableRow,
-} from '../samples.ts';
+import { formatFigure, printMarkdown } from '../samples.ts';
 import { startBare } from './bare.ts';
 import { type Contender, startEtcd, startOurs } from './contenders.ts';
 import { etcdMissing } from './etcd-cluster.ts';
@@ -42,6 +36,7 @@ import {
   measureLongRun,
   prepare,
 } from './measure.ts';
+import { formatRow, type Rounds, type Row, TABLE_HEAD } from './table.ts';
 
 const { values } = argumentsOf(import.meta.filename, {
   nodes: { type: 'string', default: '3,5' },
@@ -52,8 +47,10 @@ const { values } = argumentsOf(import.meta.filename, {
   only: { type: 'string', default: 'put,get' },
   clients: { type: 'string', default: '1,64,256,256/16' },
   'etcd-api': { type: 'boolean', default: false },
+  spread: { type: 'boolean', default: false },
   json: { type: 'string' },
 });
+const clientOptions = { etcdApi: values['etcd-api'], spread: values.spread };
 const valueBytes = Number(values['value-size']);
 const wanted = values.only.split(',').map((each) => {
   const [name = '', clients = values.clients] = each.split(':');
@@ -70,14 +67,6 @@ const LOADS: readonly string[] = [
 ];
 const COLD_PUTS = 2_500;
 const MAX_LONG_ROUNDS = 5;
-const HEAD = [
-  'nodes',
-  'load',
-  'clients / connections',
-  'against',
-  'ratio (95 % interval)',
-  'ops/s',
-];
 
 const missing = etcdMissing();
 const unknown = wanted.find(({ name }) => !LOADS.includes(name));
@@ -86,16 +75,9 @@ if (missing !== null || unknown !== undefined) {
   process.exit(missing === null ? 2 : 1);
 }
 
-type Rounds = readonly Measured[];
-
-/** The rounds of one load beside those of another store or load. */
-interface Row {
-  readonly nodes: number;
-  readonly load: string;
-  readonly clients: string;
-  readonly against: string;
-  readonly first: Rounds;
-  readonly second: Rounds;
+if (values.spread && !values['etcd-api']) {
+  console.error("--spread needs --etcd-api, since this store's own client finds the leader.");
+  process.exit(2);
 }
 
 const cleanup = new Cleanup();
@@ -103,9 +85,7 @@ const home = cleanup.home('raftkv-etcd-');
 const rows: Row[] = [];
 try {
   console.log(`${describeMachine()}\n`);
-  printMarkdown(
-    tableHead([...HEAD, 'p50 ms', 'p99 ms', 'leader µs', 'follower µs', 'client µs', 'leader MiB']),
-  );
+  printMarkdown(TABLE_HEAD);
   for (const nodes of values.nodes.split(',').map(Number)) await compareAt(nodes);
   if (values.json !== undefined) writeFileSync(values.json, `${JSON.stringify(rows, null, 2)}\n`);
 } finally {
@@ -114,7 +94,7 @@ try {
 
 function report(row: Row): void {
   rows.push(row);
-  printMarkdown(rowText(row));
+  printMarkdown(formatRow(row));
 }
 
 /** Each round has a new cluster, and only one store runs at a time. */
@@ -128,8 +108,8 @@ async function measureAlone(
   for (let round = 0; round < rounds; round += 1) {
     const newHome = cleanup.home('raftkv-alone-');
     const sides = [
-      { measured: first, start: () => startOurs(newHome, nodes, { etcdApi: values['etcd-api'] }) },
-      { measured: second, start: () => startEtcd(newHome, nodes, cleanup) },
+      { measured: first, start: () => startOurs(newHome, nodes, clientOptions) },
+      { measured: second, start: () => startEtcd(newHome, nodes, cleanup, clientOptions) },
     ];
     for (const { measured, start } of round % 2 === 0 ? sides : sides.toReversed()) {
       const store = await start();
@@ -172,8 +152,8 @@ async function compareAt(nodes: number): Promise<void> {
 
   if (warm.length === 0) return;
   const stores = await Promise.all([
-    startOurs(home, nodes, { etcdApi: values['etcd-api'] }),
-    startEtcd(home, nodes, cleanup),
+    startOurs(home, nodes, clientOptions),
+    startEtcd(home, nodes, cleanup, clientOptions),
   ]);
 
   try {
@@ -286,36 +266,4 @@ async function run(loads: readonly Load[]): Promise<readonly Rounds[]> {
   } finally {
     for (const load of loads) load.close?.();
   }
-}
-
-function rowText({ against, clients, first, load, nodes, second }: Row): string {
-  const of = (rounds: Rounds, name: keyof Measured): readonly number[] =>
-    rounds.map((round) => round[name]);
-  const both = (name: keyof Measured, summarize = median): string =>
-    [first, second].map((each) => formatFigure(summarize(of(each, name)))).join('; ');
-  const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
-
-  // The kernel counts processor time in steps of 10 ms, which even out only in a mean.
-  const costs = (['leader', 'follower', 'client'] as const).map((name) =>
-    both(name, (all) => sum(all) / all.length),
-  );
-
-  const errors =
-    sum(of([...first, ...second], 'errors')) > 0 ? `, with ${both('errors', sum)} errors` : '';
-  const speeds = [
-    formatRatios(of(first, 'perSecond'), of(second, 'perSecond')),
-    both('perSecond') + errors,
-  ];
-
-  return tableRow([
-    `${nodes}`,
-    load,
-    clients,
-    against,
-    ...speeds,
-    both('p50'),
-    both('p99'),
-    ...costs,
-    both('leaderMiB'),
-  ]);
 }

@@ -42,11 +42,14 @@ export interface Contender extends Measurable {
   stop(): Promise<void>;
 }
 
-/** With `etcdApi`, `open` returns the client that etcd gets. */
+/**
+ * With `etcdApi`, `open` returns the client that etcd gets. With `spread`, those clients connect to
+ * all nodes in turn.
+ */
 export async function startOurs(
   home: string,
   nodes: number,
-  { etcdApi = false, leaseReads = false } = {},
+  { etcdApi = false, leaseReads = false, spread = false } = {},
 ): Promise<Contender> {
   const name = `ours-${nodes}`;
   const { dir, file } = await startCluster({
@@ -86,7 +89,7 @@ export async function startOurs(
 
   return {
     leader,
-    open: async () => (etcdApi ? new EtcdClient((await leader()).url) : open()),
+    open: etcdApi ? etcdClientOpener(leader, spread) : async () => open(),
     watch: async (keys, onEvent) => {
       const client = open();
       const { revision } = await client.get('any');
@@ -120,7 +123,12 @@ export async function startOurs(
   };
 }
 
-export async function startEtcd(home: string, nodes: number, cleanup: Cleanup): Promise<Contender> {
+export async function startEtcd(
+  home: string,
+  nodes: number,
+  cleanup: Cleanup,
+  { spread = false } = {},
+): Promise<Contender> {
   const cluster = EtcdCluster.launch(
     join(home, `etcd-${nodes}`),
     nodes,
@@ -129,18 +137,20 @@ export async function startEtcd(home: string, nodes: number, cleanup: Cleanup): 
   );
 
   await cluster.leader();
+  const leader = async (): Promise<Leader> => {
+    const { name, term, url } = await cluster.leader();
+    return {
+      id: name,
+      url,
+      term,
+      token: null,
+      others: cluster.members.map((each) => each.url).filter((each) => each !== url),
+    };
+  };
+
   return {
-    leader: async () => {
-      const { name, term, url } = await cluster.leader();
-      return {
-        id: name,
-        url,
-        term,
-        token: null,
-        others: cluster.members.map((each) => each.url).filter((each) => each !== url),
-      };
-    },
-    open: async () => new EtcdClient((await cluster.leader()).url),
+    leader,
+    open: etcdClientOpener(leader, spread),
     watch: async (keys, onEvent) => {
       const clients: EtcdClient[] = [];
       for (const some of perConnection(keys)) {
@@ -153,10 +163,20 @@ export async function startEtcd(home: string, nodes: number, cleanup: Cleanup): 
       };
     },
     servers: async () => {
-      const leader = await cluster.leader();
-      return byRole(cluster.members.map(({ pid }) => ({ pid, leads: pid === leader.pid })));
+      const leaderPid = (await cluster.leader()).pid;
+      return byRole(cluster.members.map(({ pid }) => ({ pid, leads: pid === leaderPid })));
     },
     stop: () => cluster.stop(),
+  };
+}
+
+function etcdClientOpener(leader: Contender['leader'], spread: boolean): Contender['open'] {
+  let opened = 0;
+  return async () => {
+    const { others, url } = await leader();
+    const urls = spread ? [url, ...others] : [url];
+    opened += 1;
+    return new EtcdClient(urls[opened % urls.length] ?? url);
   };
 }
 

@@ -105,7 +105,7 @@ export class EtcdCluster {
 
   async stop(): Promise<void> {
     this.#stopped = true;
-    await Promise.all(this.#children.map(ended));
+    await Promise.all(this.#children.map(stopProcess));
   }
 }
 
@@ -124,7 +124,7 @@ async function termLedBy(url: string): Promise<number | null> {
     : null;
 }
 
-async function ended(child: ChildProcess): Promise<void> {
+export async function stopProcess(child: ChildProcess): Promise<void> {
   if (child.exitCode !== null || child.signalCode !== null) return;
   const gone = new Promise<void>((resolve) => child.once('exit', () => resolve()));
   child.kill('SIGTERM');

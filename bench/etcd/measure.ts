@@ -54,8 +54,11 @@ export interface Measured {
 type Usage = Readonly<Record<'completed' | 'leader' | 'followers' | 'client', number>>;
 
 const KEYS = 10_000;
-/** V8 optimises code after a number of calls, so a fixed time would leave a slow machine cold. */
-const WARM_UP_CALLS = 10_000;
+/**
+ * V8 optimises code after a number of calls, so a fixed time would leave a slow machine cold. A
+ * node reaches its steady cost after about 36,000 puts.
+ */
+const WARM_UP_CALLS = 40_000;
 /**
  * Ends a run of counted calls if they fail, or if each is as costly as thousands of puts. A long
  * run gets more time.

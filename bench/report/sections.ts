@@ -17,6 +17,9 @@ export interface Run {
   readonly seconds: number;
 }
 
+/** For one load on one store. */
+const WARM_UP_SECONDS = { oneClient: 40, manyClients: 10 };
+
 export function sectionsFor({
   rounds,
   seconds,
@@ -27,7 +30,8 @@ export function sectionsFor({
 
   // Comparisons with etcd take more and shorter rounds.
   const pairs = { rounds: 4 * rounds, seconds: Number((seconds / 7.5).toPrecision(2)) };
-  const paired = pairs.rounds * (pairs.seconds + 0.15) + 3;
+  const paired = pairs.rounds * (pairs.seconds + 0.15) + WARM_UP_SECONDS.manyClients;
+  const pairedAlone = paired - WARM_UP_SECONDS.manyClients + WARM_UP_SECONDS.oneClient;
   const etcd = (only: string): string =>
     `etcd --nodes 3 --rounds ${pairs.rounds} --seconds ${pairs.seconds} --only ${only}`;
   const goals = (only: string): string => `goals --only ${only} --rounds ${rounds}`;
@@ -36,7 +40,7 @@ export function sectionsFor({
     throughput: [
       {
         command: etcd('put:1,put:64,put:256,put:256/16,get:1,get:64,get:256/16'),
-        seconds: 18 + 14 * paired,
+        seconds: 18 + 4 * pairedAlone + 10 * paired,
       },
     ],
     cold: [
@@ -46,10 +50,19 @@ export function sectionsFor({
     'etcd-api': [
       {
         command: `${etcd('put-2k:64,put:64,get:64')} --etcd-api --large-puts ${Math.ceil(keys / 20)}`,
-        seconds: 18 + 4 * paired + 5 * (25 + 90 * millions),
+        seconds: 18 + 4 * paired + 5 * (60 + 90 * millions),
       },
     ],
-    leases: [{ command: etcd('keep-alive:1,keep-alive:64'), seconds: 18 + 6 * paired }],
+    spread: [{ command: `${etcd('put:64,txn:64')} --etcd-api --spread`, seconds: 18 + 4 * paired }],
+    nats: [
+      {
+        command: `nats --rounds ${pairs.rounds} --seconds ${pairs.seconds}`,
+        seconds: 18 + 2 * pairedAlone + 4 * paired,
+      },
+    ],
+    leases: [
+      { command: etcd('keep-alive:1,keep-alive:64'), seconds: 18 + 3 * pairedAlone + 3 * paired },
+    ],
     import: [{ command: `${goals('import')} ${records}`, seconds: rounds * (6 + 34 * millions) }],
     'bulk-import': [
       { command: `${goals('transactions')} ${records}`, seconds: rounds * (6 + 13 * millions) },
