@@ -55,9 +55,13 @@ function hasRequest(
   );
 }
 
-function mayBeSessionlessWrite({ kind, request, commands }: LogRow, key: string | null): boolean {
+function mayBeSessionlessWrite(
+  { kind, request, commands, sequences }: LogRow,
+  key: string | null,
+): boolean {
   if (kind !== 'command' || request !== null) return false;
-  if (commands === undefined) return true;
+  // The row of a large batch lists only its first commands.
+  if (commands === undefined || commands.length < (sequences?.length ?? 0)) return true;
   return commands.some(
     (command) =>
       command.type !== 'open-session' &&
