@@ -2,10 +2,11 @@
  * What the comparison with a healthy etcd cannot show: which calls wait for a majority, or for this
  * node to catch up.
  */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
 import { createLinkFault } from '../../../../src/cluster/faults/presets.ts';
 import { NO_ACTIVE_FAULT_RULES } from '../../../../src/protocol/fault/plan.ts';
+import { RaftCore } from '../../../../src/store/raft/core.ts';
 import { bytes, EtcdNodes, tokenOf } from './nodes.ts';
 
 const KEY = { key: bytes('k') };
@@ -46,6 +47,17 @@ describe('a leader that no majority confirms', () => {
 
     const outcomes = await Promise.allSettled(Object.values(calls));
     expect(Object.keys(calls).filter((_, at) => outcomes[at]?.status === 'fulfilled')).toEqual([]);
+  });
+});
+
+describe('a write through a follower', () => {
+  it("tells the leader which follower's client waits for it", async () => {
+    await using nodes = await new EtcdNodes().start(3);
+    await nodes.client(0).call('Put', KEY);
+    const expedite = vi.spyOn(RaftCore.prototype, 'expedite');
+    onTestFinished(() => expedite.mockRestore());
+    for (const at of [2, 0, 1]) await nodes.client(at).call('Put', KEY);
+    expect(expedite.mock.calls).toEqual([['n2'], ['n1']]);
   });
 });
 
