@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { asNodeId, type NodeId } from '../../../../src/base/brand.ts';
+import { asNodeId, asWallClockTime, type NodeId } from '../../../../src/base/brand.ts';
 import { LIMITS } from '../../../../src/base/limits.ts';
 import type { AppendRequest } from '../../../../src/protocol/raft/messages.ts';
 import { CoreCluster } from '../../../support/core-cluster.ts';
@@ -39,9 +39,12 @@ class Led {
     return appends;
   }
 
-  /** Returns the appends as `receiver+entries`. */
-  write(): string[] {
-    this.cluster.propose(N1, 'x');
+  /** Returns the appends as `receiver+entries`. `follower` has forwarded the write. */
+  write(follower?: NodeId): string[] {
+    const leader = this.cluster.core(N1);
+    leader.propose(this.cluster.now, asWallClockTime(this.cluster.now), 'x');
+    if (follower !== undefined) leader.expedite(follower);
+    this.cluster.collect(N1);
     return this.deliver().map(({ entries, to }) => `${to}+${entries.length}`);
   }
 
@@ -122,6 +125,32 @@ describe('a busy leader', () => {
         message: { type: 'read-index-request', from: N3, to: N1, term, read: 1 },
       });
     expect(timeUntilSpareIsServed(led, ask)).toBeLessThanOrEqual(sendDelayMs + 1);
+  });
+
+  it.each([N2, N3])('sends %s the entry and its commit at once if its client waits', (follower) => {
+    const led = new Led(3, busyWrites);
+    led.write(follower);
+    expect(led.cluster.status(follower).commitIndex).toBe(led.cluster.status(N1).lastIndex);
+  });
+
+  it('lets the other follower rest while the client of one waits', () => {
+    const led = new Led(3, busyWrites);
+    led.write(N3);
+    expect(led.write(N3)).toEqual(['n3+1', 'n3+0']);
+  });
+
+  it('delays the commit again once the client of a follower has its answer', () => {
+    const led = new Led(3, busyWrites);
+    led.write(N2);
+    expect(led.write()).toEqual(['n2+1']);
+  });
+
+  it('commits with the other follower if the one whose client waits has stalled', () => {
+    const led = new Led(3, busyWrites);
+    led.stalled = N3;
+    led.write(N3);
+    led.wait(sendDelayMs);
+    expect([led.write(), led.uncommitted]).toEqual([expect.arrayContaining(['n2+1']), 0]);
   });
 
   it('waits once for a follower that stalls, and then prefers the other one', () => {
