@@ -1,5 +1,5 @@
 /**
- * Encodes a batch, which is one log entry for several writes of a session
+ * Encodes a batch, which is one log entry for several writes of one session or without a session
  * (docs/decisions/0019-batches.md):
  *
  *     b <length> <command><length> <command>...
