@@ -2,8 +2,10 @@
  * The cluster's clock as the log has it, and the keys with a time to live in the order of their
  * deadlines (docs/decisions/0030-expiry.md). Methods take a deadline as the id that a key stores.
  */
+
 import { asClusterTime, type ClusterTime } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
+import { bisect } from '../../base/numbers.ts';
 import { createSeededRandom } from '../../base/random.ts';
 import type { StateHashSum } from '../../base/state-hash.ts';
 import { deadlineOf, idOfDeadline } from '../../protocol/keys/deadline.ts';
@@ -84,8 +86,18 @@ export class Deadlines {
    * and appending is several times faster than attaching each.
    */
   restore(keys: readonly string[], ids: readonly number[]): void {
-    const order = ids.map((_, at) => at).sort((a, b) => (ids[a] ?? 0) - (ids[b] ?? 0));
-    for (const at of order) this.#index.appendSlot(entryOf(ids[at] ?? 0, keys[at]));
+    // A typed array sorts without a callback. Keys with the same deadline then keep their order.
+    const sorted = Float64Array.from(ids).sort();
+    const taken = new Uint32Array(ids.length);
+    const entries = new Array<string>(ids.length);
+    for (const [at, id] of ids.entries()) {
+      const first = bisect(0, sorted.length, (place) => (sorted[place] ?? 0) < id);
+      const before = taken[first] ?? 0;
+      taken[first] = before + 1;
+      entries[first + before] = entryOf(id, keys[at]);
+    }
+
+    for (const entry of entries) this.#index.appendSlot(entry);
   }
 
   /** The earliest keys that are due, as many as one revision may delete. */
