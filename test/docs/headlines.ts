@@ -67,6 +67,12 @@ function headlinesOf(results: string): readonly Headline[] {
       '经 etcd API 写入 2 KiB 的值',
       rate('etcd-api', '50,000 puts of 2 KiB of random bytes', 64),
     ],
+    [
+      "puts through etcd's API, spread over all nodes",
+      '经 etcd API 写入，分散到所有节点',
+      rate('spread', 'put', 64),
+    ],
+    ['puts, 64 clients, against NATS', '写入，64 个客户端，对比 NATS', rate('nats', 'put', 64)],
     ['lease renewals, 64 clients', '续租，64 个客户端', rate('leases', 'keep-alive', 64)],
     ['imports', '导入', goal('import', 'import of')],
     [
