@@ -4,7 +4,7 @@
  * gained.
  */
 import { assert } from '../../base/assert.ts';
-import type { Millis, Term } from '../../base/brand.ts';
+import type { LogIndex, Millis, Term } from '../../base/brand.ts';
 import type { KvCommand } from '../../store/kv/commands.ts';
 import type { KvReader } from '../../store/kv/reader.ts';
 import type { Replica } from '../../store/replica/replica.ts';
@@ -23,6 +23,8 @@ interface AppliedReading {
   readonly readings: number;
   readonly clock: number;
   readonly at: Millis;
+  /** The applied index while the reading's entry takes several turns; null once it is applied. */
+  readonly unfinishedAfter: LogIndex | null;
 }
 
 /** Readings are whole milliseconds. */
@@ -54,11 +56,23 @@ export class ExpiryMonitor {
     if (this.#sent.size === 0) return;
     this.#clocks.add(clock);
 
-    const { machine, expiry } = replica;
+    const { appliedIndex, machine, expiry } = replica;
     const { readings, clock: logged } = machine.deadlines;
     const known = this.#applied.get(replica);
-    if (known?.machine !== machine || known.readings !== readings) {
-      this.#applied.set(replica, { machine, readings, clock: logged, at: clock.now() });
+    if (
+      known?.machine !== machine ||
+      known.readings !== readings ||
+      known.unfinishedAfter !== null
+    ) {
+      const isUnfinished = machine.hasUnfinishedRevision || known?.unfinishedAfter === appliedIndex;
+      const unfinishedAfter = isUnfinished ? appliedIndex : null;
+      this.#applied.set(replica, {
+        machine,
+        readings,
+        clock: logged,
+        at: clock.now(),
+        unfinishedAfter,
+      });
     } else if (expiry.reading !== null) {
       const lostMs = known.clock + (clock.now() - known.at) - expiry.reading;
       assert(lostMs <= ROUNDING_MS, 'a new leader continues the time of expiring keys', () => ({

@@ -120,10 +120,10 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
       },
       {
         file: 'store/kv/snapshot.ts',
-        find: 'machine.size !== keys || machine.sessionCount !== sessions',
-        replace: 'machine.size !== keys',
+        find: 'size !== keys || this.#parts.sessions.size !== sessions',
+        replace: 'size !== keys',
       },
-      { file: 'store/kv/snapshot.ts', find: 'actualHash !== hash', replace: 'hash < 0' },
+      { file: 'store/kv/snapshot.ts', find: 'actual !== declared', replace: 'declared < 0' },
     ],
     caught: { by: 'simulation', breaks: OTHER_STATE },
   },
@@ -243,7 +243,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
         find: "if (hash !== this.#hash.digest('hex')) this.#fail('the hash of the snapshot is wrong');",
         replace: '',
       },
-      { file: 'store/kv/snapshot.ts', find: 'actualHash !== hash', replace: 'hash < 0' },
+      { file: 'store/kv/snapshot.ts', find: 'actual !== declared', replace: 'declared < 0' },
     ],
     caught: {
       by: 'test',
