@@ -22,6 +22,7 @@ type Listener = Parameters<ClusterClient['trace']>[2];
 
 interface Options {
   readonly nodes?: number;
+  readonly isBare?: boolean;
   readonly seed?: number;
   readonly isForbidden?: boolean;
 }
@@ -74,7 +75,7 @@ export class TracedCluster {
 
   static async open(options: Options = {}): Promise<TracedCluster> {
     const env = await VirtualEnvironment.open(
-      { nodes: options.nodes ?? 5, snapshotEntries: null },
+      { nodes: options.nodes ?? 5, snapshotEntries: null, isBare: options.isBare ?? false },
       options.seed,
     );
     // The first records of a term count as part of its election, and are never sampled.

@@ -203,6 +203,8 @@ describe('the debugger', () => {
       // (d) n5 returns, is elected, and replaces that entry.
       await on(1, 'fk');
       await on(5, 'R');
+      // n3 has the newest log, and would win as soon as its own timer fires.
+      for (const to of ['n2', 'n4']) await move(`:cut n3 ${to}\r`);
       await until('n5 is leaderless');
       await on(5, 't');
       for (let i = 0; i < 3; i += 1) await flight('>n5 pre-vote-reply', 'D');

@@ -100,7 +100,9 @@ it.each([
 it('gives the reason why a write has no journey', async () => {
   const cluster = await TracedCluster.open({ nodes: 3 });
   expect(await cluster.type(`at ${cluster.followers[0]} put x 1`)).toBe('refused');
-  expect(await cluster.type('mset x 1 y 2')).toBe('several-entries');
+  // At the first level, a time to live needs a lease.
+  const upgrading = await TracedCluster.open({ nodes: 3, isBare: true });
+  expect(await upgrading.type('put x 1 --ttl 60s')).toBe('several-entries');
   expect(await cluster.type(`txn 'get x'`)).toBe('no-entry');
   await cluster.run('isolate leader');
   expect(await cluster.type('put x 2')).toBe('leader-changed');
