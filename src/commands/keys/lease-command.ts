@@ -212,7 +212,7 @@ async function showLease(
     json: leaseToJson(lease),
     exit: hidden > 0 && context.isInteractive !== true ? 1 : 0,
     ...(hidden > 0 && {
-      notice: `the first ${keys.length} of ${lease.keyCount} keys; the rest do not fit into one response`,
+      notice: `the first ${keys.length} of ${lease.keyCount} keys; the rest do not fit into one response, or this token may not read them`,
     }),
   };
 }

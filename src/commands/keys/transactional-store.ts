@@ -35,7 +35,10 @@ export function requireTransactionalStore({
 /** Returns milliseconds. A bare number counts seconds, as in other tools. Throws UsageError. */
 export function parseTimeToLive(text: string): number {
   const inHours = text.replace(/^(\d+)d$/, (_, days: string) => `${24 * Number(days)}h`);
-  const ttlMs = parseDuration(/^\d+$/.test(text) ? `${text}s` : inHours, Number.POSITIVE_INFINITY);
+  const ttlMs = parseDuration(
+    /^\d+(\.\d+)?$/.test(text) ? `${text}s` : inHours,
+    Number.POSITIVE_INFINITY,
+  );
   if (ttlMs > LIMITS.maxLeaseTtlMs) {
     throw new UsageError(`"${text}" is too long`, {
       next: `the longest duration is ${formatDuration(LIMITS.maxLeaseTtlMs)}`,

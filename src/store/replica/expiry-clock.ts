@@ -4,8 +4,8 @@
  * the reading was made, so it is never ahead of the leader that made it, and a new leader loses only
  * that delay.
  *
- * The leader logs a reading with each write that has a time to live, when a key is due, and at
- * intervals for the members that restart. The replica calls `applied` for each entry, `turn` in each
+ * The leader logs a reading with each write that has a time to live, when a key is due, when its
+ * term begins, when a member connects, and at intervals. The replica calls `applied` for each entry, `turn` in each
  * of its turns, and schedules one for `deadline`.
  */
 import { asClusterTime, asMillis, type ClusterTime, type Millis } from '../../base/brand.ts';
@@ -32,6 +32,7 @@ export class ExpiryClock {
   /** The cluster's clock minus this member's. */
   #offsetMs = 0;
   #seenReadings = 0;
+  #isReadingWanted = false;
   /** It is NEVER while an entry is proposed. */
   #pausedUntil = asMillis(0);
 
@@ -56,7 +57,8 @@ export class ExpiryClock {
     const first = isEstablished() ? deadlines().first : null;
     if (first === null) return NEVER;
 
-    const due = isDiskFull() ? first : Math.min(first, deadlines().clock + MAX_INTERVAL_MS);
+    const nextReading = deadlines().clock + (this.#isReadingWanted ? 0 : MAX_INTERVAL_MS);
+    const due = isDiskFull() ? first : Math.min(first, nextReading);
     return asMillis(Math.max(Math.ceil(due - this.#offsetMs), this.#pausedUntil));
   }
 
@@ -70,8 +72,21 @@ export class ExpiryClock {
   /** An established leader has made the reading itself, and would lose the time since then. */
   applied(): void {
     const { readings } = this.#options.deadlines();
-    if (this.#options.isEstablished()) this.#seenReadings = readings;
-    else if (readings !== this.#seenReadings) this.adopt();
+    if (!this.#options.isEstablished()) {
+      if (readings !== this.#seenReadings) this.adopt();
+      this.requestReading();
+    } else if (readings !== this.#seenReadings) {
+      this.#seenReadings = readings;
+      this.#isReadingWanted = false;
+    }
+  }
+
+  /**
+   * A member that has restarted continues from the last reading in the log. Without a fresh one, it
+   * would take the clock back once it leads, and such losses would add up.
+   */
+  requestReading(): void {
+    this.#isReadingWanted = true;
   }
 
   turn(now: Millis): void {

@@ -11,6 +11,7 @@ import type { RaftCoreInput } from '../raft/effects.ts';
 import type { VoterList } from '../raft/member-list.ts';
 import type { PeerView } from '../raft/members/admission.ts';
 import type { CatchUp } from './catch-up.ts';
+import type { ExpiryClock } from './expiry-clock.ts';
 import type { MessageObserver } from './message-observer.ts';
 import type { StateExchange } from './state-exchange.ts';
 
@@ -18,6 +19,7 @@ export interface PeerParts {
   readonly core: RaftCore;
   readonly stateExchange: StateExchange;
   readonly progress: CatchUp;
+  readonly expiry: Pick<ExpiryClock, 'requestReading'>;
   readonly tracer: MessageObserver | undefined;
   readonly status: () => RaftStatus;
   readonly accept: (input: RaftCoreInput) => void;
@@ -43,6 +45,7 @@ export class ReplicaPeers {
   }
 
   onOpened(peer: NodeId): void {
+    this.#parts.expiry.requestReading();
     this.#parts.accept({ type: 'peer-opened', peer });
   }
 

@@ -424,7 +424,7 @@ it('keeps a node that has left bound to its attempt, also after a restart', asyn
   const members = { members: [{ id: 'n1', url: urlOf('n1') }], learners: [], removed: [] };
   const founding = { attempt, last: null, highest: { index: 1, term: 1 }, now: 0, ...members };
   await expect(call('n1', 'recovery.found', founding)).rejects.toThrow('Another restore');
-  expect(JSON.parse(readFileSync(join(data('n1'), 'format.json'), 'utf8')).format).toBe(6);
+  expect(JSON.parse(readFileSync(join(data('n1'), 'format.json'), 'utf8')).format).toBe(7);
   await stop('n1');
   const record = join(data('n1'), 'recovery.json');
   writeFileSync(record, readFileSync(record, 'utf8').replace('departure', 'departurd'));

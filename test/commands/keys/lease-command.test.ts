@@ -62,7 +62,7 @@ describe('lease', () => {
     const { notice, raw } = await runShellLine('lease ttl 1 --keys', contextOf(cluster));
     expect([raw, notice]).toEqual([
       'a\n',
-      'the first 1 of 3 keys; the rest do not fit into one response',
+      'the first 1 of 3 keys; the rest do not fit into one response, or this token may not read them',
     ]);
   });
 
@@ -115,6 +115,7 @@ describe('lease', () => {
     ['lease ls 7', 'write lease ttl 7'],
     ['put k v --ttl 5s --lease 7', 'exclude each other'],
     ['put k v --ttl 0', 'the shortest is 1s'],
+    ['put k v --ttl 31536000.5', 'too long'],
   ])('refuses %s', async (line, text) => {
     const result = await runShellLine(line, contextOf(fakeCluster()));
     expect(result.exit).toBe(2);

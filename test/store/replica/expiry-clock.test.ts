@@ -18,15 +18,17 @@ async function putFor(cluster: SimCluster, kv: ClusterClient, ttlMs: number) {
   };
 }
 
-it('deletes a key on time although the leader is killed again and again', () =>
+it('deletes a key on time although one node is killed and leads again and again', () =>
   inCluster(async ({ cluster, kv, pause }) => {
     const lifetime = await putFor(cluster, kv, 60_000);
-    for (let kills = 0; kills < 4; kills += 1) {
-      const leader = cluster.leader();
-      leader?.crash();
+    for (let kills = 0; kills < 12; kills += 1) {
+      const leader = cluster.leader() ?? expect.fail();
+      leader.crash();
+      await pause(2_000);
+      leader.start();
       await pause(1_000);
-      leader?.start();
-      await pause(12_000);
+      cluster.leader()?.replica?.transferLeadership(leader.id);
+      await pause(1_000);
     }
 
     const livedMs = await lifetime();

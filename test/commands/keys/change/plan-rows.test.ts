@@ -82,8 +82,11 @@ it('shows what each version has changed, also where the list or the history ends
   expect(await rows('history p/b')).toEqual(all);
   expect(await rows('history p/b --limit 2')).toEqual(all.slice(0, 2));
 
-  await kv.compact(7);
+  await kv.compact(6);
   expect(await rows('history p/b')).toEqual([all[0], 'rev 6  ~ (not known) -> "older"']);
+
+  await kv.compact(7);
+  expect(await rows('history p/b')).toEqual([expect.not.stringContaining('older')]);
 });
 
 it('shows what a watched write has changed, and keeps the old value out of its JSON', async () => {

@@ -462,6 +462,7 @@ function createCalls(seed: number) {
     'kv.usage': prefix(),
     'kv.revisionAt': { time: Date.now() },
     'kv.put': put(),
+    'kv.putAll': { keys: [key(), key()], values: ['v', 'v'] },
     'kv.delete': { key: key() },
     'kv.cas': {
       key: key(),

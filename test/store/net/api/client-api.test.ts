@@ -171,10 +171,7 @@ describe('the methods of a client', () => {
     });
 
     expect(await client.request('kv.history', { key: 'a' })).toMatchObject({
-      versions: [
-        { type: 'put', revision: 2, kv: { value: '2' }, origin: { index: 2 } },
-        { revision: 1, origin: null },
-      ],
+      versions: [{ type: 'put', revision: 2, kv: { value: '2' }, origin: { index: 2 } }],
       compactedBelow: 2,
     });
   });
