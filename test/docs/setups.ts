@@ -19,14 +19,10 @@ const addToProd2 = (id: string, host: string, voters: number): readonly string[]
   `raftkv-tui member ls --cluster ./prod2 | grep '^${voters} voters, quorum 2'`,
 ];
 
-/**
- * The pages restart a node so often that it would look like a restart loop, so this also clears the
- * record of its runs.
- */
+/** The last release cannot open the data, so the nodes start without any. */
 function switchAllTo(version: string): string {
   const steps = [
-    'systemctl stop raftkv',
-    'rm -f /var/lib/raftkv/data/runs.json',
+    'rm -r /var/lib/raftkv/data',
     `tar -xf raftkv-tui-${version}.tgz --strip-components=1 -C /usr/local/lib/node_modules/raftkv-tui`,
     'systemctl start raftkv',
   ];
@@ -52,12 +48,14 @@ export const SETUPS: Readonly<Record<string, readonly Setup[]>> = {
     { before: 'raftkv-tui doctor', lines: ['ssh host3 sudo systemctl stop raftkv'] },
   ],
   'docs/operate/upgrades.md': [
-    // Begin with the previous release, and with n3 as the leader.
+    // Go back to the previous release with a backup, and make n3 the leader.
     {
       before: 'sh upgrade.sh n1 host1',
       lines: [
         'raftkv-tui can-stop n1 --wait 1m --cluster ./prod && scp raftkv-tui-0.15.0.tgz host1: && scp raftkv-tui-0.15.0.tgz host2: && scp raftkv-tui-0.15.0.tgz host3:',
+        'raftkv-tui backup before.backup --cluster ./prod && for i in 1 2 3; do ssh host$i sudo systemctl stop raftkv; done',
         switchAllTo('0.15.0'),
+        'raftkv-tui restore before.backup --live --yes --cluster ./prod && rm before.backup',
         "raftkv-tui can-stop n1 --wait 1m --cluster ./prod && { raftkv-tui transfer n3 --cluster ./prod; raftkv-tui status --cluster ./prod | grep 'n3 leads  version 0.15.0'; }",
       ],
     },

@@ -88,6 +88,7 @@ const NODE_SHAPE = {
   keys: expect.any(Number),
   repairing: expect.any(Boolean),
   divergence: null,
+  level: expect.any(Number),
   fullDisk: null,
   halted: null,
   version: expect.stringMatching(/^\d+\.\d+\.\d+/),

@@ -104,7 +104,7 @@ it('leaves the data of a newer release alone', async () => {
   await cluster.stop();
   const data = clusterFilePaths.data(cluster.dir, 'n1');
   const mark = (text: string): void => writeFileSync(join(data, 'format.json'), text);
-  mark('{"format":7,"release":"0.7.0"}');
+  mark('{"format":8,"release":"0.17.0"}');
   const listFiles = () =>
     readdirSync(data, { recursive: true }).filter((name) => !name.includes('.node.lock'));
   const files = listFiles();
@@ -116,7 +116,7 @@ it('leaves the data of a newer release alone', async () => {
     const { exit, out, err } = await cli(cluster, ...args);
     expect([exit > 0, out + err]).toEqual([
       true,
-      expect.stringContaining('release 0.7.0 has stored data of format 7'),
+      expect.stringContaining('release 0.17.0 has stored data of format 8'),
     ]);
   }
 
