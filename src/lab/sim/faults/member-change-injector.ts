@@ -96,7 +96,8 @@ export class SimMemberChangeInjector {
 
       const noteOutcome = this.#cluster.referee.membership.refusals.requested(
         change,
-        replica.coreStatus(),
+        // The status leaves out which learners are joining.
+        { ...replica.coreStatus(), configuration: replica.log.configuration },
       );
 
       replica.members.change({
