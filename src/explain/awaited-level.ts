@@ -1,6 +1,8 @@
 /** Says which members keep a cluster below the newest format. */
+
 import { joinWithConjunction } from '../base/text/wording.ts';
 import type { ClusterStatus } from '../cluster/driver.ts';
+import type { Finding } from './finding.ts';
 
 export interface AwaitedLevel {
   readonly members: readonly string[];
@@ -29,4 +31,14 @@ export function findAwaitedLevel({ leader, nodes }: ClusterStatus): AwaitedLevel
   };
   const reasons = joinWithConjunction(members.map(reasonOf));
   return { members, text: `The cluster stays at format ${level}, because ${reasons}.` };
+}
+
+/** A member that is down may keep the cluster at its format, which its finding then says. */
+export function addAwaitedLevel(status: ClusterStatus, finding: Finding): Finding {
+  const awaited = findAwaitedLevel(status);
+  const isCause =
+    finding.kind === 'node-down' && finding.nodes.some((id) => awaited?.members.includes(id));
+  return isCause && awaited !== null
+    ? { ...finding, evidence: [...finding.evidence, awaited.text] }
+    : finding;
 }

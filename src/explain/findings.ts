@@ -4,6 +4,7 @@
  * remedy to `heal`.
  */
 
+import { addAwaitedLevel } from './awaited-level.ts';
 import { findEtcdDatabaseProblems } from './database-troubles.ts';
 import { findDisplacedNodes } from './diagnosis/answers.ts';
 import { findOutage } from './diagnosis/availability.ts';
@@ -86,7 +87,7 @@ export function listFindings(context: DiagnosisContext): readonly Finding[] {
   ];
 
   const examined = addStartProblems(status, audit, observed).map((finding) =>
-    addAddresses(status, audit, finding),
+    addAwaitedLevel(status, addAddresses(status, audit, finding)),
   );
 
   const attributed = examined.map((finding) => attributeToFaults(finding, context));

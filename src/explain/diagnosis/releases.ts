@@ -70,13 +70,9 @@ export function findUnevenVersions(
     return [{ ...warning, nodes: ids, text, remedy: upgradeTogether(cluster, ids) }];
   }
 
-  const awaited = findAwaitedLevel(cluster);
-  if (new Set(nodes.map(({ status }) => status.version)).size < 2) {
-    if (awaited === null) return [];
-    const remedy = [byHand('bring every member up with this release, or remove it')];
-    return [{ ...warning, severity: 'info', nodes: awaited.members, text: awaited.text, remedy }];
-  }
+  if (new Set(nodes.map(({ status }) => status.version)).size < 2) return [];
 
+  const awaited = findAwaitedLevel(cluster);
   const text = `The nodes run different versions: ${describe(nodes)}.`;
   const evidence = awaited === null ? [] : [awaited.text];
   const remedy = [byHand('update the older nodes one at a time')];
