@@ -8,6 +8,7 @@ import { createSeededRandom } from '../../src/base/random.ts';
 import { findCluster } from '../../src/hosting/local/processes/find-cluster.ts';
 import { BATCHED_METHODS } from '../../src/protocol/calls/batch-methods.ts';
 import { RPC_METHODS, type RpcMethodName } from '../../src/protocol/calls/methods.ts';
+import { deadlineOf } from '../../src/protocol/keys/deadline.ts';
 import type { KeyValue } from '../../src/protocol/keys/key-value.ts';
 import { EdgeValues } from '../support/edge-values.ts';
 import { RawCluster } from '../support/raw-cluster.ts';
@@ -163,12 +164,22 @@ it.each(SEEDS)(
     }
     expect(accepted / calls.length).toBeGreaterThan(0.6);
 
-    // Deletes may have left few keys, and a lease that expires would change the hash.
+    // Deletes may have left few keys, and a lease or a key that expires would change the hash.
     for (const [at, value] of edges.of(RPC_METHODS['kv.put'].params.shape.base64).entries()) {
       await cluster.call('kv.put', { key: `last${at}`, base64: value });
     }
     for (const { lease, ttlMs } of (await cluster.call('lease.list', {})).leases) {
       if (ttlMs < 2 ** 32) await cluster.call('lease.revoke', { lease });
+    }
+    const written = await cluster.call('kv.range', { countOnly: true });
+    await expect
+      .poll(() => progress, { timeout: 30_000 })
+      .toHaveProperty(
+        'revision',
+        expect.toSatisfy((at) => at >= written.revision),
+      );
+    for (const [key, { lease }] of [...watched]) {
+      if (deadlineOf(lease) !== null) await cluster.call('kv.delete', { key });
     }
     const { revision } = await cluster.call('kv.range', { countOnly: true });
     await expect.poll(() => progress, { timeout: 30_000 }).toEqual({ revision });

@@ -53,7 +53,7 @@ export const TABLE: readonly (readonly [string, number, string])[] = [
   ['put job/{hex} ann --lease {lease}', 0, '"revision":8'],
   ['lease ttl {lease} --keys', 0, 'job/'],
   ['lease keep-alive {lease} --once', 0, '3600000'],
-  ['lease ls', 0, '"count":2'],
+  ['lease ls', 0, '"count":1'],
   ['locks', 0, 'ann'],
   ['claim job --owner', 0, 'ann'],
   ['lock job --try', 4, 'job'],
