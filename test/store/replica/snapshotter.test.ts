@@ -7,6 +7,7 @@ import {
   type LogIndex,
 } from '../../../src/base/brand.ts';
 import type { SentSnapshot, SnapshotMetadata } from '../../../src/protocol/raft/log-entry.ts';
+import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type { KvCommandReply } from '../../../src/store/kv/commands.ts';
 import { KvMachine } from '../../../src/store/kv/machine.ts';
 import type { StoredSnapshot } from '../../../src/store/raft/stored-state.ts';
@@ -33,6 +34,7 @@ function takenAt(
   busyTo = 0,
   replies: readonly KvCommandReply[] = [],
   keys = 0,
+  dataAt = (_index: number): string => 'x'.repeat(10),
 ): number[] {
   const taken: number[] = [];
   let applied = asLogIndex(0);
@@ -95,7 +97,7 @@ function takenAt(
   for (let index = 1; index <= entries; index += 1) {
     applied = asLogIndex(index);
     snapshotter.applied(
-      { index: applied, term: asTerm(1), type: 'command', data: 'x'.repeat(10) } as never,
+      { index: applied, term: asTerm(1), type: 'command', data: dataAt(index) } as never,
       replies,
     );
     snapshotter.takeIfDue(machine, applied);
@@ -165,6 +167,20 @@ describe('a busy member', () => {
     expect(takenAt({ entries: 20, share: 0 }, 100, 25)).toEqual([26, 46, 66, 86]);
     expect(takenAt({ entries: 1_000, logBytes: 200, share: 0 }, 45, 100)).toEqual([40]);
     expect(takenAt({ entries: 10, share: 2 }, 85, 100)).toEqual([20, 60]);
+  });
+
+  it('is busy from the first entry of an import until its next snapshot, and counts each put', () => {
+    const puts = Array.from({ length: 10 }, (_, at) => ({ key: `k${at}`, value: 'v' }));
+    const bulk = encodeKvCommand({
+      type: 'put-all',
+      puts,
+      perRevision: 1,
+      lease: null,
+      request: null,
+    });
+    const reply = { type: 'put', revision: asRevision(1) } as const;
+    const dataAt = (index: number) => (index <= 40 ? bulk : 'x');
+    expect(takenAt({ entries: 100, share: 0 }, 150, 0, [reply], 0, dataAt)).toEqual([20, 40, 140]);
   });
 });
 
