@@ -5,7 +5,6 @@
 
 import { asClusterTime, type ClusterTime } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
-import { bisect } from '../../base/numbers.ts';
 import { createSeededRandom } from '../../base/random.ts';
 import type { StateHashSum } from '../../base/state-hash.ts';
 import { deadlineOf, idOfDeadline } from '../../protocol/keys/deadline.ts';
@@ -86,18 +85,11 @@ export class Deadlines {
    * and appending is several times faster than attaching each.
    */
   restore(keys: readonly string[], ids: readonly number[]): void {
-    // A typed array sorts without a callback. Keys with the same deadline then keep their order.
-    const sorted = Float64Array.from(ids).sort();
-    const taken = new Uint32Array(ids.length);
-    const entries = new Array<string>(ids.length);
-    for (const [at, id] of ids.entries()) {
-      const first = bisect(0, sorted.length, (place) => (sorted[place] ?? 0) < id);
-      const before = taken[first] ?? 0;
-      taken[first] = before + 1;
-      entries[first + before] = entryOf(id, keys[at]);
-    }
-
-    for (const entry of entries) this.#index.appendSlot(entry);
+    // The sort is stable, so keys with the same deadline keep their order. Sorting their places
+    // lets each entry be made just before it is appended, which spares the processor's cache.
+    const places = new Uint32Array(ids.length).map((_, at) => at);
+    places.sort((a, b) => (ids[a] ?? 0) - (ids[b] ?? 0));
+    for (const at of places) this.#index.appendSlot(entryOf(ids[at] ?? 0, keys[at]));
   }
 
   /** The earliest keys that are due, as many as one revision may delete. */

@@ -388,8 +388,8 @@ function readKey(
 }
 
 function countAt(view: DataView, width: number, at: number): number {
-  if (width === WIDE_BYTES) return Number(view.getBigUint64(at, true));
-  return view.getUint32(at, true) + view.getUint16(at + 4, true) * 0x1_0000_0000;
+  const high = width === WIDE_BYTES ? view.getUint32(at + 4, true) : view.getUint16(at + 4, true);
+  return view.getUint32(at, true) + high * 0x1_0000_0000;
 }
 
 function checkEnd(end: number, chunk: Buffer): void {
