@@ -24,6 +24,10 @@ it('shows slow disks everywhere, until they are healed', async () => {
   const cluster = await underFault('fault disk all --slow 300ms');
   const overview = view(cluster, 'overview');
   expect(overview).toMatch(/ \d commits\/s in \d{3} ms /);
+  const { state } = cluster.session;
+  expect(readView({ ...state, rate: { ...state.rate, perSecond: 1.2 } }, 'overview')).toContain(
+    ' 1 commit/s ',
+  );
   expect(overview).toMatch(/A commit takes \d{3} ms: every majority has a slow disk/);
   expect(kindsOf(cluster)).toEqual(['slow-commits']);
   const header = renderHeader(cluster.session.state, 60, UTF8_GLYPHS);
