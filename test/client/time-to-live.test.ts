@@ -41,6 +41,27 @@ it('keeps the deadline in an update without ttlMs, and removes it in a put or a 
     expect(await listKeys(kv)).toEqual(['cas', 'put']);
   }));
 
+it('rounds a fractional ttlMs up, in every call that takes one', () =>
+  inCluster(async ({ kv }) => {
+    const options = { ttlMs: 1_500.25 };
+    await kv.put('put', '', options);
+    await kv.cas('cas', null, '', options);
+    await kv.update('update', () => '', options);
+    await kv.transaction({
+      success: [
+        { put: 'fraction', value: '', ...options },
+        { put: 'whole', value: '', ttlMs: 1_501 },
+      ],
+    });
+    const leaseOf = async (key: string) => (await kv.get(key)).kv?.lease ?? expect.fail(key);
+    expect(await leaseOf('fraction')).toBe(await leaseOf('whole'));
+
+    expect(await kv.grantLease(options.ttlMs)).toMatchObject({ ttlMs: 1_501 });
+    await using lease = await kv.lease(options);
+    expect(lease.ttlMs).toBe(1_501);
+    await (await kv.lock('job', options)).release();
+  }));
+
 it('neither renews nor revokes the id of a deadline', () =>
   inCluster(async ({ kv }) => {
     await kv.put('k', '', { ttlMs });
