@@ -4,10 +4,12 @@
  */
 
 import { describe, expect, it, vi } from 'vitest';
+import { asClusterTime } from '../../src/base/brand.ts';
 import { createSeededRandom } from '../../src/base/random.ts';
 import type { Int64, TxnRequest } from '../../src/protocol/etcd/generated/messages.ts';
 import type { Init } from '../../src/protocol/etcd/schema.ts';
 import type { MethodName, RequestOf, ResponseOf } from '../../src/protocol/etcd/services.ts';
+import { idOfDeadline } from '../../src/protocol/keys/deadline.ts';
 import { bytes, tokenOf } from '../store/net/etcd-api/nodes.ts';
 import {
   ALL_KEYS,
@@ -302,6 +304,23 @@ describe('a user for one prefix', { ...needs('etcd'), timeout: 60_000 + 50 * CAL
       expect(await findLeaks(real)).toMatchObject({ closed: [] });
     }
   });
+});
+
+it("lets a user share the deadline of another user's key, without access to that key", async () => {
+  const { endpoint, root } = await startNodesWithUser(2);
+  const app = connect(endpoint, PASSWORD);
+  const ID = idOfDeadline(asClusterTime(1_000 * TTL));
+  await root.call('Put', { ...OTHER, lease: ID });
+  const before = await root.call('Range', OTHER);
+  await app.call('Put', { ...OWN, lease: ID });
+
+  expect((await app.call('LeaseTimeToLive', { ID, keys: true })).keys.map(String)).toEqual(['a/1']);
+  expect(await ask(app, ['LeaseKeepAlive', { ID }])).toMatchObject({ TTL: 0 });
+  expect(await ask(app, ['LeaseRevoke', { ID }])).toMatchObject({
+    details: 'etcdserver: requested lease not found',
+  });
+  expect(await ask(app, ['Put', { ...OTHER, lease: ID }])).toMatchObject({ details: DENIED });
+  expect((await root.call('Range', OTHER)).kvs).toEqual(before.kvs);
 });
 
 async function findLeaks({

@@ -5,6 +5,7 @@ import { hasRetry } from '../../../../src/client/call-errors.ts';
 import { ClientMachine } from '../../../../src/lab/sim/clients/client-machine.ts';
 import { createLimitedToken } from '../../../../src/lab/sim/machine/host.ts';
 import { WINDOW } from '../../../../src/protocol/calls/session-numbers.ts';
+import type { KeyValue } from '../../../../src/protocol/keys/key-value.ts';
 import type { NodeEvent } from '../../../../src/protocol/status/status.ts';
 import { inCluster } from '../../../support/in-cluster.ts';
 
@@ -135,4 +136,25 @@ it('gives a key a time to live, and keeps its deadline in an update, with the ri
     await expect(kv.put('other', '', { ttlMs: 60_000 })).rejects.toMatchObject({
       kind: 'FORBIDDEN',
     });
+  }, LIMITED));
+
+it("cannot read, delete or prolong another application's key by sharing its deadline", () =>
+  inCluster(async ({ kv, callAt, leader, pause }) => {
+    const readSecret = async () =>
+      ((await callAt(leader, 'kv.get', { key: 'secret' })) as { kv: KeyValue | null }).kv;
+    await callAt(leader, 'kv.put', { key: 'secret', value: '', ttlMs: 5_000 });
+    const secret = await readSecret();
+    const lease = secret?.lease ?? expect.fail('the key has no deadline');
+    await kv.put('app/a', '', { lease });
+    await pause(3_000);
+
+    expect((await kv.leaseTimeToLive(lease, { keys: true })).keys).toEqual(['app/a']);
+    expect(await kv.keepLeasesAlive([lease])).toEqual([null]);
+    expect(await kv.revokeLease(lease)).toMatchObject({ revoked: false, deleted: 0 });
+    await expect(kv.put('secret', '', { lease })).rejects.toMatchObject({ kind: 'FORBIDDEN' });
+    await kv.update('app/a', () => '', { ttlMs: 60_000 });
+    expect(await readSecret()).toEqual(secret);
+
+    await pause(3_000);
+    expect(await readSecret()).toBeNull();
   }, LIMITED));
