@@ -108,6 +108,24 @@ it('recovers from the memory of a node whose files were removed', async () => {
   await has('n1', 'precious');
 });
 
+it('keeps the time that a key has left, at format 7, in a recovery from memory', async () => {
+  await create(['n1']);
+  await put('n1', 'plain');
+  await call('n1', 'kv.put', { key: 'k', value: 'v', ttlMs: 600_000 });
+  const { kv } = (await call('n1', 'kv.get', { key: 'k' })) as { kv: { lease: number } };
+  removeLiveFolder(data('n1'));
+  await reaches('n1', { halted: { cause: 'files-removed' } });
+  await live('recover', '--yes');
+
+  await has('n1', 'k');
+  const { remainingMs } = (await call('n1', 'lease.timeToLive', { lease: kv.lease })) as {
+    remainingMs: number;
+  };
+  expect(remainingMs).toBeLessThanOrEqual(600_001);
+  expect(remainingMs).toBeGreaterThan(300_000);
+  expect(JSON.parse(readFileSync(join(data('n1'), 'format.json'), 'utf8')).format).toBe(7);
+});
+
 it('restores only a whole backup, only into an empty store, and can be repeated', async () => {
   await create(['n1']);
   const file = writeBackup('saved');

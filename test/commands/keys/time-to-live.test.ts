@@ -79,6 +79,27 @@ it('keeps the deadline in a copy, a rename and a revert, and needs --no-lease af
     expect(await leaseOf(kv, 'a')).toBeUndefined();
   }));
 
+it('shows an expired key as deleted in diff', () =>
+  inCluster(async ({ kv, pause }) => {
+    const { revision } = await kv.put('a', 'v', { ttlMs: 1_000 });
+    await pause(2_000);
+    expect(await type(kv, `diff a --rev ${revision}`)).toMatchObject({
+      exit: 3,
+      lines: ['- a  "v"'],
+    });
+  }));
+
+it('grants a lease for put --ttl while a member runs the last release', () =>
+  inCluster(
+    async ({ kv }) => {
+      const { json } = await type(kv, 'put k v --ttl 30s');
+      const id = await leaseOf(kv, 'k');
+      expect(json).toMatchObject({ lease: id });
+      expect((await kv.listLeases()).leases).toMatchObject([{ id, ttlMs: 30_000, keyCount: 1 }]);
+    },
+    { beginsOld: true },
+  ));
+
 it('sends the time left, and not the deadline, in a copy from another cluster', () =>
   inCluster(async ({ kv, pause }) => {
     await kv.put('a', 'v', { ttlMs: 30_000 });

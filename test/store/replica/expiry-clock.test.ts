@@ -1,7 +1,11 @@
 import { expect, it } from 'vitest';
+import { asMillis } from '../../../src/base/brand.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
 import type { ClusterClient } from '../../../src/client/cluster-client.ts';
 import type { SimCluster } from '../../../src/lab/sim/machine/cluster.ts';
+import type { NodeEvent } from '../../../src/protocol/status/status.ts';
+import type { ReadonlyDeadlines } from '../../../src/store/kv/deadlines.ts';
+import { ExpiryClock } from '../../../src/store/replica/expiry-clock.ts';
 import { inCluster } from '../../support/in-cluster.ts';
 
 const lastIndexOf = (cluster: SimCluster) => cluster.leader()?.replica?.appliedIndex ?? 0;
@@ -57,6 +61,44 @@ it('counts from the write after a long quiet time, and ignores jumps of wall clo
     expect(Math.floor((await lifetime()) / 1_000)).toBe(5);
   }));
 
+it('counts the gain of a fast follower only once it leads, and only since the last reading', () =>
+  inCluster(async ({ cluster, follower, kv, leader, pause }) => {
+    const lifetime = await putFor(cluster, kv, 60_000);
+    follower.clock.setRate(1.5);
+    await pause(38_000);
+    follower.clock.heal();
+    leader.replica?.transferLeadership(follower.id);
+
+    // The last reading was 8 s ago, and the follower has counted 12 s since then.
+    expect(Math.round((await lifetime()) / 1_000)).toBe(56);
+  }));
+
+it('proposes the next entry without a pause while more keys are due', () => {
+  let due = 10 * LIMITS.changesPerRevision;
+  const deadlines = {
+    clock: 0,
+    readings: 0,
+    get first() {
+      return due > 0 ? 1_000 : 1_001;
+    },
+  } as ReadonlyDeadlines;
+  let now = asMillis(0);
+  const clock = new ExpiryClock({
+    now: () => now,
+    deadlines: () => deadlines,
+    isEstablished: () => true,
+    isDiskFull: () => false,
+    expire: (_, done) => {
+      due -= LIMITS.changesPerRevision;
+      done(true);
+    },
+  });
+
+  now = asMillis(1_000);
+  for (let turns = 0; turns < 20; turns += 1) clock.turn(now);
+  expect([due, clock.deadline]).toEqual([0, 1_250]);
+});
+
 it('writes entries of its own only while a key has a time to live', () =>
   inCluster(async ({ cluster, kv, pause }) => {
     const lifetime = await putFor(cluster, kv, 25_000);
@@ -93,12 +135,20 @@ it('deletes keys while all disks are full, and writes nothing before that', () =
     expect(await lifetime()).toBeLessThan(26_000);
   }));
 
-it('reports an expiry to a watch as an ordinary delete', () =>
-  inCluster(async ({ kv }) => {
+it('reports an expiry as an ordinary delete, and not as an expired lease', () =>
+  inCluster(async ({ kv, leader, pause }) => {
+    const events: NodeEvent[] = [];
+    const listener = { onEvent: (event: NodeEvent) => events.push(event), onEnd: () => {} };
+    await kv.subscribe(leader.id, ['lease'], listener);
     const { revision } = await kv.put('k', 'v', { ttlMs: 1_000 });
     await using watch = kv.watch({ key: 'k', fromRevision: revision + 1 });
-    const { value } = await watch[Symbol.asyncIterator]().next();
-    expect(value).toMatchObject({ type: 'delete', revision: revision + 1 });
+
+    const deletion = { type: 'delete', revision: revision + 1 };
+    expect((await watch[Symbol.asyncIterator]().next()).value).toMatchObject(deletion);
+    const { versions } = await kv.call('kv.history', { key: 'k' });
+    expect(versions).toMatchObject([deletion, { type: 'put' }]);
+    await pause(3_000);
+    expect(events).toEqual([]);
   }));
 
 it('answers for a deadline like a lease that cannot be renewed, revoked or listed', () =>

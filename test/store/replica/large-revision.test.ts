@@ -1,5 +1,12 @@
 import { describe, expect, it, vi } from 'vitest';
-import { asLogIndex, asMillis, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
+import {
+  asClusterTime,
+  asLogIndex,
+  asMillis,
+  asTerm,
+  asWallClockTime,
+} from '../../../src/base/brand.ts';
+import { idOfDeadline } from '../../../src/protocol/keys/deadline.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type { KvCommand } from '../../../src/store/kv/commands.ts';
 import { KvMachine } from '../../../src/store/kv/machine.ts';
@@ -25,18 +32,22 @@ const TRANSACTION = {
   failure: [],
   request: null,
 } as const;
-const FILL: KvCommand[] = [
+const DEADLINE = asClusterTime(5_000);
+
+const fillWith = (lease: number): KvCommand[] => [
   { type: 'grant-lease', ttlMs: 5_000, request: null },
+  { type: 'raise-level', level: 7, request: null },
   {
     ...TRANSACTION,
     success: Array.from({ length: KEYS }, (_, at) => ({
       type: 'put',
       key: `${at}`,
       value: 'v',
-      lease: 1,
+      lease,
     })),
   },
 ];
+const FILL = fillWith(1);
 
 /**
  * A filled state in which `command` and a put are committed, and a machine that has applied them at
@@ -51,7 +62,7 @@ function withCommitted(command: KvCommand) {
 
   const state = new ReplicaAppliedState(options as never, (index, upTo) => upTo - index);
   const entries = [
-    ...FILL,
+    ...(command.type === 'expire' ? fillWith(idOfDeadline(DEADLINE)) : FILL),
     command,
     { type: 'put', key: 'later', value: '', request: null } as const,
   ].map((each, at) => ({
@@ -78,6 +89,7 @@ function withCommitted(command: KvCommand) {
 
 describe.each<[string, KvCommand]>([
   ['a revocation', { type: 'revoke-lease', lease: 1, request: null }],
+  ['an expiry', { type: 'expire', reading: DEADLINE, request: null }],
   ['a delete', { ...TRANSACTION, success: [{ type: 'delete', start: '', end: null }] }],
 ])('%s of more keys than fit into a turn', (_, command) => {
   it('deletes a slice in each turn, and reports the state before it until the end', () => {
@@ -125,9 +137,14 @@ describe.each<[string, KvCommand]>([
   it('is dropped when a snapshot is installed', () => {
     const { state, turn, replies, reference } = withCommitted(command);
     turn();
-    state.install({ last: { index: 4, term: 1 } } as never, reference);
+    const index = FILL.length + 2;
+    state.install({ last: { index, term: 1 } } as never, reference);
     turn();
-    expect([state.index, state.hash(), replies.length]).toEqual([4, reference.hash(), FILL.length]);
+    expect([state.index, state.hash(), replies.length]).toEqual([
+      index,
+      reference.hash(),
+      FILL.length,
+    ]);
   });
 });
 

@@ -3,7 +3,13 @@ import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { asLogIndex, asNodeId, asTerm } from '../../../../src/base/brand.ts';
+import {
+  asClusterTime,
+  asLogIndex,
+  asNodeId,
+  asTerm,
+  asWallClockTime,
+} from '../../../../src/base/brand.ts';
 import { fileStamp } from '../../../../src/base/file-system.ts';
 import { describeChoice } from '../../../../src/commands/backup/wording.ts';
 import type { ClusterConfig } from '../../../../src/hosting/local/folder/file-schemas.ts';
@@ -14,8 +20,11 @@ import {
   readSavedMemory,
   writeSavedMemory,
 } from '../../../../src/hosting/local/folder/saved-memory.ts';
+import { encodeKvCommand } from '../../../../src/store/kv/command-text.ts';
+import type { KvCommand } from '../../../../src/store/kv/commands.ts';
 import { KvMachine } from '../../../../src/store/kv/machine.ts';
 import { DISK_FILE, encodeChecked } from '../../../../src/store/node/data/disk-files.ts';
+import { createSeed } from '../../../../src/store/node/recovery/seed.ts';
 import { encodeMachine } from '../../../../src/store/offline/data-folder.ts';
 import type { SavedMemory } from '../../../../src/store/offline/recovery/memory-schema.ts';
 import {
@@ -42,6 +51,15 @@ const dirs = () => new Map(IDS.map((id) => [id, data(id)]));
 function save(node: string, terms: readonly number[], savedAt = 60_000): SavedMemory {
   const machine = new KvMachine();
   for (const entry of entriesOf(terms)) machine.applyEntry(entry.index, entry.data, entry.time);
+  return saveMachine(node, machine, terms, savedAt);
+}
+
+function saveMachine(
+  node: string,
+  machine: KvMachine,
+  terms: readonly number[],
+  savedAt = 60_000,
+): SavedMemory {
   const file = join(dir, `${node}.backup`);
   writeFileSync(file, Buffer.concat([...encodeMachine(machine, savedAt)]));
 
@@ -86,6 +104,29 @@ describe('saved memory', () => {
     expect(describeChoice(await plan(...memory)).join('\n')).toMatch(
       /1970-01-01T00:01:00.000Z in \S+n3\.backup.*etcd's API/s,
     );
+  });
+
+  it('keeps the clock and the deadlines of its keys, at level 7', async () => {
+    await writeNode(data('n1'), 'n1', [1]);
+    const machine = new KvMachine();
+    const commands: KvCommand[] = [
+      { type: 'raise-level', level: 7, request: null },
+      {
+        type: 'put-all',
+        puts: [{ key: 'k', value: 'v', ttlMs: 1_000 }],
+        perRevision: 1,
+        lease: null,
+        request: null,
+        reading: asClusterTime(7_000),
+      },
+    ];
+    for (const [at, command] of commands.entries()) {
+      machine.applyEntry(asLogIndex(at + 1), encodeKvCommand(command), asWallClockTime(0));
+    }
+
+    const state = await buildState(await plan(saveMachine('n2', machine, [1, 1])));
+    const seed = createSeed({ machine: state, index: 2, time: 0, term: 1 }, 60_000).machine;
+    expect([seed.level, seed.deadlines.clock, seed.deadlines.first]).toEqual([7, 7_000, 8_001]);
   });
 
   it.each([
