@@ -14,6 +14,7 @@ import {
   type RecoveryState,
   type Successor,
 } from '../../protocol/calls/recovery-methods.ts';
+import { type ClusterLevel, FIRST_LEVEL } from '../../protocol/raft/level.ts';
 import {
   hasIntactQuorum,
   idsOf,
@@ -38,6 +39,8 @@ import { waitForMembers } from './wait-for-members.ts';
 interface BackupIdentity {
   readonly keysHash: string;
   readonly revision: number;
+  /** Default: FIRST_LEVEL. */
+  readonly level?: ClusterLevel;
 }
 
 export interface LiveRestore {
@@ -237,7 +240,28 @@ async function prepareRestore(
   }
   if (receiver === null) throw refusal;
 
+  await assertMembersCanRead(options, plan, backup);
   return { founder: receiver, hasUpload: true };
+}
+
+/** A member of release 0.15.0 would leave the old cluster, and the new one would refuse it. */
+async function assertMembersCanRead(
+  { calls }: LiveOptions,
+  { members }: LivePlan,
+  { level = FIRST_LEVEL }: BackupIdentity,
+): Promise<void> {
+  if (level === FIRST_LEVEL) return;
+
+  const statuses = await Promise.all(members.map(({ id }) => calls.statusOf(id)));
+  const old = statuses
+    .filter((status) => status !== null)
+    .filter((status) => status.level === undefined);
+  if (old.length === 0) return;
+
+  const names = list(old.map(({ id }) => id));
+  throw new Obstacle(
+    `the backup needs format ${level}, which ${names} cannot read. Upgrade ${names}, and repeat the command.`,
+  );
 }
 
 /** A backup from the origin on was taken after that restore, even if it has the same keys. */

@@ -2,6 +2,7 @@ import { StateHashSum } from '../../base/state-hash.ts';
 import { isDeadlineId } from '../../protocol/keys/deadline.ts';
 import { compareKeys } from '../../protocol/keys/key-order.ts';
 import { KEY_OVERHEAD_BYTES } from '../../protocol/keys/usage.ts';
+import { type ClusterLevel, FIRST_LEVEL } from '../../protocol/raft/level.ts';
 import { decodeSnapshotChunk } from './snapshot-records.ts';
 import {
   hashBinaryKeysMarker,
@@ -25,6 +26,8 @@ export interface SnapshotContentSummary {
   readonly dataBytes: number;
   readonly sessions: number;
   readonly leases: number;
+  /** The level of a cluster that begins with this state. A clock or a deadline needs level 7. */
+  readonly level: ClusterLevel;
   /** Hash of the store's whole state in the snapshot, as replicas compare it. */
   readonly stateHash: number;
   /**
@@ -45,6 +48,8 @@ export class SnapshotSummarizer {
   #dataBytes = 0;
   #sessions = 0;
   #leases = 0;
+  #level = FIRST_LEVEL;
+  #hasExpiry = false;
   #session = 0;
   #lastKey: string | null = null;
   #hasBinaryKeysRecord = false;
@@ -70,6 +75,7 @@ export class SnapshotSummarizer {
         }
         this.#lastKey = key;
         if (this.#hasBinaryKeysRecord && !key.isWellFormed()) this.#sum.add(hashKeyBytes(key));
+        if (isDeadlineId(record.lease)) this.#hasExpiry = true;
         this.#keys += 1;
         this.#dataBytes += key.length + record.valueBytes + KEY_OVERHEAD_BYTES;
         const part = hashKeyWithPackedValue(key, view, record.valueAt, record);
@@ -82,8 +88,14 @@ export class SnapshotSummarizer {
         this.#hasBinaryKeysRecord = true;
         this.#sum.add(hashBinaryKeysMarker());
       },
-      level: (level) => this.#sum.add(hashLevel(level)),
-      clock: (clock) => this.#sum.add(hashClock(clock)),
+      level: (level) => {
+        this.#level = level;
+        this.#sum.add(hashLevel(level));
+      },
+      clock: (clock) => {
+        this.#hasExpiry = true;
+        this.#sum.add(hashClock(clock));
+      },
       etcd: () => this.#sum.add(hashEtcdMarker()),
       alias: (id, alias) => this.#sum.add(hashLeaseAlias(id, alias)),
       lease: (id, ttlMs) => {
@@ -105,6 +117,7 @@ export class SnapshotSummarizer {
       dataBytes: this.#dataBytes,
       sessions: this.#sessions,
       leases: this.#leases,
+      level: this.#level === FIRST_LEVEL && this.#hasExpiry ? 7 : this.#level,
       stateHash: hashWithRevision(this.#sum, this.#revision),
       keysHash: formatKeysHash(this.#keySum),
     };

@@ -26,6 +26,7 @@ import {
   call,
   configure,
   create,
+  eventually,
   has,
   lead,
   put,
@@ -150,6 +151,28 @@ it('restores only a whole backup, only into an empty store, and can be repeated'
   expect((await live('recover', '--empty', '--yes')).err).toContain('n1 has 2 keys');
   for (const key of ['saved', 'later']) await call('n1', 'kv.delete', { key });
   expect((await live('restore', file, '--yes')).out).toMatch(/^restored 1 key/);
+});
+
+it('restores keys with a time to live only if no member runs the last release', async () => {
+  await create(['n1', 'n2']);
+  await lead('n1');
+  await put('n1', 'plain');
+  await eventually(() => call('n1', 'kv.put', { key: 'k', value: 'v', ttlMs: 600_000 }));
+  const file = join(root, 'expiring');
+  await cli(['backup', file, '--url', urlOf('n1'), '--token-file', join(root, 'admin')], {
+    opensRealClusters: true,
+  });
+
+  // The status of release 0.15.0 has no level.
+  using _ = vi.spyOn(MemberCalls.prototype, 'statusOf').mockImplementation(async (id) => ({
+    ...(await status(id)),
+    ...(id === 'n2' && { level: undefined }),
+  }));
+  expect((await live('restore', file, '--replace', '--yes')).err).toContain(
+    'Nothing was changed: the backup needs format 7, which n2 cannot read.',
+  );
+  await put('n1', 'later');
+  expect((await live('restore', writeBackup('saved'), '--replace', '--yes')).exit).toBe(0);
 });
 
 it('loads a newer backup that has the same keys as the restored one', async () => {

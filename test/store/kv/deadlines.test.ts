@@ -7,7 +7,10 @@ import type { EtcdPut, KvCommand } from '../../../src/store/kv/commands.ts';
 import { KvMachine } from '../../../src/store/kv/machine.ts';
 import { createSnapshotChunkSource, SnapshotRestorer } from '../../../src/store/kv/snapshot.ts';
 import { encodeMachine } from '../../../src/store/offline/data-folder.ts';
-import { BackupLoader } from '../../../src/store/storage/snapshots/backup-format.ts';
+import {
+  BackupLoader,
+  BackupVerifier,
+} from '../../../src/store/storage/snapshots/backup-format.ts';
 
 class Store {
   machine = new KvMachine();
@@ -113,6 +116,21 @@ it.each([
   expect([deadlines.clock, deadlines.first, leases.size, level]).toEqual([7_000, 8_001, 0, 7]);
   expect(store.machine.hash()).toBe(hash);
   expect(store.expire(9_001)).toEqual(['b', '\uffff', '😀']);
+});
+
+it('names the level that a backup needs', () => {
+  const levelOf = (parts: Iterable<Buffer>) => {
+    const verifier = new BackupVerifier();
+    for (const bytes of parts) verifier.push(bytes);
+    return verifier.end().level;
+  };
+
+  const store = new Store();
+  store.put({});
+  expect(levelOf(encodeMachine(store.machine, 0))).toBe(6);
+  store.putAll(1, { a: 1_000 });
+  expect(levelOf(encodeMachine(store.machine, 0))).toBe(7);
+  expect(levelOf([Buffer.from(OLD_BACKUP, 'base64')])).toBe(7);
 });
 
 it('restores a backup in which release 0.15.0 took a deadline for a lease', () => {
