@@ -37,7 +37,7 @@ const ADVICE: Partial<Record<ErrorKind, string>> = {
   COMPACTED: 'ask for a newer revision; history KEY lists the versions that the nodes keep',
   SHUTTING_DOWN: 'try again in a moment',
   LEASE_NOT_FOUND: 'lease ls lists the leases',
-  UPGRADE_NEEDED: 'member shows the version of each node',
+  UPGRADE_NEEDED: 'member ls shows the version of each node',
 };
 
 /**
