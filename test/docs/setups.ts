@@ -19,10 +19,10 @@ const addToProd2 = (id: string, host: string, voters: number): readonly string[]
   `raftkv-tui member ls --cluster ./prod2 | grep '^${voters} voters, quorum 2'`,
 ];
 
-/** The last release cannot open the data, so the nodes start without any. */
-function switchAllTo(version: string): string {
+/** `prepare` runs on each host before the release changes. */
+function switchAllTo(version: string, prepare: string): string {
   const steps = [
-    'rm -r /var/lib/raftkv/data',
+    prepare,
     `tar -xf raftkv-tui-${version}.tgz --strip-components=1 -C /usr/local/lib/node_modules/raftkv-tui`,
     'systemctl start raftkv',
   ];
@@ -50,13 +50,22 @@ export const SETUPS: Readonly<Record<string, readonly Setup[]>> = {
   'docs/operate/upgrades.md': [
     // Go back to the previous release with a backup, and make n3 the leader.
     {
-      before: 'sh upgrade.sh n1 host1',
+      before: 'raftkv-tui backup before.backup',
       lines: [
         'raftkv-tui can-stop n1 --wait 1m --cluster ./prod && scp raftkv-tui-0.15.0.tgz host1: && scp raftkv-tui-0.15.0.tgz host2: && scp raftkv-tui-0.15.0.tgz host3:',
         'raftkv-tui backup before.backup --cluster ./prod && for i in 1 2 3; do ssh host$i sudo systemctl stop raftkv; done',
-        switchAllTo('0.15.0'),
+        switchAllTo('0.15.0', 'rm -r /var/lib/raftkv/data'),
         'raftkv-tui restore before.backup --live --yes --cluster ./prod && rm before.backup',
         "raftkv-tui can-stop n1 --wait 1m --cluster ./prod && { raftkv-tui transfer n3 --cluster ./prod; raftkv-tui status --cluster ./prod | grep 'n3 leads  version 0.15.0'; }",
+      ],
+    },
+    // The page ends with the previous release, and the next pages need the current one.
+    {
+      before: null,
+      lines: [
+        "raftkv-tui status --cluster ./prod | grep 'version 0.15.0' && rm before.backup",
+        switchAllTo('0.16.0', 'systemctl stop raftkv'),
+        'raftkv-tui can-stop n1 --wait 1m --cluster ./prod',
       ],
     },
   ],
