@@ -42,7 +42,9 @@ export const EXPIRY_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /not behind those of earlier ones|never expires early/,
-      upgrades: true,
+      // After a power loss, a leader has the whole log to apply, and its slow disk delays that.
+      options: { faultKinds: ['power-loss'], faults: 8, storm: null, syncMs: [10, 40] },
+      suits: ({ bulk, upgrades }) => bulk === true && upgrades !== true,
     },
   },
 ];
