@@ -51,7 +51,7 @@ export function describeKvCommand(
     case 'compact':
       return cut(`compact to revision ${command.revision}`, max);
     case 'expire':
-      return cut('delete expired keys', max);
+      return cut('check for expired keys', max);
     case 'raise-level':
       return cut(`use format ${command.level}`, max);
   }

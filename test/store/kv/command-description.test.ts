@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { asRevision } from '../../../src/base/brand.ts';
+import { asClusterTime, asRevision } from '../../../src/base/brand.ts';
 import { bytesToText } from '../../../src/base/byte-text.ts';
 import { singleKeyRange } from '../../../src/protocol/keys/key-order.ts';
 import { describeKvCommand } from '../../../src/store/kv/command-description.ts';
@@ -103,6 +103,9 @@ describe('a command for people', () => {
     expect(describe({ type: 'revoke-lease', lease: 7, request: null })).toBe('revoke lease 7');
     expect(describe({ type: 'compact', revision: asRevision(9), request: null })).toBe(
       'compact to revision 9',
+    );
+    expect(describe({ type: 'expire', reading: asClusterTime(5), request: null })).toBe(
+      'check for expired keys',
     );
   });
 
