@@ -274,7 +274,7 @@ it.each([
       if (hasOtherFault) await simulation.setLinks(() => '--delay 1ms');
       await simulation.pass(500);
       const groups = env.driver.status().nodes.map(({ id }) => [id]);
-      const { fault } = await env.run(env.driver.act({ type: 'partition', groups, forMs: null }));
+      const fault = await simulation.partition(groups);
       await simulation.pass(5_000);
       await simulation.heal(fault);
       await simulation.awaitElection();

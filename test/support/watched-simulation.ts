@@ -125,6 +125,15 @@ export class WatchedSimulation {
     }
   }
 
+  /** Returns the fault's number. Its event dates it more exactly than the frames do. */
+  async partition(groups: NodeId[][]): Promise<number | null> {
+    const { driver } = this.env;
+    const { fault } = await this.env.run(driver.act({ type: 'partition', groups, forMs: null }));
+    const text = `partition ${groups.map((group) => group.join(',')).join(' / ')}`;
+    this.#report({ time: this.env.now, severity: 'warn', node: null, kind: 'fault', text, fault });
+    return fault;
+  }
+
   async heal(fault: number | null): Promise<void> {
     const time = this.env.now;
     const healed = this.env.driver
