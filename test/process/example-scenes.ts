@@ -95,6 +95,7 @@ const MACHINES: Scene = {
         raftkv-tui put ready 1 --deadline 30s --cluster ./prod
         raftkv-tui backup monday.backup --cluster ./prod`,
     },
+    { lines: /^(export|del|import) .*\.\/prod/ },
     { lines: /^refill .*\.\/prod/, before: makeLeader('n2', '--cluster ./prod') },
     { lines: /^member .*\.\/prod/ },
     {
@@ -135,7 +136,7 @@ const ONE_NODE: Scene = {
     { lines: /^del user/, beforeEach: 'raftkv-tui put user:42 ann' },
     { lines: /^del /, before: 'raftkv-tui put session:8 bo' },
     { lines: /^revert / },
-    { lines: /^(cas|txn) /, beforeEach: 'raftkv-tui del lock' },
+    { lines: /^(cas|txn) /, beforeEach: 'raftkv-tui put lock free && raftkv-tui del lock' },
     {
       lines: /^lock |^claim scheduler http/,
       before: String.raw`
