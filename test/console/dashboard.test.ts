@@ -35,7 +35,7 @@ const FACTS: Readonly<Record<string, readonly RegExp[]>> = {
     /majority: serves/,
     /minority/,
     /conflicts/,
-    /color +blue +\S red/,
+    /majority: serves.*minority[\s\S]*color +blue +\S red|minority.*majority: serves[\s\S]*color +red +\S blue/,
     /n\d \(?stale/,
   ],
   'no-quorum': [
