@@ -1,7 +1,6 @@
 /**
  * A whole election fits between two statuses. This file takes a status forward by the Raft events
- * that came after it. What no event reports, such as new entries or the commit index, stays as it
- * was.
+ * that came after it. What no event proves, such as the commit index, stays as it was.
  */
 import { asLogIndex, asRevision, asTerm, type NodeId, type Term } from '../base/brand.ts';
 import { clamp } from '../base/numbers.ts';
@@ -9,13 +8,11 @@ import type { ClusterEvent, ClusterStatus, EndedFault, ObservedNode } from '../c
 import { leaderOf, termOf } from '../cluster/status/status-store.ts';
 import type { RaftEvent } from '../protocol/raft/status.ts';
 import { isPeerSilent, type MemberStatus } from '../protocol/status/status.ts';
+import { applyLogComparison, type IsNew } from './compared-logs.ts';
 import { faultsBlockingLink } from './connectivity.ts';
 import { isCandidacy, isVictory } from './explanation-context.ts';
 
 type VoteReceived = RaftEvent & { readonly type: 'vote-received' };
-
-/** Says whether a node's status is older than an event. */
-type IsNew = (event: ClusterEvent, status: MemberStatus) => boolean;
 
 const STOPPING_FAULTS: readonly EndedFault['kind'][] = ['kill', 'power-loss', 'pause'];
 
@@ -24,7 +21,11 @@ export function applyRaftEvents(
   events: readonly ClusterEvent[],
   isNew: IsNew,
 ): ClusterStatus {
-  const nodes = cluster.nodes.map((node) =>
+  const compared = events.reduce(
+    (each, event) => applyLogComparison(each, event, isNew),
+    cluster.nodes,
+  );
+  const nodes = compared.map((node) =>
     advanceNode(forgetHealedSilence(cluster, node), events, isNew),
   );
   const leader = leaderOf(nodes);

@@ -12,6 +12,7 @@ import { type Moment, RecordingNavigator } from '../../src/console/state/recordi
 import { toShownStatus } from '../../src/console/state/shown-status.ts';
 import { findContradictions, isTrueClaim } from '../support/claim-rules.ts';
 import { ConsoleSession } from '../support/console-session.ts';
+import { fakeFault } from '../support/fake-picture.ts';
 import { checkLanes } from '../support/lane-rules.ts';
 import { searchCases, searchSize } from '../support/search-size.ts';
 import {
@@ -291,6 +292,49 @@ it.each([
     }
   },
 );
+
+it('draws logs that agree with the votes, although writes have passed since the last status', async () => {
+  const answers = new Set<string>();
+  for (let seed = 1; seed <= searchSize(40, 8); seed += 1) {
+    const simulation = await WatchedSimulation.open(seed, { nodes: 3 });
+    const { env, firstLeader, firstFollowers } = simulation;
+    const [one, other] = firstFollowers as [NodeId, NodeId];
+    const writeWithout = async (node: NodeId, count: number): Promise<number | null> => {
+      const { action } = fakeFault(0, `link ${firstLeader} ${node} --drop 1`);
+      const { fault } = await env.run(env.driver.act(action));
+      for (let done = 0; done < count; done += 1) {
+        await env.run(env.at(firstLeader)('kv.put', { key: 'k', value: 'v' }, {}));
+      }
+      return fault;
+    };
+
+    // At the last status, `one` is ahead. At the election, `other` is.
+    const fault = await writeWithout(other, 2);
+    await simulation.pass(1);
+    await simulation.heal(fault);
+    await env.pass(150);
+    await writeWithout(one, 1);
+    await simulation.inject('kill', firstLeader);
+    await env.pass(2_000);
+    await simulation.awaitElection();
+
+    const moments = listMoments(new RecordingNavigator(simulation.recording), 'play');
+    for (const { election, status } of moments) {
+      const { claim, event } = election?.steps.at(-1) ?? expect.fail('the moment is not a step');
+      if (claim.kind !== 'vote' && claim.kind !== 'refusal') continue;
+
+      const lengthOf = (node: NodeId, { nodes } = status) =>
+        nodes.find(({ id }) => id === node)?.status?.lastIndex ?? 0;
+      const truth = simulation.truths.get(event?.seq ?? 0);
+      const isVoterAhead = lengthOf(claim.voter) > lengthOf(claim.candidate);
+      expect(isVoterAhead, `seed ${seed}`).toBe(claim.kind === 'refusal');
+      expect(lengthOf(other)).toBeLessThanOrEqual(lengthOf(other, truth));
+      answers.add(claim.kind);
+    }
+  }
+
+  expect(answers).toEqual(new Set(['vote', 'refusal']));
+});
 
 describe('a log conflict', () => {
   /** Leaves the isolated leader with entries that a newer leader does not have. */
