@@ -95,7 +95,10 @@ export function sectionsFor({
       },
     ],
     sweep: [
-      { command: `sweep --keys ${keys / 1_000},${keys / 10}`, seconds: 300 + 1_100 * millions },
+      {
+        command: `sweep --keys ${keys / 1_000},${keys / 10} --values documents`,
+        seconds: 100 + 400 * millions,
+      },
     ],
     commands: [
       { command: `commands --rounds ${6 * rounds}`, seconds: 3 + 3 * rounds },
